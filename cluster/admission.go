@@ -20,7 +20,8 @@ var (
 const oldCopyHint = "this node was started from an old copy of its data directory, and takes no part until a quorum of the other voters " +
 	`has a leader: "floeberg cluster status" names the next step`
 
-// admission decides whether this node takes part in Raft. The port asks it before raft and gossip have started.
+// admission decides whether this node takes part in Raft. The cluster port consults it for incoming streams, even
+// before raft and gossip have started.
 type admission struct {
 	self      string
 	clusterID func() string
@@ -28,7 +29,7 @@ type admission struct {
 	expect uint32
 	// others returns the addresses to join; none before gossip has started.
 	others func() []string
-	// admitted is set if this node has a state, or may begin without one.
+	// admitted is set if this node has Raft state on disk, or has been allowed to take part with an empty log.
 	admitted atomic.Bool
 	// oldCopy is set while this node has forgotten entries or votes, and may still be counted as a voter.
 	oldCopy atomic.Bool
@@ -38,8 +39,8 @@ type admission struct {
 	minVoteIndex minVoteIndex
 }
 
-// markOldCopy takes this node out of Raft until readmit. It reports whether the state has changed. A node that was not
-// admitted yet waits for a leader anyway.
+// markOldCopy stops this node from taking part in Raft until readmit is called, and reports whether it has set oldCopy.
+// It does nothing after readmit, or if the node was never admitted: such a node already waits for a leader to add it.
 func (a *admission) markOldCopy() bool {
 	a.changing.Lock()
 	defer a.changing.Unlock()
@@ -67,16 +68,17 @@ func (a *admission) takesPart() error {
 	return nil
 }
 
-// guard returns a listener whose streams respond only while this node takes part.
+// guard wraps a listener so that writes to its streams fail while this node must not take part in Raft.
 func (a *admission) guard(streams net.Listener) net.Listener {
 	return &checkedListener{Listener: streams, check: a.takesPart}
 }
 
-// alone reports whether this node bootstraps a cluster of its own without asking: it
-// expects no other node and has no addresses to join.
+// alone reports whether this node bootstraps a single-node cluster: it expects no other node and has no addresses to
+// join.
 func (a *admission) alone() bool { return a.expect == 1 && len(a.others()) == 0 }
 
-// accepts returns an error if this node must not accept a stream with the header.
+// accepts returns an error if this node must refuse an incoming stream. hash and node come from the stream's header:
+// the hash of the sender's cluster id, and the id of the node that the sender wants to reach.
 func (a *admission) accepts(hash []byte, node string) error {
 	own := port.ClusterHash(a.clusterID())
 	known := hash != nil

@@ -74,8 +74,8 @@ func (a *autopilot) run(ctx context.Context) {
 	}
 }
 
-// apply makes a change. If it is refused, the reason is in the log and the next round
-// decides again.
+// apply makes a membership change and ignores the result. A refusal is already logged, and the next round decides
+// again.
 func (a *autopilot) apply(ctx context.Context, req *MembershipRequest) {
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()

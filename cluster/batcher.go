@@ -29,7 +29,7 @@ type proposal struct {
 	tx        *command.Transaction
 	size      int
 	requestID string
-	again     bool // an earlier attempt may have got into a log
+	again     bool // set if an earlier attempt may have been appended to a Raft log
 	span      *trace.Span
 
 	state atomic.Int32
@@ -66,8 +66,8 @@ func newBatcher(length, maxBytes, slots int, deliver func([]*proposal)) *batcher
 	return &batcher{deliver: deliver, maxLength: length, maxBytes: maxBytes, slots: slots}
 }
 
-// submit enqueues a proposal and waits for its result. If the context ends first, it withdraws the proposal unless that
-// was delivered.
+// submit enqueues a proposal and waits for its result. If the context ends while the proposal is still queued, the
+// proposal is withdrawn.
 func (b *batcher) submit(ctx context.Context, p *proposal) *ProposalResult {
 	if !b.enqueue(p) {
 		return resultWith(ProposalResult_STATUS_BUSY)
@@ -131,7 +131,7 @@ func (b *batcher) work() {
 	}
 }
 
-// next takes a batch from the queue, up to the bounds. If there is none, it frees the slot.
+// next dequeues a batch, limited by maxBatch and maxBatchBytes. If the queue is empty, it frees the worker's slot.
 func (b *batcher) next() (batch []*proposal) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

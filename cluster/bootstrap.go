@@ -87,7 +87,7 @@ func (j *joining) wasRecovered() bool {
 	return err == nil
 }
 
-// run makes this node a member, and ends when it is one.
+// run bootstraps or joins a cluster, and returns once this node is a member.
 //
 // To bootstrap, each new node must see the same set of new nodes. Then the node with
 // the smallest id writes the configuration, and the others get it from that node.
@@ -115,7 +115,7 @@ func (j *joining) run(ctx context.Context) {
 	}
 }
 
-// founders returns the nodes that would bootstrap a cluster with this one, by id.
+// founders returns the nodes that would bootstrap a cluster with this one, sorted by id.
 func (j *joining) founders() []*Founder {
 	if j.expect == 0 {
 		return nil
@@ -130,7 +130,7 @@ func (j *joining) founders() []*Founder {
 	return out
 }
 
-// try bootstraps or joins a cluster once. If it can't yet, it returns the reason.
+// try makes one attempt to bootstrap or join a cluster. If the node must still wait, it returns the reason.
 func (j *joining) try(ctx context.Context) (waiting string, err error) {
 	if j.admission.alone() {
 		return "", j.bootstrap([]*Founder{{Id: j.self, ClusterAddress: j.advertise}})
@@ -214,8 +214,8 @@ func (j *joining) bootstrap(founders []*Founder) error {
 	return nil
 }
 
-// electOnlyVoter starts an election at once if this node has the only vote. Raft would first wait for a leader until the
-// heartbeat timeout.
+// electOnlyVoter starts an election at once if this node is the only voter. Otherwise raft would first wait a whole
+// heartbeat timeout for a leader.
 func (j *joining) electOnlyVoter() {
 	servers, err := j.consensus.servers()
 	if err != nil || !slices.Equal(votersOf(servers), []string{j.self}) {
@@ -225,7 +225,7 @@ func (j *joining) electOnlyVoter() {
 	longer := timeouts
 	longer.HeartbeatTimeout++
 	longer.ElectionTimeout++
-	// Raft ends the wait when the timeout becomes shorter.
+	// Raise the heartbeat timeout and lower it again: raft stops waiting for a leader when the timeout is lowered.
 	if err := errors.Join(j.raft.ReloadConfig(longer), j.raft.ReloadConfig(timeouts)); err != nil {
 		j.logger.Warn("the election can't be started early", "error", err)
 	}

@@ -25,7 +25,7 @@ const (
 	CertificateTrino = port.CertificateTrino
 )
 
-// Certificates returns the certificates in force between nodes, and Options.OtherCertificates.
+// Certificates returns the certificates currently used for connections between nodes, plus Options.OtherCertificates.
 func (n *Node) Certificates() []Certificate {
 	if n.opts.OtherCertificates == nil {
 		return n.port.Certificates()
@@ -33,6 +33,6 @@ func (n *Node) Certificates() []Certificate {
 	return append(n.port.Certificates(), n.opts.OtherCertificates()...)
 }
 
-// ReloadCertificates reads the files now; they may have other names than before. On an error the
-// old certificates stay in force. It does nothing without TLS: switching it on takes a restart.
+// ReloadCertificates reloads the TLS files, whose paths may have changed. On an error the old certificates remain in
+// use. It does nothing if TLS is off, because enabling TLS requires a restart.
 func (n *Node) ReloadCertificates(files TLSFiles) error { return n.port.ReloadCertificates(files) }

@@ -73,8 +73,8 @@ func (c *changer) lock(ctx context.Context) bool {
 
 func (c *changer) unlock() { <-c.changing }
 
-// change makes a change of the membership on the leader. There is one at a time, and
-// raft refuses it if the configuration is no longer the one that was checked.
+// change makes a membership change on the leader. Changes are serialized, and raft refuses one if the configuration has
+// changed since it was checked.
 func (c *changer) change(ctx context.Context, req *MembershipRequest) *MembershipResponse {
 	if !c.lock(ctx) {
 		return notLeader("another change is under way")
@@ -107,8 +107,8 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 		err = refuse("this node's version is too old to support this change")
 	}
 	if errors.Is(err, ErrRefused) && !c.stillLeads(b) {
-		// A leader that is cut off gets no responses and refuses for that reason, just
-		// before it loses leadership. So the next leader has to decide.
+		// The refusal may only mean that this node was partitioned and could not reach the members. It has lost
+		// leadership since, so let the next leader decide.
 		err = fmt.Errorf("%w any more, when it found: %s", errNotLeader, err.Error())
 	}
 	if err != nil {
@@ -184,7 +184,7 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 		return err
 	}
 	if known && string(was.Address) != address {
-		// The node at the old address may be the same one, reachable at both.
+		// Refuse a duplicate node id. If the node at the old address advertises the new address, it is the same node.
 		there, err := c.statusPoller.status(ctx, id, string(was.Address))
 		if err == nil && there.GetClusterAddress() != address {
 			return refuse("%s is a member already, at %s, and responds there: each node needs an id of its own", id, was.Address)
@@ -220,8 +220,8 @@ func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
 	return nil
 }
 
-// demoteBlank demotes a voter that was restarted without its data, or with an old copy. It has forgotten its votes and
-// the entries that it acknowledged, so it must not count until it has all entries again.
+// demoteBlank demotes a voter that was restarted without its data, or with an old copy. The voter has forgotten its
+// votes and the entries that it acknowledged, so it must not count toward a quorum until it has caught up.
 func (c *changer) demoteBlank(ctx context.Context, b *basis, id string) error {
 	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which restarted without its data or with an old copy,", id); err != nil {
 		return err
@@ -256,8 +256,8 @@ func (c *changer) remove(ctx context.Context, b *basis, id string) error {
 	return c.commit(ctx, b, "remove", id, c.raft.RemoveServer(s.ID, b.index, c.enqueueTimeout))
 }
 
-// stepDown hands leadership over before this node loses its vote. The next leader
-// gets the request again and takes the vote.
+// stepDown transfers leadership before this node is demoted or removed. The request is then retried on the next leader,
+// which makes the change.
 func (c *changer) stepDown(ctx context.Context) error {
 	err := c.handOver(ctx, "")
 	switch {

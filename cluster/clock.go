@@ -10,9 +10,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/calendar"
 )
 
-// clock estimates steady time: the last time that the leader sent, plus the time since
-// then on the monotonic clock. Leaders keep it close to the clocks of a majority of voters, so
-// a minority of wrong clocks has no effect, even if the leader's is one of them. It makes no leaps: see timekeeper.
+// clock estimates steady time (see package calendar): the last time that the leader sent, plus the monotonic time
+// elapsed since then. Leaders steer steady time toward the wall clocks of a majority of voters, so a minority of wrong
+// clocks has no effect, even if it includes the leader's. Steady time does not follow a leap (a large jump) of the wall
+// clocks; timekeeper handles those.
 type clock struct {
 	machine interface {
 		SteadyMs() (uint64, time.Time)
@@ -22,30 +23,32 @@ type clock struct {
 	logger *slog.Logger
 
 	mu     sync.Mutex
-	leader reading // steady time that a leader has sent since the start
-	// found is set once a leader has sent the time, or this node has found it as the first leader since its start.
+	leader reading // the latest steady time received from a leader since this node started
+	// found is set once this node has received the time from a leader, or has determined it as the leader.
 	found bool
-	last  uint64 // highest estimate that was returned since then
+	last  uint64 // the highest estimate returned since found was set
 	// offsetMs is the calendar's offset at the last estimate.
 	offsetMs int64
-	// A majority of the voters' clocks has reached lower, and a majority has not passed upper. They differ if not all
-	// voters respond. Only the leader knows upper.
+	// lower is the latest time that a majority of the voters' clocks has reached. upper is the earliest time that a
+	// majority has not passed. The two differ if not all voters respond. Only the leader knows upper.
 	lower, upper reading
-	// leaped is the nearer of both if they were a leap away from replicated time.
+	// leaped is the time of the voters' clocks if they have leaped away from replicated time. It is lower or upper,
+	// whichever is closer to replicated time.
 	leaped reading
-	// measured is set from a comparison until its result is announced.
+	// measured is set by compare and cleared by announce.
 	measured bool
-	// own is between this machine's clock and lower, replicated between replicated time and upper.
+	// own tracks how far this machine's clock is from lower. replicated tracks how far replicated time is ahead of
+	// upper.
 	own, replicated difference
 }
 
-// reading is a time in milliseconds, 0 if it is unknown, and when it was read.
+// reading is a sample of a clock. ms is the clock's value, or 0 if it is unknown. at is when the sample was taken.
 type reading struct {
 	ms uint64
 	at time.Time
 }
 
-// now returns the present time of the clock.
+// now returns the sampled value plus the time elapsed since the sample; 0 if the value is unknown.
 func (r reading) now() uint64 {
 	if r.ms == 0 {
 		return 0
@@ -53,8 +56,8 @@ func (r reading) now() uint64 {
 	return r.ms + uint64(max(time.Since(r.at), 0).Milliseconds())
 }
 
-// slowdown is by which part steady time runs slower while it is ahead. Then leases and
-// deadlines last longer by that part.
+// slowdown makes steady time run slower by 1/slowdown while it is ahead of the voters' clocks. Leases and deadlines
+// last correspondingly longer.
 const slowdown = 8
 
 func (c *clock) calendar() calendar.Calendar { return c.machine.Calendar() }
@@ -65,7 +68,8 @@ func (c *clock) estimate() uint64 {
 	ms, at := c.machine.SteadyMs()
 	applied := reading{ms, at}
 	if dates.OffsetMs != c.offsetMs && max(c.last, c.leader.now()) > applied.now()+calendar.MaxStepMs {
-		// This node has counted time that the leader, which did not reach it, has put into the offset.
+		// While it was out of contact with the leader, this node added the elapsed time to steady time, but the leader
+		// added it to the calendar's offset. Discard the local estimate, so that the time is not counted twice.
 		c.leader, c.last = applied, 0
 	}
 	c.offsetMs = dates.OffsetMs
@@ -83,8 +87,9 @@ func (c *clock) estimate() uint64 {
 	return max(c.last, best)
 }
 
-// now returns steady time, and this machine's before there is any. It does not go back once it is found. Before that, the node
-// counts the time since its own start, which the first leader may have put into the offset.
+// now returns steady time, or this machine's wall clock if there is no steady time yet. The result is monotonic once
+// c.found is set. Before that it can step back: it includes the time since this node's start, which the first leader
+// may have added to the calendar's offset instead.
 func (c *clock) now() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +112,7 @@ func (c *clock) stamp() uint64 {
 	return c.last
 }
 
-// heard takes over a leader's time; 0 means that the leader does not know it.
+// heard records the steady time that a leader has sent; 0 means that the leader does not know the time.
 func (c *clock) heard(leader uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -117,8 +122,8 @@ func (c *clock) heard(leader uint64) {
 	}
 }
 
-// known returns steady time for deadlines and other nodes; 0 until the node has heard from a
-// leader. A restarted node knows only the time when it stopped.
+// known returns steady time, or 0 until this node has learned it from a leader. Use it for deadlines and for messages
+// to other nodes, because a restarted node's own estimate resumes at the time when it stopped.
 func (c *clock) known() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -159,10 +164,11 @@ func (c *clock) compare(members []memberStatus) uint64 {
 	return c.lower.ms
 }
 
-// isLeap reports whether two times are a leap apart.
+// isLeap reports whether two times differ by more than calendar.MaxStepMs.
 func isLeap(a, b uint64) bool { return max(a, b)-min(a, b) > calendar.MaxStepMs }
 
-// leap returns the time of the clocks of most voters if it is a leap away from replicated time; otherwise 0.
+// leap returns the time of most voters' clocks if it differs from replicated time by more than calendar.MaxStepMs;
+// otherwise 0.
 func (c *clock) leap() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -172,14 +178,14 @@ func (c *clock) leap() uint64 {
 	return 0
 }
 
-// heardLeap takes over what leap returned on the leader.
+// heardLeap stores the result of the leader's leap method, which arrives in a status request.
 func (c *clock) heardLeap(clocks uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.leaped = reading{clocks, time.Now()}
 }
 
-// stepWarnings returns a warning while replicated time is ahead by less than a leap.
+// stepWarnings returns a warning while replicated time is ahead of the voters' clocks, but not far enough for isLeap.
 func (c *clock) stepWarnings() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -189,8 +195,9 @@ func (c *clock) stepWarnings() []string {
 // read returns the time of this machine's clock.
 func (c *clock) read() uint64 { return uint64(max(c.wall().UnixMilli(), 1)) }
 
-// announce returns the time that a majority of the voters' clocks has reached, once after each comparison, and
-// otherwise 0. A pause during a comparison makes its result wrong. If it was repeated, the members would warn of their clocks.
+// announce returns the time that a majority of the voters' clocks has reached. It returns each comparison's result only
+// once, and 0 afterwards. A process pause can distort a comparison, and members that received the same wrong result
+// repeatedly would warn that their own clocks are wrong.
 func (c *clock) announce() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -201,7 +208,8 @@ func (c *clock) announce() uint64 {
 	return c.lower.now()
 }
 
-// agree takes over what announce returned on the leader, and returns warnings.
+// agree stores the majority time that the leader has announced. It returns a warning if this machine's clock differs
+// from that time.
 func (c *clock) agree(agreed uint64) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -226,21 +234,23 @@ const (
 
 const (
 	maxDifference = time.Second
-	// minComparisons is more than one, because processes pause during a comparison.
+	// minComparisons is how many comparisons must find a clock difference before it is reported. A single one can be
+	// distorted by a process pause.
 	minComparisons = 3
-	// comparisonPause is the shortest time between two comparisons that count. Requests that
-	// waited for a node's start arrive together, and all of them are late.
+	// comparisonPause is the minimum interval between two comparisons that count toward minComparisons. Requests that
+	// queued up during a node's start arrive together, and all carry an outdated time.
 	comparisonPause = maxDifference / 4
 )
 
-// difference is how far two clocks are apart. More than maxDifference counts only after minComparisons in a row have found it.
+// difference tracks the skew between two clocks. A skew above maxDifference is reported only after minComparisons
+// consecutive comparisons have found it.
 type difference struct {
 	by    time.Duration
 	found int
 	last  time.Time
 }
 
-// count adds a comparison, and logs the warning when it begins.
+// count records a measured skew of ms milliseconds. It logs a warning when the skew is first confirmed.
 func (d *difference) count(logger *slog.Logger, ms uint64, format string) {
 	by, before := time.Duration(ms)*time.Millisecond, d.found
 	if by.Abs() < maxDifference/2 {

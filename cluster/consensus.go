@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
-// consensus is this node's role in Raft: who leads, and whether this node has opened its term.
+// consensus tracks this node's role in Raft: which node leads, and whether this node has opened its term. A leader
+// opens its term by applying a first entry of that term.
 type consensus struct {
 	raft   *raft.Raft
 	writes *raftstore.Writes
@@ -29,10 +30,10 @@ type consensus struct {
 
 	// withdrawn is nil unless this node refuses requests because its disk hangs.
 	withdrawn atomic.Pointer[withdrawal]
-	// resignedTerm is the last term in which this node has resigned, and resigned signals a new one.
+	// resignedTerm is the last term in which this node gave up leadership. resigned signals each resignation.
 	resignedTerm atomic.Uint64
 	resigned     *wake.Signal
-	// mute ends this node's messages as the leader of a term.
+	// mute stops this node from sending further leader messages in a term.
 	mute func(term uint64)
 }
 
@@ -96,7 +97,7 @@ func (c *consensus) checkLog() error {
 		return err
 	}
 	if !c.writes.Failing() {
-		return nil // each read and each change asks this
+		return nil // fast path, because each read and each change calls checkLog
 	}
 	if id, _ := c.leader(); id != "" && c.hearsLeader() {
 		return nil

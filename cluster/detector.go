@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// fallbackFactor stretches the timers of raft and the leader's lease. They matter only if no takeover succeeds.
+// fallbackFactor multiplies Options.HeartbeatTimeout to give raft's own timeouts and leader lease. Those are only a
+// fallback for the case that the failure detector's takeover does not succeed.
 const fallbackFactor = 2
 
 // The reasons for which a follower considers its leader lost.
@@ -33,7 +34,7 @@ type failureDetector struct {
 		LeaderWithID() (raft.ServerAddress, raft.ServerID)
 		LastContact() time.Time
 	}
-	// nextChange signals a new leader or role, and streamEnded the end of an incoming Raft stream.
+	// nextChange signals a new leader or role. streamEnded signals that an incoming Raft stream was closed.
 	nextChange  func() <-chan struct{}
 	streamEnded <-chan struct{}
 	status      func(ctx context.Context, id, address string) (*StatusResponse, error)
@@ -99,7 +100,8 @@ func (d *failureDetector) awaitSuspicion(ctx context.Context, changed <-chan str
 // check calls the leader. It returns the reason if the leader is lost, and nil otherwise.
 func (d *failureDetector) check(ctx context.Context, id, address string) error {
 	began := time.Now()
-	// The leader gets half of the timeout in any case, because this node may be the one that has stalled.
+	// Always wait at least half of the timeout for a response, because this node may have stalled instead of the
+	// leader.
 	ctx, cancel := context.WithTimeout(ctx, max(d.timeout-d.overdue(id), d.timeout/2))
 	defer cancel()
 	for pauses := leaderPauses(); ctx.Err() == nil; {

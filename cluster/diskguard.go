@@ -22,7 +22,8 @@ import (
 type DiskWatch interface {
 	// Do carries out an access.
 	Do(a disk.Access, do func() error) error
-	// Overdue returns for each part of the files how long its oldest access has been waiting.
+	// Overdue returns how long the oldest pending access has been waiting, for each group of files, such as the Raft
+	// log.
 	Overdue() map[disk.Part]time.Duration
 }
 
@@ -34,17 +35,17 @@ const (
 	// An access counts as hung after hangHeartbeats heartbeat timeouts, but not before minHang.
 	hangHeartbeats = 6
 	minHang        = 2 * time.Second
-	// fasterBy is how much faster the disks of a majority must be before a node leaves its work to them.
-	// An election needs eight syncs, one after the other, and takes long on slow disks.
+	// fasterBy is the factor by which the disks of a quorum must be faster before this node withdraws in their favor.
+	// It is large because an election needs eight sequential syncs, which takes long on slow disks.
 	fasterBy = 16
 	// unknownSyncTime is assumed for a node of an older binary, which does not measure its disk.
 	unknownSyncTime = time.Second
-	// hopelessAfter is the length of a hang at which a node refuses requests even if the others can't do its work.
+	// hopelessAfter is how long a disk must hang before its node refuses requests even if no other nodes can take over.
 	hopelessAfter = 15 * time.Second
 )
 
-// diskGuard withdraws this node while its disk hangs: it gives up leadership, asks for no votes and refuses requests.
-// It does nothing that waits for the disk, except in runProbes. The section "A disk that hangs" of DESIGN.md has the reasons.
+// diskGuard withdraws this node while its disk hangs: the node gives up leadership, starts no elections and refuses
+// requests. Only runProbes may block on the disk. The section "A disk that hangs" of DESIGN.md has the reasons.
 type diskGuard struct {
 	self, dir string
 	hangAfter time.Duration
@@ -67,8 +68,8 @@ type diskGuard struct {
 	free disk.Gauge[int64]
 	// hang is nil while the disk works.
 	hang atomic.Pointer[hang]
-	// withdrawn is when this node withdrew; zero while it has not. replaced is set once the others could do its work
-	// during this hang. Only run uses them.
+	// withdrawn is when this node withdrew; zero if it is not withdrawn. replaced is set once a quorum with faster
+	// disks was found during the current hang. Only run uses these fields.
 	withdrawn time.Time
 	replaced  bool
 }
@@ -84,8 +85,8 @@ func (h hang) String() string {
 	return fmt.Sprintf("disk hangs: an access to the %s has taken %s", h.part, h.took.Round(time.Second))
 }
 
-// runProbes writes to the disk from time to time. Without that, an idle node would not know whether its disk works, and
-// all followers of a leader that hangs are idle.
+// runProbes writes to the disk periodically, so that even an idle node knows whether its disk works. This matters when
+// the leader's disk hangs, because all its followers are idle then.
 func (g *diskGuard) runProbes(ctx context.Context) {
 	probe := &disk.Probe{Folder: g.dir}
 	defer probe.Close()
@@ -118,8 +119,8 @@ func (g *diskGuard) waiting() (longest hang) {
 	return longest
 }
 
-// slowest returns the access that has been waiting longest, or the last probe if that took longer. So a disk does not
-// look good between two slow accesses.
+// slowest returns the access that has been waiting longest, or the last probe if that took longer. Including the probe
+// prevents a slow disk from appearing healthy between two accesses.
 func (g *diskGuard) slowest() hang {
 	h := g.waiting()
 	if probed := time.Duration(g.probed.Load()); probed > h.took {
@@ -211,8 +212,8 @@ func (g *diskGuard) check(ctx context.Context) {
 	}
 }
 
-// isHopeless reports whether the hang has lasted too long to be explained by a slow disk, given the time of the last
-// probe. The audit log does not count: all nodes may share its disk, and they serve reads without it.
+// isHopeless reports whether the hang has lasted too long to be explained by a slow disk, given the duration of the
+// last probe. It ignores the audit log: all nodes may share that log's disk, and they can serve reads without it.
 func (g *diskGuard) isHopeless() bool {
 	limit := max(hopelessAfter, g.hangAfter, fasterBy*time.Duration(g.probed.Load()))
 	for part, took := range g.watch.Overdue() {
@@ -223,7 +224,7 @@ func (g *diskGuard) isHopeless() bool {
 	return false
 }
 
-// askVoters returns the number of voters, and the status of the others among them.
+// askVoters returns the total number of voters, and the status of each voter except this node.
 func (g *diskGuard) askVoters(ctx context.Context) (voters int, others []memberStatus) {
 	servers, err := g.consensus.servers()
 	if err != nil {
@@ -238,7 +239,8 @@ func (g *diskGuard) askVoters(ctx context.Context) (voters int, others []memberS
 	})
 }
 
-// countFaster returns how many of the members could lead and have a sync time that is much shorter than own.
+// countFaster returns how many of the members could lead and sync fasterBy times faster than this node. own is this
+// node's sync time.
 func countFaster(members []memberStatus, own time.Duration) (n int) {
 	for _, m := range members {
 		takes := cmp.Or(time.Duration(m.status.GetDiskSyncMs())*time.Millisecond, unknownSyncTime)

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
-// divergenceDetector remembers each member's last known term and index, and which members have committed other entries
-// than this node.
+// divergenceDetector remembers each member's last known term and index. It also tracks the members whose committed
+// entries conflict with this node's.
 type divergenceDetector struct {
 	mu        sync.Mutex
 	marks     map[string]*LogMark // a mark is replaced, never modified
@@ -30,8 +30,8 @@ func (d *divergenceDetector) markOf(id string) *LogMark {
 	return d.marks[id]
 }
 
-// recordMark records the term and index of a member whose entries agree with this node's. Its mark goes back only after
-// a leader has admitted it again.
+// recordMark records the term and index of a member whose entries agree with this node's. The recorded values never
+// decrease, unless a leader has readmitted the member.
 func (d *divergenceDetector) recordMark(peer *Handshake) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -44,7 +44,8 @@ func (d *divergenceDetector) recordMark(peer *Handshake) {
 	d.marks[id] = &LogMark{Term: max(was.GetTerm(), now.GetTerm()), Index: max(was.GetIndex(), now.GetIndex())}
 }
 
-// recordConflict records that a member has committed another entry at an index. It reports whether the conflict is new.
+// recordConflict records that a member's committed entry at index conflicts with this node's log. It reports whether
+// the conflict is new.
 func (d *divergenceDetector) recordConflict(id string, index uint64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -65,7 +66,7 @@ func (d *divergenceDetector) keepOnly(servers []raft.Server) {
 	maps.DeleteFunc(d.conflicts, func(id string, _ uint64) bool { return isGone(id) })
 }
 
-// warnings returns a line for each member that has committed other entries than this node.
+// warnings returns a line for each member whose committed entries conflict with this node's.
 func (d *divergenceDetector) warnings() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -45,15 +45,17 @@ var (
 	ErrNoRaftFiles = errors.New("cluster: nothing to recover from")
 	// ErrRemoved is returned when the node is no longer a member of its cluster.
 	ErrRemoved = errors.New("cluster: this node was removed from the cluster")
-	// ErrSuperseded is returned with ErrUnavailable or ErrUnknown when the cluster has met its successor; see Node.Keep.
+	// ErrSuperseded is returned with ErrUnavailable or ErrUnknown once this cluster has learned that another cluster
+	// was restored or recovered from it; see Node.Keep.
 	ErrSuperseded = errors.New("this cluster takes no changes, because another one was restored or recovered from it")
 	// ErrRefused is returned when a change of the membership was refused; see Refusal.
 	ErrRefused = errors.New("cluster: refused")
-	// ErrDisk is returned when this node can't follow the cluster. Other nodes may be able to serve the request.
+	// ErrDisk is returned when this node's disk is full or too slow to replicate the log. Other nodes may be able to
+	// serve the request.
 	ErrDisk = errors.New("cluster: this node's disk is full or too slow")
 	// ErrDiskHangs is the ErrDisk of a node that refuses requests until its disk responds again.
 	ErrDiskHangs = fmt.Errorf("%w", ErrDisk)
-	// ErrNoSuchNode is returned when a named node is neither a member nor seen.
+	// ErrNoSuchNode is returned when a named node is neither a member nor visible in gossip.
 	ErrNoSuchNode = errors.New("cluster: no such node")
 	// ErrNotReady is returned when a node should get no requests now; see Node.Ready.
 	ErrNotReady = errors.New("cluster: not ready")

@@ -16,8 +16,8 @@ func (n *Node) Fingerprint() fsm.Fingerprint {
 	return f
 }
 
-// fingerprintAt returns the fingerprint of an applied entry and of a term, as far as this node knows them. Term is 0 if
-// the log lacks the entry.
+// fingerprintAt builds a fingerprint from the log entry at index and the hash of the first command of term. Unknown
+// fields are 0; for example, Term is 0 if the log lacks the entry.
 func (n *Node) fingerprintAt(index, term uint64) fsm.Fingerprint {
 	f := fsm.Fingerprint{Index: index}
 	if entries, err := n.Committed(index, 1, 0); err == nil && len(entries) == 1 {
@@ -30,8 +30,8 @@ func (n *Node) fingerprintAt(index, term uint64) fsm.Fingerprint {
 	return f
 }
 
-// HasApplied reports whether this node has applied an entry. If the log was cut, the spans of the terms decide. An entry
-// that is older than those counts as applied.
+// HasApplied reports whether this node has applied the entry that f identifies. If the entry was compacted away, f is
+// checked against the term history instead. An entry older than that history is assumed to be applied.
 func (n *Node) HasApplied(f fsm.Fingerprint) bool {
 	if applied, _ := n.machine.Applied(); f.Index > applied {
 		return false

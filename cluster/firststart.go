@@ -9,11 +9,13 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// gossipKeyNote is the note with the id of the configured gossip key at the last start outside a cluster.
+// gossipKeyNote names the note that stores the id of the configured gossip key. It is updated at each start until the
+// node joins a cluster.
 const gossipKeyNote = "configured-gossip-key"
 
-// followGossipKey discards the keyring if the configured key was changed before this node has joined a cluster. It is
-// not enough that the key differs from the keyring: a node that was reset keeps its rotated keys.
+// followGossipKey deletes the keyring file if this node is in no cluster yet and its configured key has changed since
+// the last start. Comparing the key with the keyring would be wrong: after a reset, the keyring may hold rotated keys
+// that the node still needs.
 func (n *Node) followGossipKey() error {
 	if len(n.opts.GossipKey) == 0 || n.consensus.inCluster() {
 		return nil
@@ -31,7 +33,7 @@ func (n *Node) followGossipKey() error {
 	return n.store.SetNote(gossipKeyNote, []byte(id))
 }
 
-// startedAlone returns a warning if this node is configured for several, but is the only member of its cluster.
+// startedAlone returns a warning if BootstrapExpect is 2 or more, but this node is the only member of its cluster.
 func (n *Node) startedAlone() string {
 	servers, err := n.consensus.servers()
 	if err != nil || len(servers) != 1 || n.opts.BootstrapExpect < 2 || n.joining.wasRecovered() {

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// handshakeInterval is how often a node compares itself with each member, and saves the result.
+// handshakeInterval is how often a node compares its committed entries with each member's, and saves the result.
 const handshakeInterval = 2 * time.Second
 
 const lostChangesWarning = "ACKNOWLEDGED CHANGES WERE LOST: another node has committed an entry that this one lacks; " + raftstore.LostChangesPage
@@ -42,7 +42,7 @@ type handshakes struct {
 	// stop stops this node permanently.
 	stop     func(error)
 	saveSoon chan<- struct{}
-	// roundSoon gets a message after a new conflict.
+	// roundSoon triggers an early round of handshakes after a new conflict.
 	roundSoon chan struct{}
 	logger    *slog.Logger
 }
@@ -70,20 +70,21 @@ func (h *handshakes) newHandshake(to string) *Handshake {
 		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.divergence.markOf(to), Readmitted: h.admission.readmitted.Load(),
 	}
 	if own.GetHasLog() {
-		// The term is read last, so each entry of the spans was committed in it or before.
+		// Read the term after the spans, so that all their entries were committed in this term or an earlier one.
 		own.Own = &LogMark{Index: applied, Term: r.CurrentTerm()}
 	}
 	return own
 }
 
-// exchange returns an error if this node and another one must not exchange Raft's messages. Nodes with a binary that is
-// too old for handshakes are accepted.
+// exchange performs a handshake with another node, and returns an error if the two must not exchange Raft messages.
+// Nodes with a binary that is too old for handshakes are accepted.
 func (h *handshakes) exchange(ctx context.Context, id, address string) error {
 	_, err := h.call(ctx, id, address, 0)
 	return err
 }
 
-// call makes one handshake. It returns an entry that the other node has committed and this one lacks; 0 if there is none.
+// call performs one handshake. It returns the index of an entry that the other node has committed and this node lacks;
+// 0 if there is none.
 func (h *handshakes) call(ctx context.Context, id, address string, lacks uint64) (uint64, error) {
 	if h.raft.Load() == nil {
 		return 0, errStarting
@@ -145,14 +146,15 @@ func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	return 0, nil
 }
 
-// predates reports whether node still has the log of the cluster from which the cluster of other was recovered. A
-// recovered cluster begins with a snapshot, so its members have no log without its id.
+// predates reports whether other belongs to a recovered cluster while node still has a log from before the recovery. A
+// log without a cluster id shows this, because a recovered cluster begins with a snapshot that contains its id.
 func predates(node, other *Handshake) bool {
 	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
 }
 
-// missingInLog returns an entry after known that a peer has committed, and that this node lacks although it leads;
-// 0 if there is none. A leader has all entries that were committed in its term or before.
+// missingInLog checks this leader's log, after the index known, against the entries that a peer has committed. It
+// returns the index of a missing or different entry; 0 if there is none or this node does not lead. Raft requires a
+// leader to have all entries that were committed in its term or before.
 func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) {
 	term := h.leadingTerm()
 	if term == 0 || term < peer.GetOwn().GetTerm() {
@@ -177,10 +179,10 @@ func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) 
 	return lacks
 }
 
-// checkOwnMark takes this node out of Raft if a peer remembers a higher term or index for it than it has now.
+// checkOwnMark marks this node as an old copy if its term or last index is lower than a peer has seen before.
 func (h *handshakes) checkOwnMark(peer *Handshake) {
 	r, was := h.raft.Load(), peer.GetRemembered()
-	applied, _ := h.termHistory.machine.Applied() // use the state machine's index: a snapshot reaches the state before raft counts it
+	applied, _ := h.termHistory.machine.Applied() // a snapshot updates this index before it updates raft's LastIndex
 	term, last := r.CurrentTerm(), max(applied, r.LastIndex())
 	if (term < was.GetTerm() || last < was.GetIndex()) && h.admission.markOldCopy() {
 		h.logger.Warn(oldCopyHint, "witness", peer.GetId(), "term", term, "had_term", was.GetTerm(), "last_index", last, "had_index", was.GetIndex())
@@ -188,8 +190,8 @@ func (h *handshakes) checkOwnMark(peer *Handshake) {
 	}
 }
 
-// run makes a handshake with each member at an interval. A leader stops the members whose committed entries it lacks,
-// after confirm has verified its leadership.
+// run performs a handshake with each member periodically. If this node leads and lacks an entry that a member has
+// committed, it verifies its leadership with confirm, and then orders that member to stop.
 func (h *handshakes) run(ctx context.Context, members func() ([]raft.Server, error), confirm func(context.Context) (uint64, error)) {
 	due := tick.After(handshakeInterval)
 	for {

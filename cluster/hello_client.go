@@ -18,8 +18,8 @@ type helloClient struct {
 	caller    *calls.Caller
 }
 
-// hello asks a node whether it belongs to a cluster, or to bootstrap one with this node. It fails if another node
-// responds at the address.
+// hello asks a node whether it belongs to a cluster. If founders are given, it also asks the node to agree to bootstrap
+// a cluster with them. It fails if a node with another id responds at the address.
 func (c *helloClient) hello(ctx context.Context, id, address string, founders ...*Founder) (*HelloResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
@@ -50,7 +50,7 @@ func (c *helloClient) locate(ctx context.Context, id string, addresses []string)
 // addTimeout bounds one request to be added.
 const addTimeout = 10 * time.Second
 
-// requestAdd asks the node at an address to have the leader add this node, or record its new address.
+// requestAdd asks the leader, through the node at address, to add this node or to record this node's new address.
 func (c *helloClient) requestAdd(ctx context.Context, address string) (commitIndex uint64, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()

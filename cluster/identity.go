@@ -27,8 +27,8 @@ type notes interface {
 	SetNote(name string, value []byte) error
 }
 
-// identity holds the id of this node's cluster. The id is part of the replicated state, whose latest changes a crash
-// can lose. So the node writes it beside its log before it uses it.
+// identity holds the id of this node's cluster. The id is part of the replicated state, but a crash can lose the
+// state's latest changes. So the node also persists the id as a note in the Raft log's database before using it.
 type identity struct {
 	machine interface {
 		applier
@@ -38,7 +38,7 @@ type identity struct {
 	notes  notes
 	logger *slog.Logger
 	known  atomic.Pointer[string]
-	// recovered is set if the cluster was recovered from a node of another one.
+	// recovered is set if this cluster was recovered from the data of an earlier cluster.
 	recovered atomic.Bool
 }
 
@@ -93,7 +93,7 @@ func (i *identity) inState() (string, error) {
 
 // committedID returns the cluster's id if the log shows that the entry with the id was committed, and "" otherwise. An
 // uncommitted entry could still be replaced by another leader. A leader has at most entriesInFlight uncommitted entries
-// with transactions, so one more entry in the same term means that the first was committed.
+// with transactions. So if a term has more entries with transactions than that, the first of them was committed.
 func committedID(log *raftstore.Log) (string, error) {
 	first, last, err := log.Bounds()
 	if err != nil || first != firstIndex {
@@ -181,8 +181,8 @@ func (i *identity) watch(ctx context.Context, learned func()) {
 	}
 }
 
-// create gives a new cluster its id. The precondition makes this happen once, however many leaders try.
-// No node is ready without the id, so a leader tries until it succeeds.
+// create proposes an id for a new cluster. The transaction's precondition lets only one id be stored, however many
+// leaders try. No node is ready without the id, so a leader retries until it succeeds.
 func (i *identity) create(ctx context.Context, leads func() bool, nowMs func() uint64, propose proposeFunc) {
 	pauses := backoff.Pauses{First: 100 * time.Millisecond, Longest: 5 * time.Second}
 	for i.clusterID() == "" && leads() {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// clusterNode is a node that a new node sees and that belongs to a cluster.
+// clusterNode is a member of an existing cluster that a new node has found by gossip.
 type clusterNode struct {
 	member gossip.Member
 	hello  *HelloResponse
@@ -21,9 +21,9 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	var ids []string
 	for _, s := range seen {
 		if s.hello.GetOnlyFounded() {
-			// The cluster never had a leader, so no vote or entry of it can be forgotten. If it was recovered, it has
-			// an id, which keeps nodes of the old cluster from treating this node as an old copy, and from getting its
-			// vote.
+			// The cluster never had a leader, so this node can't have forgotten any of its votes or entries. If the
+			// cluster was recovered, adopt its id now. Nodes of the old cluster then can neither mark this node as an
+			// old copy nor win its vote.
 			if id := s.hello.GetClusterId(); id != "" && j.clusterID() == "" {
 				j.adoptRecovered(id)
 				j.gossip.Refresh()

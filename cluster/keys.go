@@ -16,20 +16,21 @@ import (
 // keyringTimeout bounds a request about gossip keys to one node.
 const keyringTimeout = 5 * time.Second
 
-// GossipKeys are the gossip keys of one node.
+// GossipKeys lists the ids of one node's gossip keys.
 type GossipKeys struct {
 	Node string
-	// IDs are the ids of its keys. It encrypts with the first one. There are none if it
+	// IDs are the ids of the node's keys, beginning with the key that it encrypts with. The list is empty if the node
 	// gossips without encryption.
 	IDs []string
-	// Error is why the node did not make the change, or did not respond; "" if it did.
+	// Error is why the node did not make the change or did not respond; "" on success.
 	Error string
 }
 
 // KeyRotation changes the gossip keys on all nodes. Its methods can be called on any
 // node: the leader makes the change. Each call can be repeated.
 //
-// They return a *Refusal, and change nothing, if a node does not respond: it could no longer gossip with the others.
+// If any node does not respond, a change is refused with a *Refusal, because a node that missed the change could no
+// longer gossip with the others.
 type KeyRotation struct {
 	clusterIdentity
 	self      string
@@ -47,27 +48,27 @@ type KeyRotation struct {
 	changing sync.Mutex // on the leader: one change at a time
 }
 
-// Keyring returns the gossip keys of every node. It needs no leader.
+// Keyring returns the ids of every node's gossip keys. It needs no leader.
 func (r *KeyRotation) Keyring(ctx context.Context) []GossipKeys {
 	return r.askAll(ctx, &KeyringRequest{Operation: KeyringRequest_OPERATION_LIST})
 }
 
-// InstallGossipKey gives every node a key to decrypt with.
+// InstallGossipKey adds a key to every node's keyring. Nodes only decrypt with it until UseGossipKey is called.
 func (r *KeyRotation) InstallGossipKey(ctx context.Context, key []byte) ([]GossipKeys, error) {
 	return r.request(ctx, &KeyringRequest{Operation: KeyringRequest_OPERATION_INSTALL, Key: key, KeyId: GossipKeyID(key)})
 }
 
-// UseGossipKey has every node encrypt with a key that all of them have.
+// UseGossipKey makes every node encrypt with the given key. The key must already be installed on all nodes.
 func (r *KeyRotation) UseGossipKey(ctx context.Context, id string) ([]GossipKeys, error) {
 	return r.request(ctx, &KeyringRequest{Operation: KeyringRequest_OPERATION_USE, KeyId: id})
 }
 
-// RemoveGossipKey removes a key that no node encrypts with from every node.
+// RemoveGossipKey removes a key from every node's keyring. It refuses if a node still encrypts with that key.
 func (r *KeyRotation) RemoveGossipKey(ctx context.Context, id string) ([]GossipKeys, error) {
 	return r.request(ctx, &KeyringRequest{Operation: KeyringRequest_OPERATION_REMOVE, KeyId: id})
 }
 
-// request has the leader make a change on all nodes, and retries until the context ends.
+// request asks the leader to change the keyring of all nodes, and retries until the context ends.
 func (r *KeyRotation) request(ctx context.Context, req *KeyringRequest) ([]GossipKeys, error) {
 	req.Everywhere = true
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
@@ -140,8 +141,8 @@ func operationName(req *KeyringRequest) string {
 	return "list"
 }
 
-// changeAll makes a change on all nodes, on the leader. It asks every node for its keys
-// first, and refuses a change that would cut a node off.
+// changeAll runs on the leader and changes the keyring of all nodes. It first collects every node's key ids, and
+// refuses a change that would exclude a node from gossip.
 func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*KeyringResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
@@ -153,8 +154,8 @@ func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*Keyr
 	term := r.consensus.openedTerm()
 	if err := checkKeyChange(req, r.Keyring(ctx)); err != nil {
 		if !r.consensus.leads() || r.consensus.openedTerm() != term {
-			// A leader that is cut off gets no responses and refuses for that reason, just before it loses leadership.
-			// So the next leader has to decide.
+			// The refusal may only mean that this node was partitioned and could not reach the others. It has lost
+			// leadership since, so let the next leader decide.
 			return &KeyringResponse{NotLeader: true}, nil
 		}
 		return &KeyringResponse{Refused: err.Error()}, nil
@@ -191,8 +192,8 @@ func checkKeyChange(req *KeyringRequest, now []GossipKeys) error {
 	return nil
 }
 
-// askAll sends a request to the members and to all other nodes that gossip sees, since
-// a change would cut those off as well.
+// askAll sends a request to the members and to all other nodes that gossip sees. Nonmembers are included because they
+// could no longer gossip if they missed a key change.
 func (r *KeyRotation) askAll(ctx context.Context, req *KeyringRequest) []GossipKeys {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
-// leaderlessAdvice returns the next step for a cluster without a leader; "" if no member with data responds.
+// leaderlessAdvice returns the operator's next step for a cluster without a leader; "" if no member with data responds.
 func leaderlessAdvice(members []memberStatus) string {
 	var silent []string
 	var withData []memberStatus
@@ -31,7 +31,8 @@ func leaderlessAdvice(members []memberStatus) string {
 	if len(withData) == 0 {
 		return ""
 	}
-	// Such nodes vote for each other, but take no entries from each other. The newest log may be on the side that has lost changes.
+	// Nodes with conflicting committed entries vote for each other, but refuse each other's entries. Don't recommend a
+	// recovery from the newest log, because that log may be the one that has lost changes.
 	if slices.ContainsFunc(members, func(m memberStatus) bool { return m.status.GetLacksCommitted() }) {
 		return "a leader needs a quorum with the same history, and the nodes have different ones: start all nodes; if that gives no leader, " +
 			raftstore.LostChangesPage

@@ -18,7 +18,7 @@ import (
 // leaderLog writes entries to the log while this node leads.
 type leaderLog struct {
 	self string
-	// enqueueTimeout bounds the wait for raft to take an entry.
+	// enqueueTimeout bounds the wait for raft to enqueue an entry.
 	enqueueTimeout time.Duration
 	raft           interface {
 		Apply(data []byte, timeout time.Duration) raft.ApplyFuture
@@ -40,7 +40,7 @@ type leaderLog struct {
 	proposed   func(took time.Duration) // see Events
 	logger     *slog.Logger
 
-	// entries and transactions are how many this node has written.
+	// entries and transactions count the log entries and the transactions that this node has written as leader.
 	entries, transactions atomic.Uint64
 }
 
@@ -81,8 +81,8 @@ func (l *leaderLog) openTerms(ctx context.Context, findTime func(context.Context
 	}
 }
 
-// open writes a command in the new term. It does not use raft's barrier, because that
-// never reaches the state machine, so nothing could wait until it is applied.
+// open writes the first command of the new term, and reports whether it succeeded. Raft's barrier would not do: it
+// never reaches the state machine, so readers could not wait for its index to be applied.
 func (l *leaderLog) open() bool {
 	term := l.consensus.term()
 	if err := l.write(&command.Command{Kind: &command.Command_OpenTerm{OpenTerm: &command.OpenTerm{LeaderId: l.self}}}); err != nil {
@@ -94,7 +94,7 @@ func (l *leaderLog) open() bool {
 	if l.consensus.term() != term {
 		return false
 	}
-	l.succession.successor() // the state is current now, and may name a successor
+	l.succession.successor() // check the now current state for a successor cluster
 	l.consensus.markOpen(term)
 	l.logger.Info("this node leads", "term", term)
 	return true
@@ -186,7 +186,7 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	for i, p := range batch {
 		r := results[i]
 		if isAboutNodes(p.tx) {
-			l.succession.successor() // another node may have recorded a successor
+			l.succession.successor() // this transaction may have recorded a successor cluster
 		}
 		if p.requestID != "" {
 			l.logger.Debug("transaction decided", "request_id", p.requestID, "outcome", r.Outcome, "index", r.Index)
@@ -198,8 +198,8 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	}
 }
 
-// proposalStatusOf returns the status of an entry for which raft's Apply returned an error. Only these three errors
-// mean that it is in no log; lost leadership does not.
+// proposalStatusOf returns the status of an entry for which raft's Apply returned an error. Only the three errors below
+// guarantee that the entry was never appended. After any other, such as lost leadership, the outcome is unknown.
 func proposalStatusOf(err error) ProposalResult_Status {
 	for _, definite := range []error{raft.ErrNotLeader, raft.ErrLeadershipTransferInProgress, raft.ErrEnqueueTimeout} {
 		if errors.Is(err, definite) {

@@ -35,7 +35,7 @@ type Machine interface {
 	ChecksumAt(index uint64) (sum [16]byte, term uint64, ok bool)
 	// VerifyDisk reads the whole state from disk and compares it with its checksum.
 	VerifyDisk(ctx context.Context) (sum [16]byte, index uint64, err error)
-	// Flush makes everything durable that is applied.
+	// Flush makes all applied entries durable.
 	Flush() error
 	// NeedsRestore reports whether the state must be restored from the snapshot with this
 	// index before more of the log can be applied.
@@ -68,8 +68,8 @@ func newestCommand(m versioned) uint32 {
 	return newest
 }
 
-// watchedMachine is the state machine that raft gets. Before it applies a batch, it
-// announces the commit to the followers, so that they apply the batch at the same time.
+// watchedMachine wraps the state machine for raft. Before it applies a batch, it sends the commit index to the
+// followers, so that they apply the batch at the same time.
 type watchedMachine struct {
 	Machine
 	log *raftstore.Log
@@ -114,7 +114,8 @@ func (m *watchedMachine) Restore(snapshot io.ReadCloser) error {
 // Snapshot implements raft.FSM.
 func (m *watchedMachine) Snapshot() (raft.FSMSnapshot, error) {
 	if m.catchUp.redelivers() {
-		// Raft would give the snapshot an earlier index than the state has. A node that gets it would be ahead of its log.
+		// Raft is still replaying entries that the state already contains, and would label the snapshot with too low an
+		// index. A node that installed the snapshot would have a state that is ahead of its log.
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 	snapshot, err := m.Machine.Snapshot()

@@ -14,13 +14,13 @@ type memberVersion struct {
 	id string
 	// newest is the newest command version that it applies; 0 if that is unknown.
 	newest uint32
-	// manual is set if the member runs with Options.ManualUpgrade, and down if it does not respond.
+	// manual is set if the member runs with Options.ManualUpgrade. down is set if the member does not respond.
 	manual, down bool
 }
 
-// advertisedVersions returns the command versions for this node's status and gossip. A node with ManualUpgrade offers
-// only the first one, because that also keeps a leader of an older release from raising the version. Its real version
-// is returned as held.
+// advertisedVersions returns the command versions that this node publishes in its status and in gossip. A node with
+// ManualUpgrade offers only command.FirstVersion, which blocks the upgrade even if the leader runs an older release.
+// held is then the newest version that the node really supports.
 func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 	if manual {
 		return command.FirstVersion, newestCommand(machine)
@@ -33,8 +33,8 @@ func memberVersionFrom(id string, offered, held uint32) memberVersion {
 	return memberVersion{id: id, newest: orFirstVersion(max(offered, held)), manual: held > 0}
 }
 
-// memberVersions returns the versions of all members, voters or not. It asks the members, because one may run an older
-// binary than it last gossiped. For a member that is down, its last gossip counts.
+// memberVersions returns the versions of all members, voters or not. It asks each member directly, because the member
+// may have been downgraded since it last gossiped. For a member that is down, it uses the last gossiped version.
 func (u *upgrades) memberVersions(ctx context.Context) ([]memberVersion, error) {
 	servers, err := u.consensus.servers()
 	if err != nil {
@@ -56,8 +56,8 @@ func (u *upgrades) memberVersions(ctx context.Context) ([]memberVersion, error) 
 	return out, nil
 }
 
-// versionRule returns the command version for a cluster whose members have these versions, or why it stays at the one
-// in use.
+// versionRule chooses the cluster's command version from the versions that its members support. An error explains why
+// the version can't be raised.
 type versionRule func(versions []memberVersion, inUse uint32) (uint32, error)
 
 // commonVersion is the rule for a new cluster: the newest version that every member applies.
@@ -75,7 +75,8 @@ func commonVersion(versions []memberVersion, inUse uint32) (to uint32, _ error) 
 	return to, nil
 }
 
-// automaticVersion is the rule without an operator: the common version, unless a member has ManualUpgrade.
+// automaticVersion is the versionRule for automatic upgrades. It returns commonVersion, but refuses if a member has
+// ManualUpgrade.
 func automaticVersion(versions []memberVersion, inUse uint32) (uint32, error) {
 	to, err := commonVersion(versions, inUse)
 	var manual []string
@@ -91,7 +92,8 @@ func automaticVersion(versions []memberVersion, inUse uint32) (uint32, error) {
 		"until then the nodes can go back to the older version", strings.Join(manual, ", "))
 }
 
-// finalVersion is the rule for an operator: the newest version of any member, which all must confirm.
+// finalVersion is the versionRule for FinishUpgrade. It chooses the newest version that any member supports, and
+// refuses to raise the version unless all members respond and support it.
 func finalVersion(versions []memberVersion, inUse uint32) (uint32, error) {
 	to := inUse
 	for _, p := range versions {

@@ -21,9 +21,9 @@ const (
 	memberCheckTimeout = 2 * time.Second
 )
 
-// memberCheck finds out whether this node was removed from its cluster. It informs the leader
-// if its address has changed, or if it is an old copy. A node that was removed while it was
-// down has a log in which it is a member, and gets no message about the removal.
+// memberCheck finds out whether this node was removed from its cluster. A node that was removed while it was down is
+// never notified, and its log still lists it as a member. memberCheck also informs the leader if this node's address
+// has changed, or if this node was started from an old copy of its data.
 type memberCheck struct {
 	self, advertise string
 	life            *lifetime
@@ -43,9 +43,9 @@ type memberCheck struct {
 	otherAddresses func() []string
 	requestAdd     func(ctx context.Context, address string) (commitIndex uint64, _ error)
 	change         func(context.Context, *MembershipRequest) *MembershipResponse
-	// confirm has a quorum confirm that this node leads, and returns a read index.
+	// confirm verifies with a quorum that this node leads, and returns a read index.
 	confirm func(context.Context) (uint64, error)
-	// spans returns the entries that this node has applied, and stop stops it permanently.
+	// spans returns the index ranges, by term, that this node has applied. stop stops this node permanently.
 	spans  func() []*TermSpan
 	stop   func(error)
 	logger *slog.Logger
@@ -85,8 +85,8 @@ func (m *memberCheck) run(ctx context.Context) {
 	}
 }
 
-// maybeRemoved reports whether this node has a reason to ask: it does not hear from a
-// leader, or it is not in the newest configuration that it has.
+// maybeRemoved reports whether this node may have been removed: it does not hear from a leader, or it is missing from
+// its own newest configuration.
 func (m *memberCheck) maybeRemoved() bool {
 	if m.consensus.isLeader() {
 		return false
@@ -125,7 +125,8 @@ func (m *memberCheck) askLeader(ctx context.Context) *MemberCheckResponse {
 	return nil
 }
 
-// giveUpVote asks the leader to make this node, an old copy, a nonvoter. The autopilot promotes it when it has caught up.
+// giveUpVote asks the leader to demote this node, which was started from an old copy of its data. The autopilot
+// promotes the node again when it has caught up.
 func (m *memberCheck) giveUpVote(ctx context.Context) {
 	index, err := m.askLeaderToAdd(ctx)
 	if err == nil {
@@ -138,7 +139,8 @@ func (m *memberCheck) giveUpVote(ctx context.Context) {
 	m.logger.Info("old copy admitted as a nonvoter; it gets its vote back when it has caught up")
 }
 
-// askLeaderToAdd sends a request to be added to other nodes, until the leader grants or refuses it.
+// askLeaderToAdd asks the leader to add this node. It sends the request through one node after another, until the
+// leader grants or refuses it.
 func (m *memberCheck) askLeaderToAdd(ctx context.Context) (commitIndex uint64, err error) {
 	err = errors.New("no other node is known")
 	for _, address := range m.otherAddresses() {
@@ -180,7 +182,8 @@ func (m *memberCheck) handleMember(ctx context.Context, req *MemberCheckRequest)
 	if _, in := find(servers, req.GetId()); in {
 		return &MemberCheckResponse{Certain: true, Member: true}, nil
 	}
-	// Handshakes compare only members. This leader has applied all that was committed before the node asked.
+	// Check the nonmember for lost entries here, because handshakes cover only members. This leader has applied every
+	// entry that was committed before the request, so the other node must not be ahead of it.
 	ours := m.spans()
 	lacks := contradiction(ours, req.GetSpans())
 	if last := lastOf(req.GetSpans()); lacks == 0 && last > lastOf(ours) {

@@ -31,7 +31,7 @@ type Membership struct {
 	// commitIndex returns the commit index, which becomes the minVoteIndex of a newly admitted node.
 	commitIndex func() uint64
 
-	// Join needs these. notJoined returns why this node is in no cluster yet.
+	// The fields below are used by Join. notJoined returns why this node is in no cluster yet.
 	gossip        *gossip.Gossip // nil without gossip
 	configuration *configuration
 	notJoined     func() string
@@ -43,18 +43,18 @@ func (m *Membership) Remove(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_REMOVE, Id: id})
 }
 
-// Promote gives a nonvoter a vote.
+// Promote makes a nonvoter a voter.
 func (m *Membership) Promote(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_PROMOTE, Id: id})
 }
 
-// Demote makes a voter a nonvoter. The node keeps the log and serves reads. Only Promote gives it a vote again.
+// Demote makes a voter a nonvoter. The node still replicates the log and serves reads. It remains a nonvoter until
+// Promote is called.
 func (m *Membership) Demote(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_DEMOTE, Id: id})
 }
 
-// Transfer hands leadership to another voter. If id is empty, that is the first
-// voter that has the whole log.
+// Transfer hands leadership to the voter id. If id is empty, it picks the first voter that has the whole log.
 func (m *Membership) Transfer(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_TRANSFER, Id: id})
 }
@@ -81,7 +81,7 @@ func (r *Refusal) Unwrap() error { return ErrRefused }
 
 func refuse(format string, args ...any) error { return &Refusal{fmt.Sprintf(format, args...)} }
 
-// request has the leader make a change, and retries until the context ends.
+// request sends a membership change to the leader, and retries until the context ends.
 func (m *Membership) request(ctx context.Context, req *MembershipRequest) error {
 	if err := m.life.checkRemoved(); err != nil {
 		return err
@@ -90,8 +90,8 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 	defer cancel()
 	pauses := leaderPauses()
 	maybeMade := false
-	// formerLeader was asked to hand over to any node. It may have done so, or have lost leadership
-	// before. The next leader must not get the same request, or it might hand leadership back.
+	// formerLeader is the node that was asked to transfer leadership to any other voter. Once a different node leads,
+	// for any reason, the request is done. A retry on the new leader might transfer leadership back.
 	formerLeader := ""
 	toAnyNode := req.GetKind() == MembershipRequest_KIND_TRANSFER && req.GetId() == ""
 	for {
@@ -144,9 +144,9 @@ func (m *Membership) requestOnce(ctx context.Context, req *MembershipRequest) (a
 	return id, resp, m.caller.Call(ctx, address, pathMembership, req, resp)
 }
 
-// handleMembership makes a change that another node requests. A node that is not in
-// the cluster yet knows no leader, so its request to join is passed on once. All
-// other nodes find the next leader themselves.
+// handleMembership makes a change that another node requests. A follower forwards a request to join, at most once,
+// because the joining node does not know the leader yet. Other requests are not forwarded: their senders find the
+// leader themselves.
 func (m *Membership) handleMembership(ctx context.Context, req *MembershipRequest) (*MembershipResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
@@ -190,9 +190,9 @@ func outcome(err error) *MembershipResponse {
 	return unknown(err)
 }
 
-// Join has this running node join the cluster that it finds at gossip addresses, and returns when the node is a member.
-// It is not an error if it is one already. A node that has the state of another cluster is refused, because it would
-// lose its data.
+// Join makes this running node join the cluster at the given gossip addresses, and returns when the node is a member.
+// It succeeds if the node is a member already. A node that has the state of another cluster is refused, because it
+// would lose its data.
 func (m *Membership) Join(ctx context.Context, addresses []string) error {
 	if m.gossip == nil {
 		return refuse("this node has no gossip address, so it can't find others: set --gossip-listen")

@@ -17,7 +17,8 @@ const (
 	divergenceNote  = "witness"
 )
 
-// memory keeps the results of handshakes on disk. No commit waits for it, because a lost result causes no false alarm.
+// memory persists the results of handshakes in the background. Commits don't wait for these writes, because losing a
+// result can't cause a false alarm.
 type memory struct {
 	notes       notes
 	termHistory *termHistory
@@ -28,7 +29,7 @@ type memory struct {
 	saveSoon <-chan struct{}
 	logger   *slog.Logger
 
-	// saved are the notes on disk.
+	// saved holds the content of each note as it is on disk, by name.
 	saved map[string][]byte
 }
 
@@ -52,7 +53,7 @@ func (m *memory) load() error {
 	return nil
 }
 
-// run saves at an interval, and when asked.
+// run saves the notes periodically, and whenever saveSoon is signaled.
 func (m *memory) run(ctx context.Context) {
 	due := tick.After(handshakeInterval)
 	for {
@@ -71,7 +72,8 @@ func (m *memory) run(ctx context.Context) {
 func (m *memory) save() {
 	spans := m.termHistory.list()
 	if n := len(spans); n > 0 {
-		// Omit the end of the last term, which the state has anyway. The note then changes only when the term does.
+		// Omit the last index of the newest term, which the state machine stores anyway. The note then needs rewriting
+		// only when the term changes.
 		last := proto.CloneOf(spans[n-1])
 		last.Last = max(last.GetFirst(), last.GetOpenedAt())
 		spans[n-1] = last

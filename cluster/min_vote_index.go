@@ -10,9 +10,9 @@ const minVoteIndexNote = "floor"
 
 var errBelowMinVoteIndex = errors.New("this node has not caught up since a leader let it in, and the caller has not applied that change")
 
-// minVoteIndex protects a node that may have forgotten entries from nodes that still take it for a voter. It is the
-// leader's commit index at the time when the node was admitted as a nonvoter. The section "Nodes without their data" of
-// DESIGN.md has the reasons.
+// minVoteIndex prevents a node that may have forgotten entries from voting for peers whose outdated configuration still
+// lists it as a voter. It holds the leader's commit index at the time when the node was admitted as a nonvoter. The
+// section "Nodes without their data" of DESIGN.md has the reasons.
 type minVoteIndex struct {
 	notes notes
 	mark  atomic.Pointer[minVotePosition]

@@ -24,8 +24,8 @@ import (
 // once.
 const maxAppendEntries = 64
 
-// Node is one member of the cluster. It makes, starts and stops its parts. Membership, Verifier and KeyRotation have
-// the methods for operators.
+// Node is one member of the cluster. It creates, starts and stops its components. The embedded Membership, Verifier and
+// KeyRotation provide the methods for operators.
 type Node struct {
 	clusterIdentity
 	*Membership
@@ -167,8 +167,8 @@ func (n *Node) halt(err error) {
 	})
 }
 
-// stopForGood stops this node because its state must not be used, and keeps it from
-// starting again with that state.
+// stopForGood stops this node because its state must not be used. It also writes a marker file that blocks a restart
+// with that state.
 func (n *Node) stopForGood(reason error) {
 	if err := raftstore.MarkStopped(n.opts.Dir, reason); err != nil {
 		// The node stops anyway. If it is restarted, the problem is detected again.
@@ -177,14 +177,15 @@ func (n *Node) stopForGood(reason error) {
 	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.StoppedHint(reason)))
 }
 
-// stopForLoss stops this node because its leader lacks committed entries. Raft ends at once, so that no read gets an
-// index of the other history.
+// stopForLoss stops this node because its leader lacks committed entries. It shuts raft down at once, so that no read
+// uses a read index from the leader's conflicting log.
 func (n *Node) stopForLoss(reason error) {
 	n.stopForGood(reason)
 	wake.One(n.lost)
 }
 
-// endAfterLoss ends raft after stopForLoss, which raft's own goroutine may call.
+// endAfterLoss waits for stopForLoss and then shuts raft down. stopForLoss can't do this itself, because it may run on
+// raft's own goroutine.
 func (n *Node) endAfterLoss(ctx context.Context) {
 	select {
 	case <-n.lost:
@@ -195,5 +196,5 @@ func (n *Node) endAfterLoss(ctx context.Context) {
 	}
 }
 
-// Snapshot takes a snapshot now and cuts the log.
+// Snapshot takes a snapshot now and compacts the log.
 func (n *Node) Snapshot() error { return n.compaction.snapshot() }

@@ -47,18 +47,18 @@ type Options struct {
 	// GossipKey encrypts gossip: 16, 24 or 32 bytes. It is ignored if KeyringFile has
 	// keys. Default: no encryption.
 	GossipKey []byte
-	// KeyringFile keeps the gossip keys, which can change while the node runs. Default:
-	// they are not kept.
+	// KeyringFile stores the gossip keys, which can change while the node runs. Default: the keys are not persisted.
 	KeyringFile string
 	// Join are gossip addresses of other nodes. This node's own may be among them.
 	Join []string
 	// BootstrapExpect is how many new nodes bootstrap the cluster. With NeverBootstrap, this
 	// node only joins an existing cluster. Default: 1.
 	BootstrapExpect int
-	// Nonvoter keeps the node without a vote until an operator promotes it. It has the
-	// whole state and serves reads. It does not bootstrap a cluster.
+	// Nonvoter makes the node remain a nonvoter until an operator promotes it. It replicates the whole state and serves
+	// reads. It does not bootstrap a cluster.
 	Nonvoter bool
-	// Host names the machine that runs the node. Voters with the same name fail together. Default: unknown.
+	// Host names the machine that runs the node. Voters with the same Host are assumed to fail together. Default:
+	// unknown.
 	Host string
 	// ClusterName separates clusters that share a network. Default: none.
 	ClusterName string
@@ -72,16 +72,16 @@ type Options struct {
 	// CommitTimeout is how often an idle leader looks for entries or a commit index that a follower lacks. It
 	// limits the speed of catching up. Default: 50 ms.
 	CommitTimeout time.Duration
-	// SnapshotThreshold is the number of entries after which a snapshot is taken and the log is cut. Snapshots are only
-	// needed for cutting the log, because the state machine is durable. Default: 32768.
+	// SnapshotThreshold is the number of entries after which a snapshot is taken and the log is compacted. Snapshots
+	// are only needed for log compaction, because the state machine is durable. Default: 32768.
 	SnapshotThreshold uint64
 	// SnapshotInterval is how often the threshold is checked. Default: 2 min.
 	SnapshotInterval time.Duration
-	// TrailingLogs is how many entries remain after a cut, so that a restarted node can
-	// catch up from the log. Default: 65536.
+	// TrailingLogs is how many entries remain after log compaction, so that a restarted node can catch up from the log.
+	// Default: 65536.
 	TrailingLogs uint64
-	// LogBytes is the size that the log stays below. A snapshot is taken and the log is cut to half
-	// of that if necessary. Default: 1 GiB.
+	// LogBytes limits the size of the log. To enforce the limit, a snapshot is taken and the log is compacted to half
+	// of LogBytes. Default: 1 GiB.
 	LogBytes int64
 
 	// StatusInterval is how often a leader asks all members for their status. Default: 1 s.
@@ -89,8 +89,8 @@ type Options struct {
 	// StabilizeAfter is how long a new member must have been healthy without a break before
 	// the autopilot promotes it. Default: 10 s, enough to notice an unstable node.
 	StabilizeAfter time.Duration
-	// RemoveDeadAfter is how long a voter must have been down before the leader removes it.
-	// Default: 0, never: that is an operator's decision.
+	// RemoveDeadAfter is how long a voter must have been down before the leader removes it. Default: 0, which leaves
+	// removals to the operator.
 	RemoveDeadAfter time.Duration
 	// ManualUpgrade keeps the cluster at its command version until FinishUpgrade, as long as this node is a member.
 	// Default: the leader raises the version as soon as all members can apply it.
@@ -103,23 +103,23 @@ type Options struct {
 	QueueLength int
 	// QueueBytes bounds the total size of these proposals. Default: 64 MiB.
 	QueueBytes int
-	// ReadyLag is how many entries a started node may be behind when it becomes ready, and a
-	// nonvoter when it gets a vote. Default: 1024.
+	// ReadyLag is how many entries a starting node may be behind the leader and still become ready. The same limit
+	// applies to the promotion of a nonvoter. Default: 1024.
 	ReadyLag uint64
-	// ReadyDelay is how long a ready node may lack an entry that the leader has committed. If its
-	// disk is slow, a read waits no longer than that for an entry. Default: 2 s.
+	// ReadyDelay is how long a node may lack a committed entry before it stops being ready. On a node with a slow disk,
+	// it also limits how long a read waits for an entry. Default: 2 s.
 	ReadyDelay time.Duration
 
 	// VerifyInterval is how often the leader compares the states of all members. A comparison
 	// is one small call to each member. Default: never.
 	VerifyInterval time.Duration
 
-	// Disk watches the writes to the Raft log. The node gives up its role while one of its accesses hangs, so the
-	// server also registers the accesses to its other files here. Default: a new disk.Watch.
+	// Disk monitors the writes to the Raft log. The server also registers the accesses to its other files here, because
+	// the node withdraws from service while a monitored access hangs. Default: a new disk.Watch.
 	Disk DiskWatch
 	// Logger receives the log. Default: slog.Default().
 	Logger *slog.Logger
-	// Tracer traces the calls of other nodes for traced requests. Default: none.
+	// Tracer records spans for incoming node-to-node calls that belong to a traced request. Default: none.
 	Tracer *trace.Tracer
 	// Events are callbacks for metrics and tests.
 	Events Events
@@ -136,7 +136,8 @@ type Options struct {
 	// Wall reads this machine's clock, which may be wrong. Default: time.Now.
 	Wall func() time.Time
 	// LeapAfter is how long the clocks of most voters must stay ahead after a jump before replicated time follows them.
-	// Default 10 min: a time server corrects a machine that has started with a wrong clock much sooner.
+	// Default: 10 min, which is much longer than a time server needs to correct a machine that booted with a wrong
+	// clock.
 	LeapAfter time.Duration
 }
 

@@ -40,7 +40,7 @@ type Overview struct {
 	FailureTolerance int
 	// Successor is the id of the cluster that has superseded this one, which then refuses changes; "" if there is none.
 	Successor string
-	// Problems are those of the quorum and the members, and Warnings their messages.
+	// Problems lists the health problems of the quorum and the members. Warnings holds the messages of these problems.
 	Problems []health.Problem
 	Warnings []string
 	Members  []MemberInfo
@@ -53,7 +53,7 @@ type MemberInfo struct {
 	Health, Reason        string
 	HTTP, Cluster, Gossip string
 	Version               string
-	// AppliedIndex is 0 if it is unknown. Lag is how many committed entries it lacks.
+	// AppliedIndex is 0 if it is unknown. Lag is how many committed entries the member has not applied.
 	AppliedIndex, Lag uint64
 	// DiskFreeBytes is the space that is left for the node's data; 0 if unknown.
 	DiskFreeBytes uint64
@@ -84,7 +84,8 @@ func (n *Node) bestOverview(ctx context.Context) (Overview, error) {
 		return o, nil
 	}
 	o, members := n.overview(ctx)
-	// This node does not know a leader that can't call it, but it may still be able to call that leader.
+	// If the leader can't connect to this node, this node knows no leader. Calls in the other direction may still work,
+	// so try each member that claims to lead.
 	for _, m := range members {
 		if o.Leader == "" && m.status.GetState() == raft.Leader.String() {
 			if o, ok := n.overviewOf(ctx, string(m.server.ID), string(m.server.Address)); ok {
@@ -228,8 +229,8 @@ func (n *Node) memberInfo(s memberStatus, leader string, commit uint64) MemberIn
 	return m
 }
 
-// lastContact returns how long ago the leader heard from a member. Without a leader, it
-// is how long ago the member heard from its last one.
+// lastContact returns how long ago the leader heard from a member. If there is no leader, it returns how long ago the
+// member heard from its previous leader.
 func (n *Node) lastContact(s memberStatus, leader string) *time.Duration {
 	var ago time.Duration
 	switch {

@@ -26,7 +26,8 @@ func newNode(opts *Options, machine Machine) *Node {
 	return n
 }
 
-// makeHandshakes makes the handshakes and loads their notes. Raft needs them for its first stream.
+// makeHandshakes creates the handshake component and loads its persisted results. It must run before raft opens its
+// first stream.
 func (n *Node) makeHandshakes() error {
 	saveSoon := make(chan struct{}, 1)
 	terms, members := &termHistory{machine: n.machine, saveSoon: saveSoon}, newDivergenceDetector()

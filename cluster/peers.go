@@ -17,7 +17,7 @@ type peers struct {
 	gossip  *gossip.Gossip // nil without gossip
 }
 
-// list returns the members, and the nodes that gossip sees and that are no members.
+// list returns the members, plus the nonmembers that gossip sees.
 func (p *peers) list() []Peer {
 	var out []Peer
 	at := make(map[string]int)

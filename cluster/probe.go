@@ -13,8 +13,8 @@ import (
 // probeInterval is the pause between two probes.
 const probeInterval = time.Second
 
-// probe finds out whether requests work on this node. Raft's messages go from the leader to the followers, and
-// those for requests go the other way, so a node that hears its leader may still serve nothing.
+// probe checks that this node can call its leader. Raft's heartbeats flow from the leader to the followers, but reads
+// and proposals flow the other way. So a node that receives heartbeats may still be unable to serve requests.
 type probe struct {
 	self string
 	life *lifetime
@@ -25,7 +25,7 @@ type probe struct {
 		nextChange() <-chan struct{}
 	}
 	caller *calls.Caller
-	// askOnce makes one request for a read index, and learn gets the index with the time of the request.
+	// askOnce makes one request for a read index. learn records that index together with the time of the request.
 	askOnce func(context.Context) (uint64, error)
 	learn   func(readIndex)
 
@@ -53,8 +53,8 @@ func (p *probe) run(ctx context.Context) {
 	}
 }
 
-// once probes the write path, without a transaction, and then the read path. The two have separate connections, and a
-// firewall may drop new ones only.
+// once probes the write path with an empty proposal, and then the read path. Both need a probe: they use separate
+// connections, and a firewall may block new connections while existing ones still work.
 func (p *probe) once(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*roundTimeout)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// upgradeGrace is how long a leader may run a newer binary before the unfinished upgrade counts as forgotten.
+// upgradeGrace is how long a leader may run a newer binary before the unfinished upgrade is reported as stalled.
 const upgradeGrace = 7 * 24 * time.Hour
 
 // quorumProblems returns the problems of the voters as a whole.
@@ -21,7 +21,7 @@ func (n *Node) quorumProblems(o Overview, members []memberStatus, voters, respon
 		add(kindLeaderUnreachable, "%s is the leader, but does not respond to this node: ask another node for the leader's view", heard)
 	case o.Leader == "" && voters > 0:
 		add(kindNoLeader, "there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), countResponding(responding), quorum(voters))
-		// A cluster with a successor needs no second recovery.
+		// Don't advise a recovery if another cluster has already replaced this one.
 		if advice := leaderlessAdvice(members); advice != "" && n.knownSuccessor() == nil {
 			add(kindNoLeader, "%s", advice)
 		}
@@ -114,7 +114,8 @@ func (n *Node) OtherClusterProblems() []health.Problem {
 	return []health.Problem{problem.WithPublic("nodes of another cluster respond in this cluster's network")}
 }
 
-// encodeProblems returns problems for other nodes, and their messages for nodes before release 0.7.
+// encodeProblems encodes problems as JSON for other nodes. It also returns the plain messages, for nodes before release
+// 0.7.
 func encodeProblems(problems []health.Problem) (encoded []byte, warnings []string) {
 	if len(problems) == 0 {
 		return nil, nil

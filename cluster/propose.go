@@ -29,7 +29,8 @@ type proposals struct {
 	caller *calls.Caller
 	// readIndex contacts the leader, from which a restarted node learns the cluster time.
 	readIndex func(context.Context) (uint64, error)
-	// checkSuccessor returns the reason why the leader refuses a transaction, if this node knows it.
+	// checkSuccessor returns ErrSuperseded if the leader would refuse a transaction because another cluster has
+	// replaced this one.
 	checkSuccessor func(*command.Transaction) error
 	onForward      func(result string, transactions int) // see Events.Forwarded
 	tracer         *trace.Tracer
@@ -39,9 +40,9 @@ type proposals struct {
 	forwarder *batcher // on followers: batches proposals into calls to the leader
 }
 
-// Propose has the replicated state machine decide a transaction. It can be called on
-// any node. It gives the transaction an id if it has none, and a deadline in
-// steady time, taken from the context, if that is 0.
+// Propose submits a transaction to the replicated state machine and returns the outcome. It can be called on any node.
+// If the transaction has no id, Propose generates one. If it has no deadline, Propose derives one, in steady time, from
+// the context.
 //
 // It retries under the same id, through elections and broken connections, until the
 // context ends or this node can't learn of a leader. Without an error, the result is definite. ErrUnavailable and ErrBusy
@@ -66,8 +67,8 @@ func (q *proposals) propose(ctx context.Context, tx *command.Transaction) (comma
 	ctx, cancel := q.life.withDeadline(ctx)
 	defer cancel()
 	if q.clock.known() == 0 {
-		// This node has not heard from a leader since it started and does not know the
-		// time: its deadline might have passed already.
+		// This node has not heard from a leader since it started, so it could compute a deadline that has already
+		// passed. Requesting a read index also fetches the leader's time.
 		if _, err := q.readIndex(ctx); err != nil {
 			return command.Result{}, err
 		}
@@ -114,8 +115,8 @@ func (q *proposals) complete(ctx context.Context, tx *command.Transaction) error
 	return nil
 }
 
-// A transaction's deadline is a little before its context's: a tenth of the time, but at most maxMargin. A retry in
-// between gets a definite result.
+// A transaction expires a little before its context. The margin is a tenth of the remaining time, but at most
+// maxMargin. A retry within this margin gets a definite result.
 const (
 	marginShare = 10
 	maxMargin   = 500 // in milliseconds
@@ -185,8 +186,9 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 	return command.Result{}, false, nil
 }
 
-// renewDeadline takes the deadline from the context again if the transaction is certainly in no log. This is needed
-// because steady time can jump slightly to follow the clocks of most nodes.
+// renewDeadline recomputes the transaction's deadline from the context, and reports whether it did. This is safe only
+// if the transaction was never appended to a log. A deadline can pass early, because steady time can jump slightly to
+// follow the clocks of most nodes.
 func (t *attempts) renewDeadline(ctx context.Context) bool {
 	if !t.ownDeadline || t.maybeLogged || ctx.Err() != nil {
 		return false
@@ -221,8 +223,8 @@ func (q *proposals) forward(batch []*proposal) {
 		finishAll(batch, ProposalResult_STATUS_NOT_PROPOSED)
 		return
 	}
-	// The call lasts until the last deadline of the batch, and long enough after it for
-	// the response. A caller whose context ends earlier does not wait for the call.
+	// The call's timeout is the latest deadline in the batch, plus time for the response. A caller whose context ends
+	// earlier does not wait for the call.
 	now := q.clock.now()
 	longest := now
 	req := &ProposeRequest{Proposals: make([]*Proposal, len(batch))}
@@ -269,7 +271,7 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 	q.onForward(result, len(batch))
 }
 
-// handlePropose takes proposals from another node.
+// handlePropose enqueues the proposals that another node has forwarded, and returns their results.
 func (q *proposals) handlePropose(ctx context.Context, req *ProposeRequest) (*ProposeResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()

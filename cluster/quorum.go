@@ -10,7 +10,7 @@ import (
 // quorum returns how many of the voters must agree.
 func quorum(voters int) int { return voters/2 + 1 }
 
-// missing returns how many more voters must agree if these nodes do.
+// missing returns how many voters besides the given nodes are needed for a quorum.
 func missing(servers []raft.Server, nodes ...string) int {
 	voters := votersOf(servers)
 	need := quorum(len(voters))
@@ -37,8 +37,8 @@ func countResponding(n int) string {
 	return fmt.Sprintf("%d respond", n)
 }
 
-// lossOf returns why a voter can't lose its vote, with the numbers; "" if it can. doing
-// describes the change, as in "removing n2".
+// lossOf checks that a quorum would still respond after the voter id is demoted or removed. It returns "" if so, and
+// otherwise the reason for refusing the change. doing describes the change, as in "removing n2".
 func lossOf(doing, id string, voters, responding []string) string {
 	if len(voters) == 1 {
 		return fmt.Sprintf("%s would leave no voter: it is the only one", doing)
@@ -57,7 +57,9 @@ func lossOf(doing, id string, voters, responding []string) string {
 		counted(len(voters), "voter"), countResponding(len(responding)), doing, counted(left, "voter"), countResponding(there), quorum(left))
 }
 
-// gainOf returns why a node can't get a vote, with the numbers; "" if it can. It assumes that the node itself responds.
+// gainOf checks that a quorum would still respond after the node id is promoted to voter. It returns "" if so, and
+// otherwise a message that says how many voters respond and how many are needed. It assumes that the node itself
+// responds.
 func gainOf(id string, voters, responding []string) string {
 	all, there := len(voters)+1, len(responding)+1
 	if there >= quorum(all) {

@@ -13,11 +13,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
-// roundTimeout bounds one request for a read index. Readers send another one then.
+// roundTimeout bounds one request for a read index. After a timeout, the readers retry.
 const roundTimeout = 2 * time.Second
 
-// readIndexes finds the index up to which a node must have applied the log for a linearizable read. It has both sides:
-// the node that asks, and the leader that confirms its leadership.
+// readIndexes finds the index up to which a node must have applied the log for a linearizable read. It implements both
+// the follower's request and the leader's confirmation of its leadership.
 type readIndexes struct {
 	self       string
 	life       *lifetime
@@ -50,8 +50,8 @@ func (r *readIndexes) close() {
 	r.voters.close()
 }
 
-// readIndex returns an index that contains everything acknowledged before the call.
-// It waits for a leader until the context ends, unless this node can't learn of one.
+// readIndex returns an index that covers every change acknowledged before the call. It retries until the context ends,
+// but fails early if a disk failure prevents this node from learning of a leader.
 func (r *readIndexes) readIndex(ctx context.Context) (uint64, error) {
 	defer trace.Begin(ctx, trace.Freshness).End()
 	pauses := leaderPauses()
@@ -110,14 +110,15 @@ func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
 	return resp.GetIndex(), nil
 }
 
-// handleReadIndex responds to a node that does not know whether all members have term streams.
+// handleReadIndex serves a read index over HTTP. Nodes use this call until they know that all members support term
+// streams.
 func (r *readIndexes) handleReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
 	a := r.handleTerm(ctx, "", r.consensus.term())
 	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil
 }
 
-// leaderIndex returns a read index if this node leads. askers are nodes that were in term after the read began. If that
-// is this node's term and they form a quorum with this node, no other voter is asked.
+// leaderIndex returns a read index if this node leads. askers are nodes known to have been in the given term after the
+// read began. If this node leads in that term and forms a quorum with the askers, it need not contact other voters.
 func (r *readIndexes) leaderIndex(ctx context.Context, term uint64, askers ...string) (uint64, error) {
 	index, err := r.confirmedIndex(term, func(servers []raft.Server) error {
 		if missing(servers, append(askers, r.self)...) > 0 {
@@ -131,7 +132,7 @@ func (r *readIndexes) leaderIndex(ctx context.Context, term uint64, askers ...st
 	return r.confirming.join(ctx)
 }
 
-// confirm asks other voters for a read index.
+// confirm verifies this node's leadership with a quorum of voters, and returns a read index.
 func (r *readIndexes) confirm(ctx context.Context) (uint64, error) {
 	if !r.consensus.awaitOpen(ctx) {
 		return 0, errNotLeader
@@ -140,8 +141,9 @@ func (r *readIndexes) confirm(ctx context.Context) (uint64, error) {
 	return r.confirmedIndex(term, func(servers []raft.Server) error { return r.voters.confirm(ctx, term, servers) })
 }
 
-// confirmedIndex returns an index that contains everything acknowledged before the call if this node leads in the term.
-// A quorum must have the term after the call began, and confirm checks that. DESIGN.md justifies each step.
+// confirmedIndex returns an index that covers every change acknowledged before the call. It fails unless this node
+// leads in the given term. The confirm function must verify that a quorum was still in that term after the call began.
+// DESIGN.md justifies each step.
 func (r *readIndexes) confirmedIndex(term uint64, confirm func([]raft.Server) error) (uint64, error) {
 	if !r.consensus.leadsIn(term) {
 		return 0, errNotLeader

@@ -19,12 +19,12 @@ type Consistency uint8
 const (
 	// Linearizable reads show everything that was acknowledged before they began.
 	Linearizable Consistency = iota
-	// Bounded reads show everything that was acknowledged a given time before.
+	// Bounded reads show every change that was acknowledged more than a given duration before they began.
 	Bounded
-	// Stale reads show the state that this node has, and are refused if that could be older than the state of an
-	// earlier read.
+	// Stale reads show this node's local state. They are refused if this node may have served a newer state earlier.
 	Stale
-	// Local is Stale without that refusal, for work whose result is checked again. Clients can't ask for it.
+	// Local reads are like Stale reads, but skip the check for an older state. They are for internal work whose result
+	// is validated later. Clients can't request them.
 	Local
 )
 
@@ -49,8 +49,8 @@ type reads struct {
 	readyDelay time.Duration
 	checkDisk  func() error
 
-	// confirmed is the latest read index that this node has applied. pending is a later one that it had not yet applied
-	// on arrival.
+	// confirmed is the latest read index that this node has applied. pending is a later read index that was received
+	// before this node had applied it.
 	confirmed, pending atomic.Pointer[readIndex]
 }
 
@@ -60,9 +60,9 @@ type readIndex struct {
 	index uint64
 }
 
-// View returns the state, as current as the consistency says. The caller closes it. A Linearizable read asks the
-// leader, and so does a Bounded one if the last read index is older than maxStaleness. It returns ErrUnavailable if no
-// leader responds before the context ends, and soon if this node can't follow the leader.
+// View returns the state with the requested consistency. The caller closes the view. A Linearizable read always asks
+// the leader for a read index. A Bounded read asks only if the last read index is older than maxStaleness. View returns
+// ErrUnavailable if no leader responds before the context ends, or earlier if this node's disk can't keep up.
 func (n *Node) View(ctx context.Context, c Consistency, maxStaleness time.Duration) (*state.View, error) {
 	return n.reads.view(ctx, c, maxStaleness)
 }
@@ -99,9 +99,9 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	return r.machine.View()
 }
 
-// MonotonicView returns a state that is at least as new as every earlier read on this node. A node that was restarted
-// may have served more than it had on disk, so a member asks the leader once after each start. After that, the applied
-// state is enough. The caller closes the view.
+// MonotonicView returns a state that is at least as new as every earlier read on this node. A restart can lose state
+// that was already served, so a member fetches a read index once after each start. From then on it uses its local
+// state. The caller closes the view.
 func (n *Node) MonotonicView(ctx context.Context) (*state.View, error) {
 	return n.reads.monotonicView(ctx)
 }
@@ -113,8 +113,8 @@ func (r *reads) monotonicView(ctx context.Context) (*state.View, error) {
 	return r.view(ctx, Linearizable, 0)
 }
 
-// ReadyForReads returns nil if this node can serve stale reads, else ErrNotReady with the reason. Anybody can read the
-// reason, so it must not contain paths.
+// ReadyForReads returns nil if this node can serve stale reads, else ErrNotReady with the reason. Unauthenticated
+// clients can see the reason, so it must not contain file paths.
 func (n *Node) ReadyForReads() error {
 	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || n.admission.oldCopy.Load() || !n.InCluster() {
 		return n.Ready()
@@ -185,8 +185,8 @@ func (r *reads) waitApplied(ctx context.Context, index uint64) error {
 	}
 }
 
-// cannotFollow returns why this node's disk keeps it from following the leader; "" if it does not.
-// An entry is missing at least since the caller began to wait.
+// cannotFollow returns why this node's disk can't keep up with the leader; "" if it can. waited is how long the caller
+// has waited for an entry, which is a lower bound for this node's lag.
 func (r *reads) cannotFollow(waited time.Duration) string {
 	if r.writes.Failing() {
 		return r.writes.Failed()
@@ -219,15 +219,15 @@ func (r *reads) lastReadIndex() *readIndex {
 	return nil
 }
 
-// learn remembers a read index that counts once this node has applied it. It keeps an earlier one that is still
-// pending: otherwise a node that is always behind would never reach any.
+// learn stores a read index as pending until this node has applied it. It does not replace an earlier pending index:
+// otherwise a node that always lags slightly would never confirm any index.
 func (r *reads) learn(p readIndex) {
 	r.progress.learn(p.index)
 	r.lastReadIndex()
 	r.pending.CompareAndSwap(nil, &p)
 }
 
-// holds reports whether the state still has everything up to a read index. It returns false for nil.
+// holds reports whether the state machine has applied the log up to a read index. It returns false for nil.
 func (r *reads) holds(p *readIndex) bool {
 	if p == nil {
 		return false

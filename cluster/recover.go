@@ -34,9 +34,8 @@ type RaftFiles struct {
 type Facts struct {
 	// Term is the newest term that the node knows.
 	Term uint64
-	// LastIndex and LastTerm are the position of the last entry, in the log or in a
-	// snapshot. Of two nodes, the one with the larger LastTerm has more, and with equal
-	// terms the one with the larger LastIndex.
+	// LastIndex and LastTerm are the position of the last entry, in the log or in a snapshot. To find the most
+	// up-to-date node, compare LastTerm first and then LastIndex.
 	LastIndex, LastTerm uint64
 	// SnapshotIndex and SnapshotTerm are the position of the newest snapshot; 0 if there is none.
 	SnapshotIndex, SnapshotTerm uint64
@@ -157,7 +156,7 @@ func (r *RaftFiles) ClusterID(machine *fsm.Machine) (string, error) {
 	return "", nil
 }
 
-// clusterIDIn returns the id that an entry gives the cluster; "" if it gives none.
+// clusterIDIn returns the cluster id that a log entry writes; "" if it writes none.
 func clusterIDIn(data []byte) (string, error) {
 	entry, err := command.Decode(data, command.NewestVersion)
 	if err != nil {
@@ -201,9 +200,9 @@ func (r *RaftFiles) Snapshot() (io.ReadCloser, error) {
 // replayBatch is how many entries are read at once.
 const replayBatch = 64
 
-// Replay applies all entries to the state machine that it does not have yet. It is unknown
-// which of the last entries a majority had, so all of them count, as in raft's own
-// recovery. The machine must have the newest snapshot: see Check.
+// Replay applies all remaining log entries to the state machine. It is unknown which of the last entries were
+// committed, so it treats all as committed, like raft's own recovery. The machine must already contain the newest
+// snapshot: see Check.
 func (r *RaftFiles) Replay(ctx context.Context, machine *fsm.Machine) error {
 	before, err := machine.Metrics()
 	if err != nil {
@@ -215,8 +214,8 @@ func (r *RaftFiles) Replay(ctx context.Context, machine *fsm.Machine) error {
 	if err != nil {
 		return err
 	}
-	// A snapshot can end with entries that no state machine sees, and the log need not have them. Check may have
-	// set the snapshot of Facts aside.
+	// Start after the snapshot: it can end with raft-internal entries that the state machine never saw and the log no
+	// longer has. List the snapshots again, because Check may have quarantined the one in Facts.
 	snaps, err := r.store.Snapshots().List()
 	if err != nil {
 		return fmt.Errorf("cluster: snapshots: %w", err)
@@ -243,7 +242,7 @@ func (r *RaftFiles) Replay(ctx context.Context, machine *fsm.Machine) error {
 	return nil
 }
 
-// newIdentity gives the state a new cluster id, as one more entry, and returns the index of that entry.
+// newIdentity applies one extra entry that stores a new cluster id, and returns the index of that entry.
 //
 // The old cluster's majority may be alive, or come back: both clusters would continue the same log in different ways.
 // Nodes of clusters with different ids ignore each other, so neither can overwrite the other's changes. Clients may
@@ -259,7 +258,7 @@ func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) 
 	if err != nil {
 		return 0, err
 	}
-	// Keep the record of the old cluster's successor, because that still writes to the same tables.
+	// Carry over the old cluster's Successor, because that successor cluster still writes to the same tables.
 	value, err := state.Encode(&state.Cluster{
 		Id: uuid.NewString(), CreatedMs: now, Predecessors: append([]string{was.GetId()}, was.GetPredecessors()...), Successor: was.GetSuccessor(),
 		Drill: was.GetDrill(),
@@ -286,8 +285,9 @@ func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) 
 	return index, machine.Replay([]fsm.Entry{{Index: index, Term: r.facts.LastTerm, Type: uint8(raft.LogCommand), Data: data}})
 }
 
-// Found writes the files for a recovered cluster into a new directory: a snapshot of a state machine that has replayed
-// the whole log, with the given members, and the old term and vote. The cluster gets a new id.
+// Found writes the Raft files of a recovered cluster into a new directory. They consist of the old term and vote, and a
+// snapshot of machine with servers as its configuration. The machine must have replayed the whole log. The cluster gets
+// a new id.
 func (r *RaftFiles) Found(dir string, machine *fsm.Machine, servers []Server) (err error) {
 	lastIndex, err := r.newIdentity(machine)
 	if err != nil {
@@ -318,8 +318,7 @@ func (r *RaftFiles) Found(dir string, machine *fsm.Machine, servers []Server) (e
 	defer snap.Release()
 	// Raft uses the transport only to encode addresses.
 	_, addresses := raft.NewInmemTransport("")
-	// The configuration counts from the first entry on, as in raft's own recovery, so every
-	// later change is newer.
+	// Give the configuration index 1, as raft's own recovery does, so that every later membership change supersedes it.
 	const configuredAt = 1
 	sink, err := s.Snapshots().Create(raft.SnapshotVersionMax, lastIndex, r.facts.LastTerm, config, configuredAt, addresses)
 	if err != nil {

@@ -32,7 +32,7 @@ func newRounds(timeout time.Duration, ask func(context.Context) (uint64, error))
 	return &rounds{ask: ask, timeout: timeout, ctx: ctx, cancel: cancel}
 }
 
-// join waits for the response to a request that is sent after the call.
+// join waits for the result of the next round, whose request is sent after join was called.
 func (r *rounds) join(ctx context.Context) (uint64, error) {
 	r.mu.Lock()
 	if r.closed {

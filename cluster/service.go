@@ -15,9 +15,8 @@ type Service func(ctx context.Context, request []byte) (response []byte, err err
 // HandleService registers the handler of a service. Until then, this node refuses the service's requests.
 func (n *Node) HandleService(name string, handle Service) { n.services.Store(name, handle) }
 
-// AskService sends a request to a service of a node, which may be this one. It does not
-// retry: after an error, the request may have arrived. It needs no leader, so its errors are
-// not ErrUnavailable.
+// AskService sends a request to a service of a node, which may be this one. It does not retry, because a failed request
+// may still have been delivered. It needs no leader, and so does not return ErrUnavailable.
 func (n *Node) AskService(ctx context.Context, node, service string, request []byte) ([]byte, error) {
 	in := &ServiceRequest{Service: service, Body: request, TimeoutMs: calls.RemainingMs(ctx)}
 	if node == n.opts.ID {
@@ -35,8 +34,9 @@ func (n *Node) AskService(ctx context.Context, node, service string, request []b
 	return out.GetBody(), nil
 }
 
-// AskLeader sends a request to a service of the leader, once. Its errors are those of Propose: after ErrUnavailable the
-// request has not arrived and never will, after ErrUnknown it may have. The call ends when another node leads.
+// AskLeader sends a request to a service of the leader, without retries. As with Propose, ErrUnavailable means that the
+// request was not delivered and never will be, and ErrUnknown means that it may have been delivered. The call is
+// canceled if the leader changes.
 func (n *Node) AskLeader(ctx context.Context, service string, request []byte) ([]byte, error) {
 	id, address := n.consensus.leader()
 	if id == "" || id == n.opts.ID {
@@ -73,7 +73,7 @@ func (n *Node) handleService(ctx context.Context, in *ServiceRequest) (*ServiceR
 type ServicePeers struct {
 	Node    *Node
 	Service string
-	// MembersOnly leaves out nodes that were seen but do not belong to the cluster.
+	// MembersOnly excludes nodes that gossip sees but that are not members.
 	MembersOnly bool
 }
 

@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
-// Start starts a node. It returns when the node takes part, which may be before there is
-// a leader. The context bounds only the start.
+// Start starts a node. It returns once the node's components are running, which may be before there is a leader. The
+// context bounds only the start.
 func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
 	opts, err := opts.withDefaults()
 	if err != nil {
@@ -152,8 +152,8 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 	}
 	ref.Store(n.raft)
 	n.consensus.raft, n.consensus.writes, n.consensus.mute = n.raft, n.store.Writes(), n.transport.Resign
-	// A node that has voted has a term. One without a term has a new disk, and does not
-	// know the votes on its old one.
+	// Admit the node if it has Raft state. A node without a term may have a replaced disk, and so may have forgotten
+	// earlier votes.
 	n.admission.admitted.Store(n.InCluster() || n.raft.CurrentTerm() > 0)
 	n.handshakes.raft.Store(n.raft)
 
@@ -273,7 +273,7 @@ func latestServers(r *raft.Raft) []raft.Server {
 	return config.Configuration().Servers
 }
 
-// candidateFollows reports whether raft is a candidate and yet names a leader.
+// candidateFollows reports whether raft is in the candidate state although it knows a leader.
 func candidateFollows(r *raft.Raft) bool {
 	if r == nil {
 		return false

@@ -29,8 +29,8 @@ type Status struct {
 	LastContact time.Time
 	// NotReady is why the node should get no requests; empty if it should.
 	NotReady string
-	// CommandVersion is the command version in use in the cluster, NewestCommand the
-	// newest that this node applies.
+	// CommandVersion is the command version in use in the cluster. NewestCommand is the newest version that this node
+	// supports.
 	CommandVersion, NewestCommand uint32
 	Peers                         []Peer
 }
@@ -39,7 +39,7 @@ type Status struct {
 // sees.
 type Peer struct {
 	ID string
-	// Member reports whether it is in the configuration, Voter whether it votes.
+	// Member is set if the node is in the Raft configuration. Voter is set if it is a voter.
 	Member, Voter bool
 	// Seen reports whether gossip sees it now.
 	Seen                  bool
@@ -74,8 +74,8 @@ func (n *Node) Ready() error {
 	return nil
 }
 
-// notReady returns why this node should get no requests; "" if it should. Anybody can
-// read the reason, so it must not contain paths.
+// notReady returns why this node should get no requests; "" if it is ready. Unauthenticated clients can see the reason,
+// so it must not contain file paths.
 func (n *Node) notReady() string {
 	state := n.consensus.state()
 	leader, _ := n.consensus.leader()
@@ -179,20 +179,22 @@ type Stats struct {
 	AppliedIndex  uint64
 	LastContact   time.Duration // 0 on the leader
 	LeaderChanges uint64
-	// Entries and Transactions are how many this node has written to the log as leader.
+	// Entries and Transactions count the log entries and the transactions that this node has written as leader.
 	Entries, Transactions uint64
-	// WaitingLocal and WaitingForward are proposals in the queues.
+	// WaitingLocal counts the proposals queued for this node's log. WaitingForward counts those queued for forwarding
+	// to the leader.
 	WaitingLocal, WaitingForward int
 	LogFirst, LogLast            uint64
-	// Different is how many members had a different state from the rest when this node, as leader, last compared them
-	// at VerifiedIndex; 0 if it never did. Members whose committed entries this node lacks count too.
+	// Different is how many members had a diverging state in this leader's last comparison. It also covers members
+	// whose committed entries this node lacks. VerifiedIndex is the log index of that comparison; 0 if there was none.
 	Different     int
 	VerifiedIndex uint64
 	// ClockDifference is how far this machine's clock is ahead of those of most nodes.
 	ClockDifference time.Duration
-	// TimeAhead is how far replicated time is ahead of the clocks of most voters, if that is a leap; otherwise 0. It is negative if the clocks are ahead.
+	// TimeAhead is how far replicated time is ahead of the clocks of most voters; negative if it is behind. It is 0
+	// unless the difference exceeds calendar.MaxStepMs.
 	TimeAhead time.Duration
-	// DiskHang is how long an access to the disk has taken, if that is a hang; otherwise 0.
+	// DiskHang is how long the disk has been hanging; 0 while it works.
 	DiskHang time.Duration
 	// LogStore are the statistics of the Raft log's database.
 	LogStore bbolt.Stats

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// statusPoller asks members for their status. A leader's request has its commit index and its time.
+// statusPoller asks members for their status. If this node leads, each request also carries its commit index and its
+// time.
 type statusPoller struct {
 	consensus interface {
 		leads() bool
@@ -24,7 +25,7 @@ type statusPoller struct {
 	ownStatus func(context.Context, *StatusRequest) (*StatusResponse, error)
 }
 
-// memberTimeout bounds a status request to a member. A slower one counts as down.
+// memberTimeout bounds a status request to a member. A member that takes longer is considered down.
 const memberTimeout = time.Second
 
 // memberStatus is a member's status, or the error of the request for it.
@@ -55,8 +56,8 @@ func (s *statusPoller) status(ctx context.Context, id, address string) (*StatusR
 	return s.statusWith(ctx, id, address, 0)
 }
 
-// statusWith is like status, but also sends majorityMs, the time of most clocks. Only a leader sends it; 0 means that
-// there is none.
+// statusWith is like status, but also sends majorityMs, the time that a majority of the voters' clocks has reached.
+// Only a leader sends this time; 0 omits it.
 func (s *statusPoller) statusWith(ctx context.Context, id, address string, majorityMs uint64) (*StatusResponse, error) {
 	req := &StatusRequest{}
 	if s.consensus.leads() {

@@ -7,16 +7,17 @@ import (
 	"time"
 )
 
-// HandOver makes the node not ready, and hands leadership over if it leads. The node
-// still serves and forwards, so that requests under way can finish. Shutdown includes it.
+// HandOver marks the node as not ready, and transfers leadership if it leads. The node still serves and forwards
+// requests, so that those in flight can finish. Shutdown calls HandOver.
 func (n *Node) HandOver(ctx context.Context) {
 	n.draining.Store(true)
 	resigned := n.consensus.resigned.Next()
 	if !n.consensus.isLeader() || n.handover.isOnlyVoter() || n.store.EndedRaft() {
-		// After damage, raft has ended and would never respond.
+		// There is nothing to transfer, or file damage has stopped raft and a transfer would block forever.
 		return
 	}
-	// Raft does not respond while it waits for a disk that hangs.
+	// Cancel the transfer if this node resigns because its disk hangs: raft does not respond while it waits for the
+	// disk.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
@@ -26,7 +27,7 @@ func (n *Node) HandOver(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}()
-	// A transfer that takes too long may still succeed.
+	// Warn only if this node still leads, because a transfer that has timed out may have succeeded anyway.
 	if err := n.handover.handOver(ctx, ""); err != nil && n.consensus.isLeader() {
 		n.logger.Warn("leadership not handed over; the others will elect a leader when this node stops", "error", err)
 	}
@@ -59,7 +60,7 @@ func (n *Node) Abort() error {
 	return n.shutdownBy
 }
 
-// stop stops each part before those that it needs. After a failed start, some are nil.
+// stop stops the components in reverse dependency order. After a failed start, some of them are nil.
 func (n *Node) stop() error {
 	n.cancel()
 	var errs []error
@@ -72,7 +73,7 @@ func (n *Node) stop() error {
 	}
 	if n.raft != nil {
 		n.store.Release()
-		// Raft completes the pending proposals, and the coalescer waits for their results.
+		// Stop raft before closing the coalescer, which waits until raft has completed the pending proposals.
 		stopped := n.raft.Shutdown()
 		n.transport.Resign(n.raft.CurrentTerm()) // heartbeats would go on while raft waits for the disk
 		errs = append(errs, stopped.Error(), n.transport.Close())

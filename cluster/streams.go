@@ -14,9 +14,9 @@ import (
 	"github.com/floeberg/floeberg/cluster/transport"
 )
 
-// raftStreams gives raft's transport and the reads their connections on the cluster port.
+// raftStreams provides connections on the cluster port, both for raft's transport and for read index requests.
 type raftStreams struct {
-	net.Listener // of Raft streams
+	net.Listener // accepts incoming Raft streams
 	self         string
 	clusterID    func() string
 	dial         func(ctx context.Context, address string, header []byte) (net.Conn, error)
@@ -24,7 +24,8 @@ type raftStreams struct {
 	addresses func(node, configured string) []string
 	// locate returns the address at which the node responds.
 	locate func(ctx context.Context, node string, addresses []string) (string, error)
-	// handshake and takesPart return an error if this node must send nothing to a node, or to any node.
+	// handshake returns an error if this node must not send Raft messages to the given node. takesPart returns an error
+	// if this node must not send Raft messages at all.
 	handshake func(ctx context.Context, node, address string) error
 	takesPart func() error
 	// leadingTerm returns the term in which this node leads; 0 if it does not.
@@ -60,13 +61,15 @@ func (s *raftStreams) open(ctx context.Context, header []byte, node, address str
 	if err != nil {
 		return nil, err
 	}
-	// After the dial, so that the stream can't lead to a later process than the handshake.
+	// Do the handshake after dialing. Otherwise the peer could restart in between, and the stream would reach a process
+	// that was never checked.
 	checked := s.leadingTerm()
 	if err := s.handshake(ctx, node, address); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	return &checkedConn{Conn: conn, check: func() error {
-		// A stream outlives terms, and each leader must have the entries that the node has committed.
+		// A stream outlives terms. Repeat the handshake in each new term that this node leads, to verify that it has
+		// all entries that the peer has committed.
 		if term := s.leadingTerm(); term > checked {
 			if err := s.handshake(context.Background(), node, address); err != nil {
 				return err
@@ -77,7 +80,8 @@ func (s *raftStreams) open(ctx context.Context, header []byte, node, address str
 	}}, nil
 }
 
-// checkedConn is a stream that writes only after a check. One goroutine at a time may write.
+// checkedConn is a connection that calls check before each write, and fails the write on an error. Only one goroutine
+// at a time may write.
 type checkedConn struct {
 	net.Conn
 	check func() error
@@ -91,7 +95,7 @@ func (c *checkedConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// checkedListener accepts streams that write only after a check.
+// checkedListener wraps each accepted connection in a checkedConn.
 type checkedListener struct {
 	net.Listener
 	check func() error
@@ -121,8 +125,9 @@ func (l servedListener) Accept() (net.Conn, error) {
 	return &servedConn{Conn: conn, ended: l.ended}, nil
 }
 
-// servedConn is an accepted stream that ends if a request stalls. Raft reads a snapshot in its main loop, and gives no vote meanwhile.
-// Keep-alive probes don't find a sender whose process or disk hangs.
+// servedConn is an accepted stream that closes itself if the sender stalls in the middle of a request. Raft receives
+// snapshots in its main loop, so a stalled snapshot would block this node from voting. TCP keep-alive does not detect a
+// sender whose process or disk hangs.
 type servedConn struct {
 	net.Conn
 	// inRequest is set from the first byte of a request until its response.

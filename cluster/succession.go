@@ -19,16 +19,18 @@ import (
 const (
 	// successionInterval is how often a node looks for a successor.
 	successionInterval = time.Second
-	// predecessorMemory is how long a call of a predecessor is remembered. Its nodes call again within that time.
+	// predecessorMemory is how long a call from a predecessor cluster is remembered. Running nodes of that cluster call
+	// again within that time.
 	predecessorMemory = time.Minute
 )
 
-// succession handles two clusters of which one, the successor, was restored or recovered from the other. The successor
-// warns. The predecessor stops taking changes, because both would write to the same tables and delete each other's files.
+// succession handles a split brain between a cluster (the predecessor) and a cluster that was restored or recovered
+// from it (the successor). The successor only warns. The predecessor refuses further changes, because both clusters
+// would write to the same tables and delete each other's files.
 type succession struct {
 	machine viewer
 	logger  *slog.Logger
-	// met is the last successor that this process has found. recordSoon gets a message then.
+	// met is the last successor that this process has found. recordSoon wakes watchSuccession to store it in the state.
 	met        atomic.Pointer[state.Successor]
 	recordSoon chan struct{}
 	// seen is set once this process has known a successor. Until then a proposal need not read the state.
@@ -85,7 +87,8 @@ func (s *succession) meet(clusterID, address string) {
 	wake.One(s.recordSoon)
 }
 
-// successorIn returns the successor that stops the changes of a cluster; nil if there is none.
+// successorIn returns the successor in the cluster record. If there is none, it returns the successor that this process
+// has found, unless an operator has dismissed it. The result may be nil.
 func (s *succession) successorIn(rec *state.Cluster) *state.Successor {
 	if met := s.met.Load(); rec.GetSuccessor() == nil && !slices.Contains(rec.GetDismissedSuccessors(), met.GetId()) {
 		return met
@@ -110,8 +113,8 @@ func (s *succession) check(tx *command.Transaction) error {
 	return nil
 }
 
-// isAboutNodes reports whether a transaction writes only records of the cluster and its nodes. Operators need those to
-// recover from a succession.
+// isAboutNodes reports whether a transaction writes only records of the cluster and its nodes. A superseded cluster
+// still accepts such transactions, because operators need them to resolve the split brain.
 func isAboutNodes(tx *command.Transaction) bool {
 	return len(tx.GetWrites()) > 0 && !slices.ContainsFunc(tx.GetWrites(), func(w *command.Write) bool {
 		key := w.GetPut().GetKey()
@@ -139,7 +142,7 @@ func (n *Node) watchSuccession(ctx context.Context) {
 	for {
 		if s.successor() == nil {
 			for id, address := range n.gossip.ForeignAddresses() {
-				_, _ = n.helloClient.hello(ctx, id, address) // if a successor refuses the call, the caller invokes meet
+				_, _ = n.helloClient.hello(ctx, id, address) // a successor's refusal triggers succession.meet
 			}
 		} else if s.record().GetSuccessor() == nil {
 			if err := n.updateRecord(ctx, func(rec *state.Cluster) { rec.Successor = s.successorIn(rec) }); err != nil {
@@ -155,8 +158,8 @@ func (n *Node) watchSuccession(ctx context.Context) {
 	}
 }
 
-// knownSuccessor returns the successor for the status and the metrics. Those must not wait for the disk, so an ordinary
-// cluster reads nothing.
+// knownSuccessor returns the successor for the status and the metrics, which must not block on the disk. It therefore
+// reads the state only if this process has already seen a successor.
 func (n *Node) knownSuccessor() *state.Successor {
 	if !n.succession.seen.Load() {
 		return nil
@@ -167,7 +170,8 @@ func (n *Node) knownSuccessor() *state.Successor {
 // Successor returns the id of the cluster that has superseded this one; "" if there is none.
 func (n *Node) Successor() string { return n.knownSuccessor().GetId() }
 
-// SupersededBy stops this cluster's changes because of a successor that the backup store names, unless Keep has dismissed it.
+// SupersededBy records a successor that was found in the backup store. This cluster then refuses changes, unless Keep
+// has dismissed that successor.
 func (n *Node) SupersededBy(clusterID string) {
 	if n.succession.successor() == nil {
 		n.succession.meet(clusterID, "")
@@ -177,7 +181,8 @@ func (n *Node) SupersededBy(clusterID string) {
 // Predecessors describes the hosts that have called in the last minute, and belong to a cluster from which this one was recovered.
 func (n *Node) Predecessors() []string { return n.succession.callers() }
 
-// Keep makes this cluster take changes again, and ignore its successor from now on. Without a successor it does nothing.
+// Keep makes this cluster accept changes again, and ignore its successor from now on. Without a successor it does
+// nothing.
 func (n *Node) Keep(ctx context.Context) error {
 	return n.updateRecord(ctx, func(rec *state.Cluster) {
 		if found := n.succession.successorIn(rec); found != nil {

@@ -12,25 +12,25 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 )
 
-// maxSpans is how many terms a termHistory keeps. That many take 6 KB in a handshake.
+// maxSpans is how many terms a termHistory remembers. A full history adds 6 KB to a handshake.
 const maxSpans = 256
 
-// termHistory knows which committed entries belong to which term, even after the log was cut. It may have gaps. Spans
-// contain only committed entries, so two nodes whose spans contradict each other have committed different entries.
+// termHistory records the index range (span) of each term's committed entries, and survives log compaction. It may have
+// gaps. If the spans of two nodes contradict each other, the nodes have committed different entries.
 type termHistory struct {
 	machine applier
 	// saveSoon gets a message when a term has begun.
 	saveSoon chan<- struct{}
 
 	mu    sync.Mutex
-	spans []*TermSpan // by term
+	spans []*TermSpan // sorted by term
 }
 
 // openingOf hashes the first command of a term, to distinguish two leaders that had the same term. It is never 0.
 func openingOf(entry *raft.Log) uint64 { return xxh3.Hash(entry.Data) | 1 }
 
-// observe records the terms that begin in entries which the state machine has just got. index and term identify the
-// entry that it had applied before them.
+// observe records each change of term in entries, which were just passed to the state machine. index and term identify
+// the last entry that was applied before them.
 func (h *termHistory) observe(index, term uint64, entries []*raft.Log) {
 	applied, _ := h.machine.Applied()
 	for _, e := range entries {
@@ -78,7 +78,8 @@ func (h *termHistory) list() []*TermSpan {
 	return slices.Clone(h.spans)
 }
 
-// adopt fills gaps with the leader's spans, as far as this node has applied them. A snapshot leaves such a gap.
+// adopt fills gaps in the history with the leader's spans, up to this node's applied index. Installing a snapshot
+// leaves such a gap.
 func (h *termHistory) adopt(leaders []*TermSpan) {
 	applied, _ := h.machine.Applied()
 	var spans []*TermSpan
@@ -92,7 +93,7 @@ func (h *termHistory) adopt(leaders []*TermSpan) {
 	h.add(spans...)
 }
 
-// lastOf returns the last entry of some spans; 0 if there is none.
+// lastOf returns the last index that the spans cover; 0 if there are none.
 func lastOf(spans []*TermSpan) uint64 {
 	if len(spans) == 0 {
 		return 0
@@ -100,7 +101,8 @@ func lastOf(spans []*TermSpan) uint64 {
 	return spans[len(spans)-1].GetLast()
 }
 
-// contradiction returns an entry of theirs that can't be in the same log as ours; 0 if there is none.
+// contradiction compares the term histories of two nodes. It returns an index at which they conflict, or 0 if both can
+// describe the same log.
 func contradiction(ours, theirs []*TermSpan) uint64 {
 	for _, t := range theirs {
 		for _, o := range ours {

@@ -14,9 +14,9 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
-// A term stream is a connection on which one node asks another one for its term, and a leader also for a read index.
-// Every read needs such a request, so requests and responses are a few bytes of fixed size: HTTP/2 needs eight times
-// the CPU for them.
+// A term stream is a connection on which one node asks another for its current term. If the other node leads, it can
+// also return a read index. Every linearizable read needs such a request, so the messages are a few bytes of fixed
+// size. HTTP/2 would need eight times the CPU time.
 const (
 	requestBytes  = 8
 	responseBytes = 24
@@ -30,15 +30,16 @@ type termResponse struct {
 	nowMs uint64 // steady time, if there is an index
 }
 
-// termStream asks other nodes, one request at a time, and keeps the connection to the last one.
+// termStream is the client of a term stream. It sends one request at a time, and reuses its connection until the target
+// node changes.
 type termStream struct {
 	open func(ctx context.Context, id, address string) (net.Conn, error)
 	conn net.Conn
 	to   string // id@address
 }
 
-// ask sends this node's term to another node, to get a read index if that is the leader. If the term is 0,
-// it only asks for the other node's term.
+// ask sends this node's term to another node. The response has the other node's term, and a read index if that node
+// leads. Pass term 0 if no read index is needed.
 func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (a termResponse, err error) {
 	if to := id + "@" + address; s.conn == nil || s.to != to {
 		s.close()

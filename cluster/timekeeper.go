@@ -28,18 +28,19 @@ type timekeeper struct {
 	write        func(*command.Command) error
 	logger       *slog.Logger
 
-	// seen is the first reading of a leap that all later comparisons in term have confirmed. Only observe uses seen and
-	// term.
+	// seen is the clock reading at which the current leap was first observed. It is reset if a later comparison
+	// disagrees or the term changes. Only observe uses seen and term.
 	seen reading
 	term uint64
 }
 
-// takeBackAfter is how long the clocks must stay set back after a leap before replicated time follows them. Some tables
-// take no commits meanwhile.
+// takeBackAfter applies when the clocks jump back and undo an earlier leap. It is how long they must stay there before
+// replicated time follows them. Some tables can't be committed to meanwhile.
 const takeBackAfter = 10 * time.Second
 
-// begin determines the cluster time before a leader writes its first entry, if it has not heard from another leader
-// since its start. If no member knows the time either, the cluster was off, and the clocks give the length of the stop.
+// begin determines the cluster time before a new leader writes its first entry. If this node has not learned the time
+// since its start, it asks the members. If no member knows the time either, the whole cluster was down, and the
+// downtime is derived from the wall clocks.
 func (k *timekeeper) begin(ctx context.Context, servers []raft.Server) error {
 	if k.clock.known() > 0 {
 		return nil
@@ -65,7 +66,8 @@ func (k *timekeeper) begin(ctx context.Context, servers []raft.Server) error {
 	return nil
 }
 
-// observe compares the clocks, and follows a leap that has lasted.
+// observe compares the voters' clocks with replicated time. If a leap has persisted long enough, it sets replicated
+// time to the clocks.
 func (k *timekeeper) observe(term uint64, members []memberStatus) {
 	compared := k.clock.compare(members) > 0
 	clocks := reading{k.clock.leap(), time.Now()}
@@ -84,8 +86,9 @@ func (k *timekeeper) observe(term uint64, members []memberStatus) {
 	}
 }
 
-// timeout returns how long a leap must last until replicated time follows it, or 0 if that needs an operator. Clocks that are wrong
-// must not take time back: the repair of the tables would lose the times of their snapshots.
+// timeout returns how long a leap must persist before replicated time follows it, or 0 if an operator must decide. A
+// backward leap is followed automatically only if it undoes a recent forward leap. Setting the time back triggers a
+// repair of the tables, which would destroy their snapshot timestamps if the clocks were wrong.
 func (k *timekeeper) timeout(clocksMs uint64) time.Duration {
 	dates := k.clock.calendar()
 	switch now := dates.Time(k.clock.now()); {
@@ -117,7 +120,8 @@ func (k *timekeeper) setNow(ctx context.Context, servers []raft.Server) error {
 	case clocks.ms == 0:
 		return nil
 	case k.canSet():
-		// The write waits for as long as a disk hangs. The transaction's deadline keeps a late one from applying.
+		// Write in a goroutine, because the write blocks while a disk hangs. The transaction's deadline prevents a
+		// delayed write from being applied.
 		done := make(chan error, 1)
 		go func() { done <- k.set(clocks, false) }()
 		select {
@@ -130,7 +134,8 @@ func (k *timekeeper) setNow(ctx context.Context, servers []raft.Server) error {
 	return refuse("the time can be set from command version %d on: upgrade all nodes, and finish the upgrade", command.SetTimeVersion)
 }
 
-// set sets replicated time to the clocks. Records that were written before a step back may have times in the future.
+// set sets replicated time to the clocks. If time moves back, existing records may have timestamps in the future, so
+// set also schedules their repair.
 func (k *timekeeper) set(clocks reading, afterStart bool) error {
 	steady := k.clock.now()
 	from, to := k.clock.calendar().Time(steady), clocks.now()
@@ -153,7 +158,8 @@ func (k *timekeeper) set(clocks reading, afterStart bool) error {
 	return nil
 }
 
-// problems returns a problem while replicated time and the clocks differ, and for a day after it has followed a leap ahead.
+// problems returns a problem while replicated time and the clocks differ. It also returns one for a day after
+// replicated time has jumped forward to follow the clocks.
 func (k *timekeeper) problems() []health.Problem {
 	if clocks := k.clock.leap(); clocks > 0 {
 		return kindTimeWrong.Problems(k.leapWarning(clocks))

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// unreachedPauses are the pauses between two attempts to hand over. A leader that nobody can call may be the only node
-// that can call the others. Then it is elected again, and each attempt costs an election.
+// unreachedPauses returns the backoff between attempts to transfer leadership. An unreachable leader may be the only
+// node that can connect to the others. It is then reelected, so each attempt only costs an election.
 func unreachedPauses() backoff.Pauses {
 	return backoff.Pauses{First: 10 * time.Second, Longest: 10 * time.Minute}
 }
@@ -19,7 +19,8 @@ type unreached struct {
 	handOver func(ctx context.Context, id string) error
 	logger   *slog.Logger
 
-	// reportedIn is the term of the last status poll if that had such a majority; otherwise 0.
+	// reportedIn is the term of the last status poll if a majority reported that they can't call this node; otherwise
+	// 0.
 	reportedIn uint64
 	pauses     backoff.Pauses
 	notBefore  time.Time

@@ -21,16 +21,17 @@ type unsettled struct {
 		applier
 		viewer
 	}
-	// index and term are those of the last such entry; 0 if there is none.
+	// index and term identify the last unsettled entry; 0 if there is none.
 	index, term uint64
 	// permissionKeys are the keys in these entries that affect permissions. The ranges may include other keys too.
 	permissionKeys []state.KeyRange
-	// blank is set if the node has started without a log. It may have had any entry, until it has caught up.
+	// blank is set if the node started without a log. It may have served any entry before losing its data, so it
+	// remains unsettled until it has caught up.
 	blank    bool
 	progress *catchUp
 }
 
-// findUnsettled reads the entries after the committed ones.
+// findUnsettled scans the log entries after the last one that is known to be committed.
 func findUnsettled(ctx context.Context, store *raftstore.Store, machine Machine, progress *catchUp) (*unsettled, error) {
 	u := &unsettled{machine: machine, progress: progress, blank: store.Committed() == 0 && store.Uncertain() == 0}
 	return u, store.Log().Forwards(ctx, store.Committed()+1, store.Uncertain(), func(entries []*raft.Log) error {
@@ -44,7 +45,8 @@ func findUnsettled(ctx context.Context, store *raftstore.Store, machine Machine,
 	})
 }
 
-// changedPermissionKeys returns the keys that an entry may change, at least those that affect permissions.
+// changedPermissionKeys returns key ranges that cover every permission record that an entry may change. They may cover
+// other keys too.
 func changedPermissionKeys(data []byte) (keys []state.KeyRange) {
 	entry, err := command.Decode(data, command.NewestVersion)
 	if err != nil || entry.Restores() {
@@ -69,8 +71,8 @@ func onlyKey(key []byte) state.KeyRange {
 	return state.KeyRange{Start: key, End: append(slices.Clip(key), 0)}
 }
 
-// check returns an error until the state has all of the entries that are committed. Committed entries of a term come
-// before those of later terms.
+// check returns an error while entries are still unsettled. They are settled once the state has applied the last of
+// them. Applying an entry of a later term also settles them, because committed entries are ordered by term.
 func (u *unsettled) check() error {
 	index, term := u.machine.Applied()
 	if (index >= u.index || term > u.term) && (!u.blank || u.progress.done.Load()) {
@@ -80,10 +82,10 @@ func (u *unsettled) check() error {
 }
 
 // PermissionsView returns this node's state for authentication and authorization. It asks no other node. After a crash,
-// a record that the node may have changed before can't be read until a leader has settled it. So a revoked key stays
-// refused, and other keys work. The caller closes the view.
+// reading a record fails if an unsettled log entry changes that record. So a revoked API key is still refused, while
+// other keys work. The caller closes the view.
 func (n *Node) PermissionsView() (*state.View, error) {
-	refusal := n.unsettled.check() // before the view is made
+	refusal := n.unsettled.check() // check first, so that the view is at least as new as the check
 	view, err := n.machine.View()
 	if err != nil || refusal == nil {
 		return view, err

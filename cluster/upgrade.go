@@ -79,8 +79,9 @@ func (u *upgrades) run(ctx context.Context) {
 	}
 }
 
-// begin gives a new cluster the newest version, also with ManualUpgrade: it has no older binary to go back to. A
-// cluster is new until it has an id, so a leader calls this after it has opened its term and before it creates the id.
+// begin raises a new cluster to the newest command version that all members support. It ignores ManualUpgrade, because
+// a new cluster has no older binary to roll back to. A cluster is new until it has an id, so a leader calls begin after
+// opening its term and before creating the id.
 func (u *upgrades) begin(ctx context.Context) {
 	view, err := u.machine.View()
 	if err != nil {
@@ -106,7 +107,8 @@ func (u *upgrades) raiseIfBehind(ctx context.Context, rule versionRule) error {
 	return u.raise(ctx, rule)
 }
 
-// raise raises the command version by a rule. The caller has locked changes, so no node can join meanwhile.
+// raise raises the command version to the one that rule chooses. The caller holds u.changes, so no node can join
+// meanwhile.
 func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
 	inUse, to, err := u.decide(ctx, rule)
 	if err != nil || to <= inUse {
@@ -153,7 +155,7 @@ func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 	return commandVersion(n.machine), nil
 }
 
-// orFirstVersion returns the version that a node sent. The first binaries sent none.
+// orFirstVersion returns the version that a node sent, or command.FirstVersion for the earliest binaries, which sent 0.
 func orFirstVersion(version uint32) uint32 { return max(version, command.FirstVersion) }
 
 // checkCompatible refuses a node whose binary does not apply the command version in use: it would stop at the first log

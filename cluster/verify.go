@@ -22,8 +22,8 @@ import (
 const (
 	// verifyWait is how long a node may take to reach the index of a comparison.
 	verifyWait = 5 * time.Second
-	// verifyTries is how often the comparison tries another index. A node that was
-	// started or restored later than an index does not know its checksum there.
+	// verifyTries limits the attempts of a comparison, each at the latest applied index. A retry is needed if a node
+	// has restarted or restored a snapshot after the chosen index, and so has no checksum for it.
 	verifyTries = 3
 	// maxDiskVerifyTime bounds the reading of a disk.
 	maxDiskVerifyTime = time.Hour
@@ -43,7 +43,7 @@ const (
 // Verification is a comparison of the state of all members at one index.
 type Verification struct {
 	Index uint64
-	// Checksum is the one that most members have; empty if no two have the same.
+	// Checksum is the checksum that most responding members have; empty if there is a tie.
 	Checksum []byte
 	Deep     bool
 	Nodes    []NodeVerification
@@ -70,7 +70,7 @@ func (v *Verification) OK() bool {
 	return !slices.ContainsFunc(v.Nodes, func(n NodeVerification) bool { return n.Result != VerifiedOK })
 }
 
-// with returns the ids of the members with a result.
+// with returns the ids of the members that have the given result.
 func (v *Verification) with(result VerifyResult) (ids []string) {
 	for _, n := range v.Nodes {
 		if n.Result == result {
@@ -182,8 +182,8 @@ type verifyResponse struct {
 
 // ask sends a request to members, all at the same time.
 func (v *Verifier) ask(ctx context.Context, servers []raft.Server, req *VerifyRequest, timeout time.Duration) []verifyResponse {
-	// A node that finds damage on its own disk stops when the request's context ends. For
-	// this node that is the context here.
+	// A node that finds damage on its disk stops when the request's context ends. For the local node, the deferred
+	// cancel triggers that stop.
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return fromEach(servers, func(s raft.Server) verifyResponse {
@@ -252,8 +252,8 @@ func (v *Verifier) verifyDisks(ctx context.Context, result *Verification) {
 	}
 }
 
-// handleVerify returns this node's checksum, or reads its disk. If it finds damage, the
-// node stops after the response: the context of a call ends with it.
+// handleVerify returns this node's checksum or, for a deep request, verifies its files. If they are damaged, the node
+// stops when the call's context ends, which is after the response.
 func (v *Verifier) handleVerify(ctx context.Context, req *VerifyRequest) (*VerifyResponse, error) {
 	resp := &VerifyResponse{}
 	if req.GetDeep() {
@@ -376,8 +376,8 @@ func (v *Verifier) stopNode(ctx context.Context, s raft.Server, req *CondemnRequ
 	}
 }
 
-// handleStop stops this node if it finds that its checksum is the one in the request and
-// not the one that the others agree on.
+// handleStop stops this node permanently at the leader's request. It first confirms that its own checksum is the
+// diverging one that the request names.
 func (v *Verifier) handleStop(ctx context.Context, req *CondemnRequest) (*CondemnResponse, error) {
 	sum, _, known := v.machine.ChecksumAt(req.GetIndex())
 	if !known || !bytes.Equal(sum[:], req.GetChecksum()) || bytes.Equal(req.GetChecksum(), req.GetAgreedChecksum()) {

@@ -24,13 +24,13 @@ type voter struct {
 // nextVoterAfter is how long a response may take before a leader asks one more voter.
 const nextVoterAfter = 5 * time.Millisecond
 
-// confirm asks as many voters for their term as a quorum needs, and another one for each that is late or
-// refuses. It returns nil once a quorum, this node included, has the term.
+// confirm returns nil once a quorum, including this node, is in the given term. It first asks only as many voters as
+// the quorum needs. It asks one more whenever a voter is slow, fails or reports another term.
 func (v *voters) confirm(ctx context.Context, term uint64, servers []raft.Server) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	need, waiting, underWay := missing(servers, v.self), v.others(servers), 0
-	responses := make(chan *voter, len(servers)) // nil if a voter does not have the term
+	responses := make(chan *voter, len(servers)) // receives nil for a voter that failed or is in another term
 	askNext := func() {
 		if len(waiting) == 0 {
 			return

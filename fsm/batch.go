@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// batch collects the changes of some entries before they are written. Later transactions read through it, so they see
-// the earlier ones.
+// batch collects the changes of several log entries for one write to the store. Transactions read through the batch, so
+// they see the writes of earlier transactions in it.
 type batch struct {
 	rows   *pebble.Batch
 	recent *recent
@@ -19,19 +19,23 @@ type batch struct {
 	before appliedState
 	// marks are the positions of the state after each entry.
 	marks []position
-	// moved is set once an entry is in the batch. heard is set once one of the entries had a time.
+	// moved is set once the batch contains an entry. heard is set once it contains a command, and so a leader's
+	// timestamp.
 	moved, heard bool
 	nextExpiry   uint64
 
-	// staging builds the store of a restored state. After a restore, the new store becomes next and receives all further rows.
+	// staging builds a new store for a restore transaction. next is that store; it receives all rows written after the
+	// restore.
 	staging staging
 	next    *store
-	// alone is set while the entry may replace the store.
+	// alone is set if the current entry consists of a single restore transaction. Only such an entry may replace the
+	// store.
 	alone bool
 
 	// entry collects the timeline entry of the current transaction.
 	entry state.TimelineEntry
-	// large has the values that the current transaction has replaced, and that may become patches.
+	// large holds the large old values that the current transaction has replaced. They may be stored as patches; see
+	// insertLarge.
 	large []retired
 
 	hash    hasher

@@ -48,7 +48,7 @@ func parseCalendar(raw []byte) (c calendar.Calendar, err error) {
 	return c, nil
 }
 
-// setTime gives replicated time another offset from steady time.
+// setTime applies a SetTime command, which changes the offset of replicated time from steady time.
 func (b *batch) setTime(s *command.SetTime) error {
 	if s == nil {
 		return nil
@@ -75,8 +75,8 @@ func (b *batch) leapFrom(fromMs uint64, off bool) error {
 	return b.moveTimelineBack(to, fromMs-to, before)
 }
 
-// moveTimelineBack moves the timeline entries after nowMs back in time, after replicated time was set back by byMs.
-// Each entry moves by byMs minus the gaps that follow it, so the times stay sorted.
+// moveTimelineBack corrects the timeline entries that lie in the future, after replicated time was set back by byMs to
+// nowMs. Each timestamp moves back by byMs minus the length of the gaps after it, so the timeline stays sorted.
 func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	var later []uint64
 	var lowest uint64
@@ -127,8 +127,8 @@ func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	return err
 }
 
-// continueTime takes over the calendar of a restored state. The cluster keeps its own times, and the restored values expire at the
-// same replicated times as they would have.
+// continueTime adopts the calendar gaps of a restored state. The cluster's steady time and offset don't change, so it
+// converts the expiry of each restored value to preserve the replicated time at which the value expires.
 func (b *batch) continueTime(restored appliedState) error {
 	if b.pos.version < command.SetTimeVersion {
 		b.pos.steadyMs = max(b.pos.steadyMs, restored.steadyMs)

@@ -8,12 +8,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 )
 
-// engineFormat is the file format of the storage engine. It can't be lowered again, so it is raised one release after
-// all binaries that can read it.
+// engineFormat is the file format of the storage engine. A database can't be downgraded, so raise the format only when
+// the previous release can already read it.
 const engineFormat = pebble.FormatValueSeparation
 
-// bloomBitsPerKey lets 99 % of the reads of missing keys avoid the files. Every create and every new identity starts
-// with such a read.
+// bloomBitsPerKey lets 99 % of the lookups of missing keys avoid reading a file. Each creation of an object and each
+// new transaction id needs such a lookup.
 const bloomBitsPerKey = 10
 
 // baseLevelBytes is the size of the level into which flushes are merged. Each flush spans all keyspaces, so each merge
@@ -29,8 +29,8 @@ func (m *Machine) engineOptions() *pebble.Options {
 		DisableWAL:         true,
 		FormatMajorVersion: engineFormat,
 		MemTableSize:       m.opts.MemTableBytes,
-		// Writes wait when this many tables in memory wait to become files. Empty ones are cheap, and a slow disk
-		// should slow down the log as late as possible.
+		// Writes stall when this many memtables wait for a flush. Empty memtables are cheap, and a slow disk should
+		// delay the log as late as possible.
 		MemTableStopWritesThreshold: 4,
 		LBaseMaxBytes:               baseLevelBytes,
 		MaxOpenFiles:                256,
@@ -72,8 +72,8 @@ func (s *heldScheduler) TrySchedule() (bool, pebble.CompactionGrantHandle) {
 	return s.CompactionScheduler.TrySchedule()
 }
 
-// release allows compactions and starts the one that waits. Pebble does not ask again after a refusal: the scheduler
-// starts a waiting compaction when a grant ends. So release takes a grant and ends it.
+// release allows compactions and starts a waiting one. Pebble does not ask again after a refusal; the scheduler starts
+// a waiting compaction only when a grant ends. So release acquires a grant and ends it at once.
 func (s *heldScheduler) release() {
 	s.released.Store(true)
 	if granted, grant := s.TrySchedule(); granted {
@@ -81,8 +81,8 @@ func (s *heldScheduler) release() {
 	}
 }
 
-// engineEvents handles the events that halt the machine. Pebble calls listeners while it holds its locks, so they
-// must not call it.
+// engineEvents returns the listener that halts the machine on Pebble's errors and logs its disk warnings. Pebble holds
+// its locks during the callbacks, so they must not call back into Pebble.
 func (m *Machine) engineEvents() *pebble.EventListener {
 	log := m.opts.Logger
 	return &pebble.EventListener{
@@ -117,13 +117,14 @@ func (l engineLogger) Errorf(format string, args ...any) {
 	l.m.opts.Logger.Error(fmt.Sprintf(format, args...), "from", "pebble")
 }
 
-// Fatalf is called when Pebble can't continue. It must not return, whatever Halt does: the caller holds locks and
-// waits for the end of the process.
+// Fatalf is called when Pebble can't continue. It must not return, even if Options.Halt does, because Pebble holds
+// locks and expects the process to exit.
 func (l engineLogger) Fatalf(format string, args ...any) {
 	err := fmt.Errorf("fsm: the storage engine failed: "+format, args...)
 	l.m.halt(err)
 	if l.m.Failure() == nil {
-		// The machine is closing, so halt was not reported. Blocking here would last forever.
+		// The machine is closing, so Options.Halt was not called and nothing will end the process. Panic instead of
+		// blocking forever.
 		panic(err.Error())
 	}
 	select {}

@@ -14,7 +14,7 @@ var (
 	ErrNewerCommands = errors.New("fsm: the cluster uses newer commands than this binary supports")
 	// ErrCorrupt is returned if stored data is damaged.
 	ErrCorrupt = errors.New("fsm: corrupt state")
-	// ErrBadSnapshot is returned when a snapshot stream is damaged, truncated or something else.
+	// ErrBadSnapshot is returned when a stream is damaged, truncated or not a snapshot at all.
 	ErrBadSnapshot = errors.New("fsm: damaged snapshot")
 	// ErrForeignSnapshot is returned when a snapshot belongs to another cluster.
 	ErrForeignSnapshot = errors.New("fsm: snapshot of another cluster")

@@ -106,8 +106,8 @@ func (f *folder) checkFormat() error {
 	return nil
 }
 
-// readCurrent returns the valid state folder. In a new folder it writes the name of the first one before creating it,
-// so that a state folder without CURRENT is never mistaken for a new node.
+// readCurrent returns the name of the active state directory. On a new node it writes CURRENT before the first state
+// directory is created. So a state directory without CURRENT always means damage, and is never mistaken for a new node.
 func (f *folder) readCurrent() (string, error) {
 	text, err := f.read(currentFile)
 	if errors.Is(err, os.ErrNotExist) {
@@ -132,12 +132,12 @@ func (f *folder) readCurrent() (string, error) {
 	return name, nil
 }
 
-// setCurrent makes another state the valid one, atomically and durably.
+// setCurrent switches CURRENT to another state directory, atomically and durably.
 func (f *folder) setCurrent(name string) error {
 	return f.replace(currentFile, name+"\n")
 }
 
-// newState creates the folder for the state after current and returns its name.
+// newState creates the state directory whose number follows that of current, and returns its name.
 func (f *folder) newState(current string) (string, error) {
 	number, ok := stateNumber(current)
 	if !ok {

@@ -12,22 +12,23 @@ import (
 // The numbers below are part of the replicated format: nodes with different numbers end up with different bytes. A
 // change needs a new log command that switches all nodes at one index.
 const (
-	// keepEvents is how many events are kept before command.HistoryVersion.
+	// keepEvents is how many recent events the state retains while the command version is below command.HistoryVersion.
 	keepEvents = 4096
 	// forgetRows is the number of rows after which a transaction stops deleting history.
 	forgetRows = 1024
-	// patchFromBytes is the size from which an old value may be stored as a patch. Those of an ordinary append are smaller.
+	// patchFromBytes is the minimum size of an old value that may be stored as a patch. The values that an ordinary
+	// append replaces are smaller.
 	patchFromBytes = 2048
-	// patchRowBytes is the cost of reading one more row, in bytes of a value.
+	// patchRowBytes is the overhead of reading one more row, expressed as an equivalent number of value bytes.
 	patchRowBytes = 256
 	// sweepPerCommand limits how many expired keys one command removes, so that many keys that expire together can't
 	// stall the log. It is well above the number of keys that one transaction can add, so sweeping keeps up.
 	sweepPerCommand = 32
-	// identityGraceMs is how long an identity is remembered after its deadline. A proposer stops at the deadline, but
-	// its last copy may still be on its way.
+	// identityGraceMs is how long a transaction's id and outcome are remembered after its deadline. A proposer stops
+	// retrying at the deadline, but its last attempt may still be in flight.
 	identityGraceMs = 60_000
-	// identityStepMs rounds up the expiry of identities, so that those of one second are swept together instead of a
-	// few with every entry.
+	// identityStepMs rounds up the expiry of transaction ids. All ids that expire within a second are then swept
+	// together, instead of a few with every entry.
 	identityStepMs = 1_000
 )
 
@@ -107,7 +108,7 @@ func appendIdentityKey(dst, id []byte) []byte {
 	return append(append(dst, byte(state.SpaceIdentity)), id...)
 }
 
-// identityEnd returns the time from which a transaction's identity may be removed.
+// identityEnd returns the time from which a transaction's id and outcome may be forgotten.
 func identityEnd(deadlineMs uint64) uint64 {
 	if deadlineMs > math.MaxUint64-identityGraceMs-identityStepMs {
 		return math.MaxUint64

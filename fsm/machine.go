@@ -15,14 +15,14 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Machine is the replicated state of one node. Like raft does, use one goroutine to apply entries, take snapshots and
-// restore. All other methods may be called concurrently at any time.
+// Machine is the replicated state of one node. Applying entries, taking snapshots and restoring must happen on a single
+// goroutine, as they do in raft. All other methods may be called concurrently at any time.
 type Machine struct {
 	opts   Options
 	cache  *pebble.Cache
 	folder *folder
 
-	// applying is held while the state changes, or must not change.
+	// applying is held to change the state, or to block changes to it.
 	applying sync.Mutex
 	// nextExpiry is a lower bound for the earliest time in the expiry index. So sweeping only starts when something has
 	// expired, and does not read rows that were deleted long ago.
@@ -36,8 +36,8 @@ type Machine struct {
 	store   *store
 	closed  bool
 
-	// pos is the current position. commits is odd while a batch is being written to the store. If it is even and
-	// unchanged before and after a snapshot of the store was taken, pos belongs to that snapshot.
+	// pos is the current position. commits is a sequence lock: it is odd while a batch is being written. If it has the
+	// same even value before and after a snapshot of the store is taken, pos matches that snapshot.
 	pos     atomic.Pointer[appliedState]
 	commits atomic.Uint64
 

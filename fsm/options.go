@@ -16,9 +16,9 @@ const (
 	// DefaultCacheBytes is enough for the blocks of some hundred thousand entities. An idle node uses almost none of
 	// it.
 	DefaultCacheBytes = 32 << 20
-	// DefaultMemTableBytes is how much is collected in memory before it is written to a file. Pebble keeps two or three
-	// tables of this size, and the garbage collector lets the heap grow by as much again. With half of it, a node needs
-	// 20 MB less, but loads of tables from three nodes took a quarter more processor time.
+	// DefaultMemTableBytes is the size at which a memtable is flushed to a file. Pebble holds two or three memtables,
+	// and the garbage collector's headroom doubles their cost. Halving the size saves 20 MB per node, but made table
+	// loads on three nodes use 25 % more CPU time.
 	DefaultMemTableBytes = 4 << 20
 )
 
@@ -30,18 +30,18 @@ type Options struct {
 	FS vfs.FS
 	// Logger also receives the storage engine's lines; nil discards all.
 	Logger *slog.Logger
-	// CacheBytes limits the cache of file blocks; 0 means DefaultCacheBytes. Pebble takes two tables in memory out of
-	// this size, so it is raised to that of three. Otherwise no block would be cached.
+	// CacheBytes limits the block cache; 0 means DefaultCacheBytes. Pebble charges two memtables to the cache, so the
+	// value is raised to at least three times MemTableBytes. Otherwise no block would be cached.
 	CacheBytes int64
-	// MemTableBytes limits one table in memory; 0 means DefaultMemTableBytes.
+	// MemTableBytes limits the size of one memtable; 0 means DefaultMemTableBytes.
 	MemTableBytes uint64
 	// Halt is called once when the machine can't continue, because of an entry that this binary does not know, a
-	// damaged file or a failed write. No entry is applied afterwards. It may be called from any goroutine; if
-	// ApplyBatch caused it, before that returns. If Halt is nil, the machine panics with the reason, so that the
-	// failure can't be overlooked.
+	// damaged file or a failed write. No entry is applied afterwards. Halt may be called from any goroutine. If
+	// ApplyBatch fails, it calls Halt before it returns. If Halt is nil, the machine panics with the reason, so that
+	// the failure can't be overlooked.
 	Halt func(error)
-	// Restored is called after the whole state was replaced, by the goroutine that replaced it, so it must not wait
-	// for the log. It may be nil.
+	// Restored is called after the whole state was replaced. It runs on the goroutine that applies entries, so it must
+	// not wait for an entry to be applied. It may be nil.
 	Restored func()
 	// NewestCommand is the newest supported command version; 0 means command.NewestVersion. Tests of upgrades set it.
 	NewestCommand uint32

@@ -30,7 +30,7 @@ func (h *pinnedState) release() {
 	h.store.release()
 }
 
-// retain adds a reference. It returns false if the last one is gone.
+// retain adds a reference. It returns false if the reference count has already dropped to zero.
 func (h *pinnedState) retain() bool {
 	for {
 		n := h.refs.Load()
@@ -45,7 +45,7 @@ func (h *pinnedState) retain() bool {
 
 // pinState returns a fixed state. It never blocks, not even on a batch that is being written or on a full disk.
 func (m *Machine) pinState() (*pinnedState, error) {
-	// Keep this order: a restore in between changes m.commits.
+	// Load m.commits first, so that the check below detects a restore that happens between these steps.
 	before := m.commits.Load()
 	pos := m.pos.Load()
 	s, err := m.acquire()
@@ -82,7 +82,7 @@ func (m *Machine) View() (*state.View, error) {
 	return h.view(), nil
 }
 
-// share lets further views use a state.
+// share publishes a pinned state, so that later calls of View can reuse it.
 func (m *Machine) share(h *pinnedState) {
 	if h.from == nil || !h.retain() {
 		return
@@ -108,7 +108,7 @@ func (m *Machine) stopSharing() {
 	}
 }
 
-// view returns a view of the state, which releases it when it is closed.
+// view returns a view of the pinned state. Closing the view releases one reference.
 func (h *pinnedState) view() *state.View {
 	v := state.NewView(h, h.pos.index, h.pos.replicatedMs(), h.unpin)
 	v.CommandVersion, v.PermissionsVersion, v.Caches = h.pos.version, h.pos.permissionsVersion, h.pos.caches

@@ -31,8 +31,8 @@ func (e Entry) TimeMs() (uint64, error) {
 	return command.TimeMs(e.Data)
 }
 
-// Replay applies archived entries to a machine that no raft instance uses. It skips those that raft would not pass
-// on, and those already applied.
+// Replay applies archived entries to a machine that is not attached to raft. It skips raft's internal entries, and
+// entries that were already applied.
 func (m *Machine) Replay(entries []Entry) error {
 	logs := make([]*raft.Log, 0, len(entries))
 	for _, e := range entries {

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// restoreTableBytes is the size of the sorted tables that a restore builds. It writes one at a time, with one block
-// in memory.
+// restoreTableBytes is the size of the SSTables that a restore builds. A restore writes one SSTable at a time, and
+// holds only one block in memory.
 const restoreTableBytes = 64 << 20
 
 // Restore replaces the whole state by that of a snapshot stream. It builds the new state beside the old one, checks
@@ -90,14 +90,15 @@ func (m *Machine) checkOrigin(h Header) error {
 	return nil
 }
 
-// includes reports whether the state already includes a snapshot. Raft can deliver a snapshot late or twice, and then
-// applies the entries after it only when the next one is committed. Until then, reads would see an old state.
+// includes reports whether the state already contains all of a snapshot. Raft can deliver a snapshot late or twice.
+// Restoring it would roll the state back, and reads would see old data until the next commit makes raft reapply the
+// later entries.
 func (m *Machine) includes(h Header) bool {
 	sum, _, ok := m.ChecksumAt(h.Index)
 	return h.Index > 0 && ok && sum == h.Checksum
 }
 
-// buildStore creates a store from the rest of a stream.
+// buildStore creates a store from a snapshot stream whose header has already been read.
 func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store, pos appliedState, err error) {
 	next, err := m.openStore(name)
 	if err != nil {
@@ -109,7 +110,7 @@ func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store
 		}
 	}()
 	tables := newTableWriter(m.opts.FS, m.opts.FS.PathJoin(m.opts.Dir, name), next.db.TableFormat(), m.engineOptions())
-	// The position is the first of all rows, so it is added together with the others in one step.
+	// The position row sorts before all other rows, so write it first and ingest it atomically with them.
 	start := position{index: header.Index, term: header.Term, sum: sumFromBytes(header.Checksum)}
 	err = tables.row(positionKey, start.append(nil))
 	if err != nil {
@@ -143,7 +144,7 @@ func (m *Machine) replaceStore(old, next *store, pos appliedState) {
 			err = m.folder.remove(old.name)
 		}
 		if err != nil {
-			// The next start removes it.
+			// The next start removes the old state directory.
 			m.opts.Logger.Warn("removing the old state failed; the next start retries", "folder", old.name, "error", err)
 		}
 	}

@@ -12,26 +12,27 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// restore switches the batch to the store that a restore transaction installs. It returns false if there is no such
-// store because the stream is damaged.
+// restore builds a new store from the snapshot stream of a restore transaction, and directs the batch's further writes
+// to that store. It returns false if the stream is damaged or can't be used.
 func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 	next, pos, err := b.staging.buildReplacement(b.rows, b.pos.steadyMs, t.GetRestore())
 	if errors.Is(err, ErrBadSnapshot) || errors.Is(err, ErrNewerCommands) {
-		// This result is the same on every node: the stream is in the state, and every node supports at least the
-		// version in use.
+		// Rejecting the restore is deterministic: all nodes read the same stream from the state, and each supports at
+		// least the command version in use.
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
 	if pos.version > b.pos.version {
-		// A separate command raises the version once all members support it.
+		// A restore must not raise the command version. Only RaiseVersion does that, once all members support the
+		// version.
 		return false, b.staging.machine.discardStore(next)
 	}
 	rows, recent := b.rows, b.recent
 	b.next, b.rows, b.recent = next, next.db.NewIndexedBatch(), &next.recent
 	if decided, _, err := b.findOutcome(t.GetId()); err != nil || decided {
-		// No snapshot can contain a transaction that comes after it.
+		// Reject a snapshot that already contains this transaction's id. A valid snapshot predates its restore.
 		err = errors.Join(err, b.rows.Close(), b.staging.machine.discardStore(next))
 		b.next, b.rows, b.recent = nil, rows, recent
 		return false, err
@@ -73,7 +74,7 @@ func (b *batch) keepIdentities(from *pebble.Batch) error {
 			return err
 		}
 		if known {
-			// The snapshot is from this cluster.
+			// A snapshot of this same cluster may already contain the outcome.
 			continue
 		}
 		err = readRow(from, key, func(raw []byte) error { return b.insert(key, raw) })
@@ -134,7 +135,7 @@ func (m *Machine) commitRestored(old *store, b *batch) error {
 		return errors.Join(fmt.Errorf("fsm: write the restored state: %w", err), m.discardStore(b.next))
 	}
 	if err := m.folder.setCurrent(b.next.name); err != nil {
-		// As in Restore, it is unknown which state is the valid one.
+		// As in Restore, CURRENT may or may not have changed on disk, so delete neither state directory.
 		b.next.release()
 		return err
 	}

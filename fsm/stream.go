@@ -29,8 +29,8 @@ const (
 
 	frameHeadBytes = 1 + 4 + 4 + 4 + 8 + 8
 	trailerBytes   = 8 + 16
-	// frameTarget is the size at which a frame is closed; only a single large row exceeds it. Filling one takes a few
-	// milliseconds, after which background work can pause.
+	// frameTarget is the uncompressed size at which a frame is closed; only the frame's last row can extend beyond it.
+	// Filling a frame takes a few milliseconds, so background work can pause at short intervals.
 	frameTarget = 256 << 10
 	// maxFrameBytes is larger than the largest row that can be proposed.
 	maxFrameBytes  = 128 << 20
@@ -124,7 +124,7 @@ type streamWriter struct {
 }
 
 func newStreamWriter(w io.Writer, h Header) (*streamWriter, error) {
-	// A frame does not need a larger window, and a running node needs the memory for other purposes.
+	// Limit the compression window to the size of a frame, to save memory.
 	zip, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(frameTarget), zstd.WithLowerEncoderMem(true))
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 // keepsHistory reports whether the machine keeps old values and a timeline.
 func (m *appliedState) keepsHistory() bool { return m.version >= command.HistoryVersion }
 
-// beginHistory makes the current state the oldest one that can be read. The timeline replaces the last events.
+// beginHistory starts the history, with the current state as the oldest readable one. It deletes the events in
+// SpaceEvent, which the timeline supersedes.
 func (b *batch) beginHistory(id uint64) error {
 	b.pos.past = state.History{Oldest: b.pos.revision, OldestMs: b.pos.replicatedMs(), OldestID: id}
 	events := state.SpaceRange(state.SpaceEvent)
@@ -37,8 +38,8 @@ func (b *batch) writePast() error {
 	return b.insert(pastKey, b.value)
 }
 
-// retire is called with a stored value that the current transaction replaces or deletes. It keeps the value if history
-// needs it, and returns its expiry.
+// retire is called with a stored value that the current transaction replaces or deletes. It copies the value into the
+// history if needed, and returns the value's expiry.
 func (b *batch) retire(key, raw []byte) (expiresMs uint64, err error) {
 	v, err := parseValue(raw)
 	if err != nil || !b.pos.keepsHistory() || !state.HasHistory(key) || v.revision == b.pos.revision {
@@ -65,15 +66,16 @@ type retired struct {
 	storedValue
 }
 
-// insertLarge keeps a large value, after all writes of its transaction: as a patch of its successor, if it has one.
+// insertLarge stores a large old value in the history, after all writes of the transaction. If the key has a new value,
+// the old value is usually stored as a patch against it.
 func (b *batch) insertLarge(old retired) error {
 	err := readRow(b.rows, old.key, func(raw []byte) error {
 		next, err := parseValue(raw)
 		if err != nil || next.expiresMs != 0 {
 			return err
 		}
-		// A read follows patches up to a whole value. The pseudo-random choice below stores whole values often enough
-		// that this costs about as much as reading the value itself.
+		// A read must follow the chain of patches until it finds a full value. The pseudo-random choice below stores
+		// full values often enough that a chain costs about as much to read as one full value.
 		patch := state.MakePatch(old.data, next.data)
 		if xxh3.HashSeed(old.key, b.pos.revision)%uint64(len(old.data)) >= uint64(len(patch)+patchRowBytes) {
 			old.data, old.patch = patch, true
@@ -86,8 +88,8 @@ func (b *batch) insertLarge(old retired) error {
 	return b.insertOld(old.key, appendValue(nil, old.storedValue))
 }
 
-// record writes the timeline entry of a transaction whose writes were made, and deletes the history that it names. A
-// transaction without writes has no revision, and so no entry.
+// record runs after a transaction's writes and adds its timeline entry. It then deletes history as the transaction's
+// Shorten and ForgetThrough request. A transaction without writes has no revision, and so no timeline entry.
 func (b *batch) record(t *command.Transaction) error {
 	for _, old := range b.large {
 		if err := b.insertLarge(old); err != nil {
@@ -110,7 +112,7 @@ func (b *batch) record(t *command.Transaction) error {
 	return b.forget(t.GetForgetThrough())
 }
 
-// entryID returns the part of a random identity that a timeline entry has.
+// entryID returns the id of a timeline entry: the first eight bytes of the transaction's random id.
 func entryID(id []byte) uint64 {
 	var first [8]byte
 	copy(first[:], id)
@@ -123,7 +125,7 @@ func (b *batch) insertEntry(e *state.TimelineEntry) error {
 	return b.insert(state.TimelineKey(e.Revision), b.value)
 }
 
-// eachEntry calls fn for the timeline entries after a revision until it returns false. fn may keep them.
+// eachEntry calls fn for each timeline entry after a revision, until fn returns false. fn may retain the entries.
 func eachEntry(r pebble.Reader, after uint64, fn func(*state.TimelineEntry) (bool, error)) error {
 	for row, err := range scan(r, state.TimelineKey(after+1), state.TimelineKey(math.MaxUint64)) {
 		if err != nil {
@@ -180,7 +182,8 @@ func (b *batch) forget(through uint64) error {
 	return b.removePassedHorizons()
 }
 
-// removeEntry deletes a timeline entry with its old values. If seen is not nil, it is called with each of those.
+// removeEntry deletes a timeline entry and its old values. If seen is not nil, it is called with each deleted old
+// value.
 func (b *batch) removeEntry(e *state.TimelineEntry, seen func(key, raw []byte) error) error {
 	for _, key := range e.Replaced {
 		err := b.remove(state.AppendOldValueKey(nil, key, e.Revision), func(raw []byte) error {
@@ -197,8 +200,8 @@ func (b *batch) removeEntry(e *state.TimelineEntry, seen func(key, raw []byte) e
 	return b.remove(state.TimelineKey(e.Revision), nil)
 }
 
-// continueHistory continues the history of a restored state, after the revision was advanced. The revisions in
-// between are marked as lost.
+// continueHistory resumes the history of a restored state. The restore has already advanced the revision, and the
+// skipped revisions are marked as lost.
 func (b *batch) continueHistory(restored appliedState, id []byte) (err error) {
 	switch {
 	case !b.pos.keepsHistory():
@@ -212,8 +215,8 @@ func (b *batch) continueHistory(restored appliedState, id []byte) (err error) {
 	return err
 }
 
-// moveHistory adds skip to the revisions that are greater than after, before the machine's revision is advanced. The
-// revisions in between are marked as lost.
+// moveHistory renumbers the history: it adds skip to each revision greater than the argument after, and marks the
+// skipped revisions as lost. Call it before advancing the machine's revision.
 func (b *batch) moveHistory(stored pebble.Reader, after, skip uint64, id []byte) error {
 	b.pos.past.Continued = b.pos.revision + skip
 	gap := &state.TimelineEntry{Revision: after + skip, TimeMs: b.pos.replicatedMs(), ID: entryID(id), LostFrom: after + 1}

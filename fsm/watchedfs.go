@@ -22,10 +22,10 @@ type watchedFS struct {
 	watch Watch
 }
 
-// removeTime is how long a good disk may need to free the blocks of large files.
+// removeTime is how long a healthy disk may need to free the blocks of large files.
 const removeTime = 10 * time.Second
 
-// watched carries out an access that has a result.
+// watched runs a disk access that returns a value through w.
 func watched[T any](w Watch, bytes int64, do func() (T, error)) (out T, err error) {
 	err = w(bytes, 0, func() (err error) {
 		out, err = do()
@@ -113,7 +113,7 @@ func (f *watchedFile) SyncData() error {
 	return f.watch(f.unsynced.Swap(0), 0, f.File.SyncData)
 }
 
-// SyncTo implements vfs.File. Pebble calls it for each 512 KB, and so keeps the last sync short.
+// SyncTo implements vfs.File. Pebble calls it after every 512 KB, so a file's final sync has little left to write.
 func (f *watchedFile) SyncTo(length int64) (fullSync bool, err error) {
 	return watched(f.watch, f.unsynced.Swap(0), func() (bool, error) { return f.File.SyncTo(length) })
 }

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// outputTimeout is how long a log line waits for its output.
+	// outputTimeout is how long Write waits for the destination.
 	outputTimeout = 500 * time.Millisecond
-	// maxWaitingBytes limits the lines that wait for an output that hangs.
+	// maxWaitingBytes limits the size of the lines that are buffered while the destination hangs.
 	maxWaitingBytes = 1 << 20
 )
 

@@ -168,8 +168,8 @@ func (m *Metrics) ConnState(conn net.Conn, state http.ConnState) {
 	m.connections.Set(float64(len(m.open)))
 }
 
-// ConnectionRefused counts a connection beyond a connection limit. Label values like limit must come from a small
-// fixed set, here and below.
+// ConnectionRefused counts a connection that was refused because of a connection limit. In this and the following
+// methods, string arguments become label values, so they must come from a small fixed set.
 func (m *Metrics) ConnectionRefused(limit string) { m.connectionsRefused.WithLabelValues(limit).Inc() }
 
 // RateLimited counts a request that exceeded a rate limit.
@@ -253,7 +253,7 @@ func (m *Metrics) TaskRun(result string, d time.Duration) {
 // FilesPurged counts deleted files of a dropped table.
 func (m *Metrics) FilesPurged(n int) { m.purgedFiles.Add(float64(n)) }
 
-// MaintenancePart counts the end of a part of a maintenance run.
+// MaintenancePart counts a finished part of a maintenance run, such as "compact", by outcome.
 func (m *Metrics) MaintenancePart(part, outcome string) {
 	m.maintenanceJobs.WithLabelValues(part, outcome).Inc()
 }

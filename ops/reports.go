@@ -28,14 +28,14 @@ func newReportMetrics(r registry) reportMetrics {
 	}
 }
 
-// ScanReport are a client's statistics of a scan. A field is nil if the client did not report it.
+// ScanReport holds a client's statistics of a scan. A field is nil if the client did not report it.
 type ScanReport struct {
 	Planning  *time.Duration
 	DataFiles *int64
 	FileBytes *int64
 }
 
-// CommitReport are a client's statistics of a commit. A field is nil if the client did not report it.
+// CommitReport holds a client's statistics of a commit. A field is nil if the client did not report it.
 type CommitReport struct {
 	Duration *time.Duration
 	Attempts *int64

@@ -68,7 +68,7 @@ var (
 	KeyExpiry    = newSeries("key_expiry_seconds", "Time until the next active API key expires; +Inf if none does.")
 )
 
-// The Raft log and the queues before it.
+// The Raft log and the queues of proposals.
 var (
 	RaftEntriesTotal               = newSeries("raft_entries_total", "Log entries that this node proposed as leader.")
 	RaftTransactionsTotal          = newSeries("raft_transactions_total", "Changes in the log entries that this node proposed as leader.")
@@ -145,7 +145,7 @@ var (
 	ProvidersUnreachable = newSeries("identity_providers_unreachable", "Identity providers whose keys this node can't fetch.")
 )
 
-// The cache of manifests for plans of scans.
+// The maintenance backlog, and the manifest cache for scan planning.
 var (
 	MaintenanceBacklog = newSeries("maintenance_backlog_tables", "Tables whose maintenance is due and has not begun.")
 

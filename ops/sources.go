@@ -106,7 +106,7 @@ func (m *Metrics) Watch(s Sources) {
 		return
 	}
 	m.registry.MustRegister(collector(func(out chan<- prometheus.Metric) {
-		var slow sync.WaitGroup // each may wait for the disk
+		var slow sync.WaitGroup // run the collectors concurrently, because each may block on the disk
 		for _, collect := range *m.watched.Load() {
 			slow.Go(func() { collect(out) })
 		}
@@ -114,8 +114,8 @@ func (m *Metrics) Watch(s Sources) {
 	}))
 }
 
-// collector adds metrics that are read at each scrape. It describes none in advance, because its sources decide
-// which there are.
+// collector adds metrics that are read at each scrape. Its Describe method sends nothing, because the set of metrics
+// depends on the sources.
 type collector func(out chan<- prometheus.Metric)
 
 // Describe implements prometheus.Collector.

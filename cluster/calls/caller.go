@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	// maxCallBytes bounds a node-to-node message: the largest transaction and some room.
+	// maxCallBytes limits the size of a node-to-node message. It fits the largest transaction plus overhead.
 	maxCallBytes = 80 << 20
-	// writeTimeout ends a connection that takes no more bytes.
+	// writeTimeout is how long a write may make no progress before the connection is closed.
 	writeTimeout = 3 * time.Second
 	// DialTimeout bounds a new connection with its handshake.
 	DialTimeout = 2 * time.Second
@@ -34,8 +34,8 @@ const (
 	pingTimeout = time.Second
 
 	headerCluster = "Floeberg-Cluster"
-	// headerSuccessor carries the id of a recovered cluster when it refuses a call from the cluster that it was
-	// recovered from.
+	// headerSuccessor is a response header. A recovered cluster puts its id there when it refuses a call from the
+	// cluster that it was recovered from.
 	headerSuccessor = "Floeberg-Successor"
 	contentType     = "application/x-protobuf"
 )
@@ -165,13 +165,14 @@ func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path s
 	return resp, c.Call(ctx, address, path, req, resp)
 }
 
-// WhileLeading returns a context that also ends when a node other than target becomes
-// the leader. Otherwise callers would wait for a leader that is paused.
+// WhileLeading returns a context that is also canceled when a node other than target becomes the leader. Otherwise
+// callers would keep waiting for a former leader whose process is paused.
 func (c *Caller) WhileLeading(ctx context.Context, target string) (context.Context, func()) {
 	return c.register(ctx, &leaderCall{target: target})
 }
 
-// WhileLeadingTimed is WhileLeading for a call to which a working leader reacts at once. It counts for LongestWait.
+// WhileLeadingTimed is like WhileLeading, but also records the call's start time for LongestWait. Use it for calls to
+// which a healthy leader responds at once.
 func (c *Caller) WhileLeadingTimed(ctx context.Context, target string) (context.Context, func()) {
 	return c.register(ctx, &leaderCall{target: target, began: time.Now()})
 }
@@ -190,7 +191,8 @@ func (c *Caller) register(ctx context.Context, call *leaderCall) (context.Contex
 	}
 }
 
-// LongestWait returns the age of the oldest open context of WhileLeadingTimed with this target; 0 if there is none.
+// LongestWait returns how long the oldest pending WhileLeadingTimed call to target has been waiting; 0 if there is
+// none.
 func (c *Caller) LongestWait(target string) (longest time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

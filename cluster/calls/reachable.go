@@ -19,7 +19,7 @@ func reachableWithTLS(ctx context.Context, address string) bool {
 	demanded := false
 	d := tls.Dialer{Config: &tls.Config{
 		MinVersion: tls.VersionTLS13,
-		// The node is not trusted with anything, and a recovery may run without the cluster's
+		// Skip verification: no data is exchanged with the node, and a recovery may run without the cluster's
 		// certificates.
 		InsecureSkipVerify: true, //nolint:gosec // see above
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {

@@ -25,8 +25,8 @@ const (
 
 // Server handles the calls of other nodes. It refuses those of nodes that belong to another cluster.
 type Server struct {
-	// CalledBy is invoked for each call from another cluster, and reports whether this one was recovered from it. Set
-	// it before Start.
+	// CalledBy is invoked for each call from another cluster. It reports whether this cluster was recovered from the
+	// caller's cluster. Set the field before Start.
 	CalledBy func(clusterID, host string) (predecessor bool)
 
 	clusterID func() string
@@ -71,7 +71,7 @@ func (s *Server) Close() {
 	<-s.done
 }
 
-// Handle registers one call. Request and response are protobuf.
+// Handle registers the handler for a path. Request and response are protobuf messages.
 func Handle[T any, In interface {
 	*T
 	proto.Message
@@ -126,7 +126,8 @@ type noClusterKey struct{}
 // MayBeForeign reports whether the caller does not know its cluster's id, and so may belong to another cluster.
 func MayBeForeign(ctx context.Context) bool { return ctx.Value(noClusterKey{}) != nil }
 
-// Within bounds the work for a call by the time that the caller still waits.
+// Within returns a context that expires after timeoutMs, the caller's remaining time. It uses maxCallTime if timeoutMs
+// is 0 or larger than that.
 func Within(ctx context.Context, timeoutMs uint64) (context.Context, context.CancelFunc) {
 	timeout := maxCallTime
 	if timeoutMs > 0 && timeoutMs < uint64(maxCallTime.Milliseconds()) {

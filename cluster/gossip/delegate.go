@@ -67,11 +67,10 @@ func (d delegate) NotifyAlive(node *memberlist.Node) error {
 	return d.gossip.sameCluster(node)
 }
 
-// NotifyMerge implements memberlist.MergeDelegate. It keeps two clusters from exchanging
-// their members.
+// NotifyMerge implements memberlist.MergeDelegate. It prevents two clusters from merging their member lists.
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, node := range nodes {
-		// Two clusters may have nodes of the same name.
+		// Check even a node with this node's name, because another cluster may use the same names.
 		if err := d.gossip.sameCluster(node); err != nil {
 			return err
 		}

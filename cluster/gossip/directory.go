@@ -55,8 +55,8 @@ const (
 	returnGrace = 5 * time.Second
 )
 
-// MayBeAbsent reports whether a node, given by its id or cluster address, was stopped gracefully or is new, so that
-// raft need not reach it yet.
+// MayBeAbsent reports whether raft is expected to fail to reach a node, because the node is new or was stopped
+// gracefully. node is an id or a cluster address.
 func (g *Gossip) MayBeAbsent(node string) bool {
 	if g == nil {
 		return false
@@ -180,6 +180,6 @@ func (g *Gossip) ForeignAddresses() map[string]string {
 	return out
 }
 
-// foreignMemory is how long a refused node of another cluster is remembered. Gossip tries again
-// within that time as long as the node lives.
+// foreignMemory is how long a refused node of another cluster is remembered. A running node retries within that time,
+// which renews its entry.
 const foreignMemory = time.Minute

@@ -25,8 +25,7 @@ import (
 
 const (
 	gossipLabel = "floeberg"
-	// reclaimAfter is how long a node must be down before its name may return from another
-	// address.
+	// reclaimAfter is how long a node must be down before a node at another address may use its name.
 	reclaimAfter   = 10 * time.Second
 	gossipTCP      = 5 * time.Second
 	leaveTimeout   = 500 * time.Millisecond
@@ -82,12 +81,12 @@ type Gossip struct {
 
 	refreshing chan struct{} // semaphore for updates of this node's metadata; memberlist allows one at a time
 
-	// These are copies: memberlist changes its own nodes, and allows reading them only
-	// during its callbacks.
+	// The maps below hold copies of memberlist's nodes, because memberlist mutates the originals and allows reading
+	// them only during its callbacks.
 	mu    sync.Mutex
 	live  map[string]Member
 	known map[string]Member // other nodes that were ever seen, with their last metadata
-	moved map[string]string // cluster addresses that nodes gossip from another address than the known one
+	moved map[string]string // new cluster addresses of nodes that have appeared at a second gossip address, by id
 
 	foreign     map[string]lastSeen // nodes of other clusters that were refused, by id; guarded by mu
 	cancel      context.CancelFunc
@@ -103,7 +102,8 @@ type configError struct {
 	at   time.Time
 }
 
-// ConfigError returns why a node that is in no cluster yet does not see others, with the fix; "" if nothing is known.
+// ConfigError describes a recent misconfiguration that prevents this new node from finding others, and how to fix it.
+// It returns "" if none is known.
 func (g *Gossip) ConfigError() string {
 	if g == nil {
 		return ""
@@ -402,7 +402,7 @@ func (g *Gossip) Close() error {
 	return list.Shutdown()
 }
 
-// Abandon makes Close stop without announcing it.
+// Abandon makes Close stop gossip without announcing that this node leaves.
 func (g *Gossip) Abandon() {
 	if g != nil {
 		g.abandoned.Store(true)

@@ -55,7 +55,7 @@ func (c Certificate) Warning(now time.Time) string {
 	return ""
 }
 
-// Certificates returns the certificates in force, or none without TLS.
+// Certificates returns the certificates currently in use, or none without TLS.
 func (p *Port) Certificates() []Certificate {
 	if p.tls == nil {
 		return nil
@@ -98,8 +98,8 @@ type peerOf struct {
 	usage x509.ExtKeyUsage
 }
 
-// admit records the identity of a connection's other side, so that recheck finds it, and then verifies it again: the CA
-// may have changed before it was recorded.
+// admit records the peer's certificate chain on a connection, so that recheck can find it. It then verifies the chain
+// again, because the CAs may have been reloaded since the TLS handshake.
 func (p *Port) admit(conn *trackedConn, peer peerOf) error {
 	p.mu.Lock()
 	conn.peer = &peer
@@ -107,8 +107,8 @@ func (p *Port) admit(conn *trackedConn, peer peerOf) error {
 	return p.tls.verify(peer.chain, peer.usage)
 }
 
-// recheck closes connections whose certificate is not trusted any more. Removing a CA from the bundle is how its nodes
-// are locked out.
+// recheck closes connections whose peer certificate is no longer trusted. Removing a CA from the bundle thus locks out
+// the nodes whose certificates it has signed.
 func (p *Port) recheck() {
 	p.mu.Lock()
 	open := make(map[*trackedConn]peerOf, len(p.conns))

@@ -26,13 +26,13 @@ type identity struct {
 	server, client *tls.Config
 }
 
-// credentials hold the identity in force and reload it when the files change.
+// credentials hold the current TLS identity and reload it when the files change.
 type credentials struct {
 	files  *tlsfiles.Reloader[identity]
 	logger *slog.Logger
 	// read is called after the files were read again.
 	read func(error)
-	// changed is called after another identity has come into force.
+	// changed is called after a successful reload has replaced the identity.
 	changed func()
 
 	mu     sync.Mutex
@@ -110,8 +110,8 @@ func explainRefusal(err error, files tlsfiles.Files) error {
 	return err
 }
 
-// readCAs reads a bundle of certificates. An invalid one is an error: if it were skipped,
-// its nodes would be refused without a reason.
+// readCAs reads a bundle of CA certificates. An invalid certificate is an error: skipping it would lock out that CA's
+// nodes with no explanation.
 func readCAs(path string) (*x509.CertPool, error) {
 	raw, err := tlsfiles.ReadPEM(path)
 	if err != nil {

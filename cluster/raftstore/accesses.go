@@ -8,14 +8,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// Each write to the log is registered with Options.Watch as a disk access. The access begins before its locks are
-// taken, so it also counts while it waits for another write.
+// Each write to the log is registered with Options.Watch as a disk access. The access is registered before any lock is
+// acquired, so its duration includes the wait for other writes.
 
 // backgroundWrite is the access that moves entries from the journal to the database. It makes hundreds of system calls,
 // but no caller waits for it.
 var backgroundWrite = disk.Access{Part: disk.RaftLog, Timeout: 5 * time.Second}
 
-// valueWrite is a write of the term, the vote or the marks.
+// valueWrite is the disk access that writes the term, the vote or acknowledgedFile.
 var valueWrite = disk.Access{Part: disk.RaftLog}
 
 // entriesWrite returns the access that stores entries.
@@ -27,7 +27,8 @@ func entriesWrite(entries []*raft.Log) disk.Access {
 	return a
 }
 
-// deletion returns the access that deletes entries. It reads a page or more for each of them.
+// deletion returns the disk access that deletes entries. Its size is estimated at one page per entry, the least that
+// bolt must read.
 func (l *Log) deletion(low, high uint64) disk.Access {
 	const pageBytes = 4096
 	a := backgroundWrite

@@ -13,11 +13,12 @@ import (
 const RepairHint = `take this node out of the cluster ("floeberg cluster remove" with its id, on another node); if that succeeds, ` +
 	`move its data aside ("floeberg cluster reset") and start it again, and it gets the data of the others; ` + KeepHint
 
-// KeepHint follows each advice to move a node's data aside. No node can know that the others have all of it.
+// KeepHint is appended to each message that advises moving a node's data aside, because no node can be sure that the
+// other nodes have all of that data.
 const KeepHint = "keep the old data until you have seen that the cluster has the latest changes"
 
-// damage is the first damage that was found in raft's files. After it, nothing is read or
-// written there, because other parts may be damaged too.
+// damage records the first corruption found in raft's files. From then on all reads and writes fail, because other
+// parts of the files may be corrupt too.
 type damage struct {
 	found atomic.Pointer[error]
 	// onFound is called once if damage is found while raft runs.
@@ -41,7 +42,7 @@ func (d *damage) report(path string, what error) error {
 	return d.record(fmt.Errorf("%w: %s: %w; %s", ErrDamaged, path, what, RepairHint))
 }
 
-// record is report for an error that has its whole text.
+// record is like report, but stores err without adding a path or a hint.
 func (d *damage) record(err error) error {
 	if d.found.CompareAndSwap(nil, &err) && d.running.Load() {
 		d.onFound(err)
@@ -49,9 +50,9 @@ func (d *damage) record(err error) error {
 	return d.err()
 }
 
-// endRaft ends raft's main goroutine, in which it is called, because raft would panic on the damage. The goroutine's
-// deferred functions still run: a leader stops its heartbeats and fails proposals with "leadership lost", so their
-// outcome is unknown.
+// endRaft terminates raft's main goroutine, because raft would panic on the damage. It must be called from that
+// goroutine. The deferred functions still run: a leader stops its heartbeats and fails proposals with "leadership
+// lost", so their outcome is unknown.
 func (d *damage) endRaft() {
 	if d.running.Load() {
 		d.ended.Store(true)

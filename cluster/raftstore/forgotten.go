@@ -16,7 +16,7 @@ import (
 // A node that has forgotten a term, a vote or an entry must not vote: it could elect a leader that lacks acknowledged
 // changes. So the files are compared with each other at the start, before any of them is replaced or removed.
 
-// lost returns the error for a file that has forgotten something.
+// lost returns an ErrLogLost, with repair advice, for a file that has lost data.
 func lost(path, format string, args ...any) error {
 	return fmt.Errorf(`%w: %s %s. This node must not vote, and keeps its files. Put the right file back, or %s. `+
 		`If the quorum is permanently lost, see "floeberg cluster recover"`, ErrLogLost, path, fmt.Sprintf(format, args...), RepairHint)
@@ -47,13 +47,14 @@ func (s *Store) checkPresent(known marks) error {
 
 // contents describes the log's files.
 type contents struct {
-	// term is the newest term, and vote the term of the last complete vote.
+	// term is the newest term. vote is the term of the last vote that was completely written.
 	term, vote uint64
-	// last is the end of the log with the entries of the journal, and snapshot the position of the newest snapshot.
+	// last is the position of the last log entry, including the journal. snapshot is the position of the newest
+	// snapshot.
 	last, snapshot position
 }
 
-// reaches reports whether log or snapshot have an entry, or a later one.
+// reaches reports whether the log or the snapshot extends at least to position p.
 func (c *contents) reaches(p position) bool {
 	return !c.last.before(p) || c.snapshot.index >= p.index || c.snapshot.term > p.term
 }
@@ -68,7 +69,7 @@ func (s *Store) readContents(left []journal.Batch) (c contents, err error) {
 	}
 	if _, err = s.get(keyCandidate); err == nil {
 		c.vote, err = s.getUint64(keyVoteTerm)
-		if errors.Is(err, errNoKey) { // raft writes it first
+		if errors.Is(err, errNoKey) { // raft writes the vote's term before the candidate
 			return c, lost(s.path(), "has a vote, but not its term (%s)", keyVoteTerm)
 		}
 	}
@@ -86,7 +87,7 @@ func (s *Store) readContents(left []journal.Batch) (c contents, err error) {
 	return c, err
 }
 
-// lastPosition returns the end of the log after some batches of the journal have moved to it.
+// lastPosition returns the position at which the log will end once the journal batches in left are appended.
 func (s *Store) lastPosition(left []journal.Batch) (position, error) {
 	last, err := s.Log().LastIndex()
 	if err != nil {
@@ -142,10 +143,11 @@ func (s *Store) lostTerm(has, had uint64) error {
 	return lost(s.path(), "has term %d, but this node has had term %d", has, had)
 }
 
-// checkEnd returns an error if the log ends before an entry that it has had. files names the files that should have it.
+// checkEnd returns an error if the log has lost entries: it ends before a position that the marks in known record.
+// files names the suspect files, for the error message.
 //
-// A leader may replace entries that are not committed, but only in a later term than theirs. This binary lowers the
-// marks before that. An earlier release does not know them, so they count only while the term is the same.
+// A leader of a later term may legitimately replace uncommitted entries. This binary lowers known.last first, but an
+// earlier release does not update the marks. So known.last is enforced only if the term has not advanced since.
 func checkEnd(c contents, known marks, files string) error {
 	had := known.committed.index
 	if c.term <= max(known.term, known.last.term) && !c.reaches(known.last) {
@@ -156,8 +158,9 @@ func checkEnd(c contents, known marks, files string) error {
 	return lost(files, "lacks entries: this node has had entry %d, and log and snapshots now end at %d", had, c.end())
 }
 
-// checkUnknownJournal compares the log with a journal of which it has no position. A crash just after the creation
-// of a journal, or just before its removal, also leaves one.
+// checkUnknownJournal handles a journal for which the database stores no position. It returns an error if the log lacks
+// the journal's last entry. Such a journal can also be harmless: a crash just after its creation, or just before its
+// removal, leaves one.
 func (s *Store) checkUnknownJournal(c contents) error {
 	batches, err := journal.ReadAll(s.journalPath())
 	if err != nil {
@@ -171,7 +174,8 @@ func (s *Store) checkUnknownJournal(c contents) error {
 	return err
 }
 
-// restore compares the files with each other, moves the entries that a crash has left in the journal, and renews the marks.
+// restore runs at startup. It checks the files against each other for lost data, moves the entries that a crash has
+// left in the journal into the database, and rewrites the marks.
 func (s *Store) restore(known marks) error {
 	left, crashed, err := s.readJournal()
 	if err != nil {
@@ -202,14 +206,15 @@ func (s *Store) restore(known marks) error {
 		return err
 	}
 	now := marks{term: markedTerm(c.term), vote: c.vote, last: c.last, committed: known.committed}
-	// An earlier release may have run since the clean stop.
+	// The marks of a clean stop are exact only if log and term are unchanged: an earlier release may have run since.
 	if now.exact = known.exact && !crashed && known.last == now.last && known.term == now.term; !now.exact {
 		s.uncertain = c.last
 	}
 	return s.acknowledged.open(s.marksPath(), now)
 }
 
-// markedTerm leaves out the term of a bootstrap, which resetBootstrap may take back.
+// markedTerm returns the term to store in the marks. It returns 0 for bootstrapTerm, because resetBootstrap may undo
+// that term.
 func markedTerm(term uint64) uint64 {
 	if term == bootstrapTerm {
 		return 0

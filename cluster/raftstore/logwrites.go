@@ -13,7 +13,7 @@ const (
 	// FailureGrace is how long writes must have failed before the node refuses requests. A
 	// single failure only costs a retry.
 	FailureGrace = time.Second
-	// slowWrite is how long a write to the raft log takes on a slow disk.
+	// slowWrite is the duration from which a write to the raft log is considered slow.
 	slowWrite = 250 * time.Millisecond
 	// slowWriteShown is how long the status warns of a slow write.
 	slowWriteShown = time.Minute
@@ -24,8 +24,7 @@ type Writes struct {
 	mu sync.Mutex
 	// began is when the latest write began; zero if it has ended.
 	began time.Time
-	// slow is how long the last slow write took, which ended at slowAt. slowRun is how many of
-	// the latest writes were slow, one after the other.
+	// slow is the duration of the last slow write, and slowAt is when it ended. slowRun counts consecutive slow writes.
 	slow    time.Duration
 	slowAt  time.Time
 	slowRun int
@@ -35,7 +34,7 @@ type Writes struct {
 	failedSince time.Time
 }
 
-// Observe carries out a write.
+// Observe calls write and records its duration and its error.
 func (w *Writes) Observe(write func() error) error {
 	began := time.Now()
 	w.mu.Lock()
@@ -59,8 +58,8 @@ func (w *Writes) Observe(write func() error) error {
 	return err
 }
 
-// Failed describes the failure of the last write; "" if it succeeded. Anybody can read the
-// description, so it has no path. The full error is in this node's log.
+// Failed describes the failure of the last write; "" if it succeeded. Unauthenticated clients can see the description,
+// so it contains no file path. The full error is logged on this node.
 func (w *Writes) Failed() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -69,7 +68,7 @@ func (w *Writes) Failed() string {
 	}
 	const failed = "the raft log can't be written"
 	for _, cause := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS, syscall.EIO} {
-		// Bolt keeps only the text of some errors.
+		// Also compare the text, because bolt does not wrap some errors.
 		if errors.Is(w.failure, cause) || strings.Contains(w.failure.Error(), cause.Error()) {
 			return failed + ": " + cause.Error()
 		}
@@ -84,7 +83,8 @@ func (w *Writes) Failing() bool {
 	return w.failure != nil && time.Since(w.failedSince) > FailureGrace
 }
 
-// slowWrites is how many slow writes one after the other show that the disk is slow, and not only briefly busy.
+// slowWrites is the number of consecutive slow writes after which the disk is considered slow, and not just briefly
+// busy.
 const slowWrites = 3
 
 // TooSlow reports whether the disk is too slow to follow a busy leader.
@@ -94,7 +94,7 @@ func (w *Writes) TooSlow() bool {
 	return w.slowRun >= slowWrites || !w.began.IsZero() && time.Since(w.began) >= slowWrites*slowWrite
 }
 
-// Warning names a slow disk; "" if the disk is fast enough.
+// Warning returns a warning if a current or recent write is slow; otherwise "".
 func (w *Writes) Warning() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -15,11 +15,12 @@ type Machine interface {
 	raft.BatchingFSM
 }
 
-// Replay brings the state to the last entry that is known to be committed. It runs after Check and before Start. The
-// state has no write-ahead log, so a crash takes it back, and raft applies nothing without a leader.
+// Replay applies the log to the state machine, up to the last entry that is known to be committed. It runs after Check
+// and before Start. The state has no write-ahead log, so a crash loses its latest entries, and raft would not reapply
+// them until there is a leader.
 //
-// Raft's RestoreCommittedLogs can't do this in v1.8.0: it skips the configurations among these entries, and waits forever
-// if they are more than its queue holds.
+// Raft's RestoreCommittedLogs can't do this in v1.8.0: it skips configuration entries, and blocks forever if there are
+// more entries than fit in its queue.
 func (s *Store) Replay(ctx context.Context, machine Machine) error {
 	snapshots, err := s.snapshots.List()
 	if err != nil {
@@ -55,7 +56,8 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 	}
 	applied, term := machine.Applied()
 	s.appliedBefore = applied
-	// The state may be from an earlier release, which kept no marks.
+	// Mark the last applied entry as committed. An earlier release, which may have written the state, did not record
+	// that.
 	s.Log().MarkCommitted(&raft.Log{Index: applied, Term: term})
 	s.acknowledged.committed.Store(max(s.Committed(), snapshot))
 	return nil
@@ -64,8 +66,9 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 // readAheadEntries is the number of entries from which it pays off to read the whole file in advance.
 const readAheadEntries = 1000
 
-// readAhead loads the log into the page cache. A start reads each entry since the last snapshot, and bbolt disables the
-// kernel's read-ahead, so after a reboot it would wait for the disk at each page. Those later reads report any error.
+// readAhead loads the log file into the page cache. Startup reads each entry since the last snapshot, and bbolt
+// disables the kernel's read-ahead, so after a reboot each page would need its own disk read. Errors are ignored here,
+// because the later reads report them.
 func (s *Store) readAhead() {
 	if file, err := os.Open(s.path()); err == nil {
 		defer file.Close()
@@ -76,7 +79,7 @@ func (s *Store) readAhead() {
 // replayBatch is how many entries Forwards reads at once.
 const replayBatch = 64
 
-// Forwards reads the entries from first to last that are for the state machine, some at a time.
+// Forwards passes the command and configuration entries with indexes from first to last to visit, in batches.
 func (l *Log) Forwards(ctx context.Context, first, last uint64, visit func([]*raft.Log) error) error {
 	for next := first; next <= last; {
 		if err := ctx.Err(); err != nil {

@@ -15,9 +15,10 @@ import (
 // salvagedFile is the copy of LogFile on which a salvaged store works.
 const salvagedFile = LogFile + ".salvaged"
 
-// Salvage opens the Raft files that are left in a directory that Open or Check refuses, for a recovery. The log has the
-// entries of its file and those of the journal that continue the log, the snapshot or the state. Salvage works on a
-// copy, so that a node still refuses the directory afterwards. Raft must not start with the store.
+// Salvage opens the remaining Raft files of a directory that Open or Check refuses, so that a cluster can be recovered
+// from them. The resulting log consists of the entries in LogFile, plus the journal entries that follow the log, the
+// snapshot or the state without a gap. Salvage works on a copy of LogFile, so a node still refuses the directory
+// afterwards. Raft must not be started with the returned store.
 func Salvage(opts Options, machine State) (_ *Store, err error) {
 	s := newStore(opts)
 	s.file = salvagedFile
@@ -45,7 +46,7 @@ func (s *Store) salvage(machine State) error {
 	if err := s.seal(marks{}); err != nil {
 		return err
 	}
-	var base position // the state needs no entry up to here
+	var base position // the last entry that the state or a snapshot already contains
 	base.index, base.term = machine.Applied()
 	snapshot, err := s.usable(machine)
 	if err != nil {
@@ -82,7 +83,8 @@ func (s *Store) salvage(machine State) error {
 	return nil
 }
 
-// salvageJournal adds the batches of the journal that continue the log or base, and returns the end of the log.
+// salvageJournal appends the journal batches that follow the log's end, or base, without a gap. It returns the new end
+// of the log.
 func (s *Store) salvageJournal(base position) (end position, err error) {
 	if end, err = s.lastPosition(nil); err != nil {
 		return end, err
@@ -98,12 +100,12 @@ func (s *Store) salvageJournal(base position) (end position, err error) {
 			return end, err
 		}
 		if !end.before(last) || b.First > max(end.index, base.index)+1 || last.index > base.index && last.term < base.term {
-			continue // the log has it, it continues nothing, or a later leader has replaced it
+			continue // the batch is already in the log, would leave a gap, or was overwritten by a later leader
 		}
 		if b.First != end.index+1 {
-			from := b.First // it replaces the end
+			from := b.First // the batch overwrites the end of the log
 			if b.First > end.index {
-				from = 0 // the log has no gaps
+				from = 0 // delete all older entries, because the log must not have gaps
 			}
 			if err := errors.Join(s.put(added, journal.Position{}), s.Log().deleteNow(from, end.index)); err != nil {
 				return end, err

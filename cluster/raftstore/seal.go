@@ -46,7 +46,7 @@ func unsealEntry(entry *raft.Log, index uint64, required bool) error {
 	}
 	inner, seal, ok := cutSeal(entry.Extensions)
 	if !ok {
-		// Nothing else writes extensions, so these are a damaged seal.
+		// Only seals are written to Extensions, so any other content is a damaged seal.
 		if required || len(entry.Extensions) > 0 {
 			return errNoSeal
 		}
@@ -94,7 +94,7 @@ func unsealValue(key, stored []byte, required bool) ([]byte, error) {
 }
 
 func hashValue(key, value []byte) uint64 {
-	// With the length, no other pair of key and value has the same bytes.
+	// Prefix the key's length, so that different pairs of key and value never give the same hash input.
 	whole := binary.BigEndian.AppendUint64(nil, uint64(len(key)))
 	return xxh3.Hash(append(append(whole, key...), value...))
 }

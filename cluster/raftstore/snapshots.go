@@ -54,8 +54,8 @@ func openSnapshots(dir string, logger hclog.Logger) (*snapshotFiles, error) {
 	return f, f.sealOld()
 }
 
-// sealOld adds the checksums that an older binary or a crash has left out. It runs before raft starts, because
-// removeOld can run at any time after that.
+// sealOld writes the snapshot checksums that are missing because of an older binary or a crash. It runs before raft
+// starts, so that it can't race with removeOld.
 func (f *snapshotFiles) sealOld() error {
 	ids, err := f.ids()
 	if err != nil {
@@ -65,7 +65,7 @@ func (f *snapshotFiles) sealOld() error {
 		if _, err := os.Stat(f.path(id, sumFile)); !errors.Is(err, os.ErrNotExist) {
 			continue
 		}
-		if err := f.seal(id); err != nil && !errors.Is(err, os.ErrNotExist) { // raft ignores one without metaFile
+		if err := f.seal(id); err != nil && !errors.Is(err, os.ErrNotExist) { // raft ignores a snapshot without metaFile
 			return err
 		}
 	}
@@ -156,7 +156,7 @@ func (f *snapshotFiles) seal(id string) error {
 	return disk.Replace(f.path(id, sumFile), sum+"\n")
 }
 
-// quarantine moves a damaged snapshot to damagedFolder, and returns its damage.
+// quarantine moves a damaged snapshot to damagedFolder, and returns an ErrDamaged that describes the damage.
 func (f *snapshotFiles) quarantine(id, name string, cause error) error {
 	err := fmt.Errorf("%w: %s: %w", ErrDamaged, f.path(id, name), cause)
 	kept := filepath.Join(f.dir, damagedFolder, id)
@@ -180,7 +180,7 @@ func (f *snapshotFiles) Create(version raft.SnapshotVersion, index, term uint64,
 	sink, err := f.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
 	var failed *fs.PathError
 	if errors.As(err, &failed) {
-		// Only the error has the name of the new folder.
+		// Remove the partial snapshot. Its directory name is only available from the error's path.
 		id := strings.TrimSuffix(filepath.Base(filepath.Dir(failed.Path)), partialSuffix)
 		err = errors.Join(err, f.removePartial(id))
 	}
@@ -219,7 +219,7 @@ func (s *sealingSink) Cancel() error {
 // discard releases the space of a failed snapshot. After a failed write, raft leaves stateFile open until the garbage
 // collector closes it. An open file keeps its space even if it is removed, so discard empties it.
 func (s *sealingSink) discard() (err error) {
-	// If only the last sync has failed, the snapshot is complete and in its place.
+	// Don't truncate a snapshot that already has its final name: it is complete, and only the last sync has failed.
 	if _, missing := os.Lstat(s.files.path(s.ID(), "")); errors.Is(missing, os.ErrNotExist) {
 		err = s.state.Truncate(0)
 	}
@@ -235,13 +235,13 @@ func (s *sealingSink) Close() error {
 	return errors.Join(s.files.removeOld(s.ID()), s.files.seal(s.ID()))
 }
 
-// removeOld removes all snapshots except the latest retainSnapshots and the one that was just written. The new one
-// is not among the latest if the node has received later ones and failed to restore them.
+// removeOld removes all snapshots except the latest retainSnapshots and the one that was just written. The snapshot
+// just written can be older than those, if the node has received later snapshots and failed to restore them.
 func (f *snapshotFiles) removeOld(written string) error {
 	snapshots, err := f.SnapshotStore.List()
 	for i, snapshot := range snapshots {
 		if i >= retainSnapshots && snapshot.ID != written {
-			// With the suffix, a half removed snapshot does not look like a damaged one.
+			// Rename the snapshot first, so that an interrupted removal is not mistaken for damage.
 			if os.Rename(f.path(snapshot.ID, ""), f.path(snapshot.ID+partialSuffix, "")) != nil {
 				err = errors.Join(err, os.RemoveAll(f.path(snapshot.ID, "")))
 			}

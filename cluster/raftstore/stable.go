@@ -9,10 +9,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stable is the store for term and vote that raft gets. Raft panics if it can't save a new
-// term. But on a full disk the process can still serve reads until an operator makes room.
-// So stable retries until the write succeeds. Meanwhile the node takes no part in
-// elections, as Raft requires.
+// stable is raft's StableStore, which holds the term and the vote. It retries a failed write until it succeeds, because
+// raft panics if it can't save a new term. On a full disk the process can thus serve reads until an operator frees
+// space. Meanwhile the node takes no part in elections, as Raft requires.
 type stable struct{ store *Store }
 
 var _ raft.StableStore = (*stable)(nil)
@@ -40,7 +39,7 @@ func (s *stable) Get(key []byte) ([]byte, error) { return s.store.get(key) }
 // GetUint64 implements raft.StableStore.
 func (s *stable) GetUint64(key []byte) (uint64, error) { return s.store.getUint64(key) }
 
-// markVote raises the marks after a key was written.
+// markVote copies a term or vote that was just written under key into the marks; see acknowledgedFile.
 func (s *Store) markVote(key []byte) (err error) {
 	var term uint64
 	switch {
@@ -88,7 +87,8 @@ func (s *Store) getUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-// keySealed has the first entry that must have a seal. Earlier entries may have been written by an older binary.
+// keySealed stores the index of the first entry that must have a seal. Earlier entries may have been written by an
+// older binary.
 var keySealed = []byte("floeberg.sealed-from")
 
 // The keys of raft's vote, in the order of their writes.
@@ -100,8 +100,8 @@ var (
 // voteKeys are the keys of raft's term and vote.
 var voteKeys = [][]byte{keyTerm, keyVoteTerm, keyCandidate}
 
-// seal reads the first entry that must have a seal. In a new directory, or one of an older binary, that is the next
-// entry, and term and vote get their seals now.
+// seal loads sealedFrom, the index of the first entry that must have a seal. A new directory, or one written by an
+// older binary, has no such index. In that case seal stores the next index, and adds seals to the term and the vote.
 func (s *Store) seal(known marks) error {
 	from, err := s.getUint64(keySealed)
 	if err == nil {
@@ -111,7 +111,7 @@ func (s *Store) seal(known marks) error {
 	if !errors.Is(err, errNoKey) {
 		return err
 	}
-	if known.term > 0 || known.last.index > 0 { // marks are written after the key
+	if known.term > 0 || known.last.index > 0 { // keySealed is written before any marks, so it was lost
 		return lost(s.path(), "lacks the key %s", keySealed)
 	}
 	if err := s.copyVote(s); err != nil {
@@ -128,8 +128,8 @@ func (s *Store) seal(known marks) error {
 	return nil
 }
 
-// keyRecovered has the last entry that a node had when the cluster was recovered from its
-// data. While that is still the last entry, the cluster has had no leader since.
+// keyRecovered stores this node's last index at the time when the cluster was recovered from its data. If the log still
+// ends at that index, the recovered cluster has not had a leader yet.
 var keyRecovered = []byte("floeberg.founded-anew-at")
 
 // Term returns the newest term that the node knows; 0 if there is none.
@@ -144,7 +144,8 @@ func (s *Store) Term() (uint64, error) {
 // RecoveredAt returns the index that Succeed has recorded, and an error if there is none.
 func (s *Store) RecoveredAt() (uint64, error) { return s.getUint64(keyRecovered) }
 
-// Succeed takes over term and vote of the store from which a cluster is recovered, and records its last entry.
+// Succeed initializes the store of a recovered cluster. It copies the term and the vote from the old store, and records
+// lastIndex under keyRecovered.
 func (s *Store) Succeed(old *Store, lastIndex uint64) error {
 	err := s.copyVote(old)
 	if err == nil {
@@ -156,7 +157,7 @@ func (s *Store) Succeed(old *Store, lastIndex uint64) error {
 	return nil
 }
 
-// copyVote writes term and vote of a store, which may be this one, with their seals.
+// copyVote copies the term and the vote from a store into s, adding seals. The source may be s itself.
 func (s *Store) copyVote(from *Store) error {
 	for _, key := range voteKeys {
 		value, err := from.get(key)

@@ -11,14 +11,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// StoppedFile has the reason why a node was stopped for good.
+// StoppedFile is the name of the file that records why a node was stopped permanently.
 const StoppedFile = "STOPPED"
 
 // MarkStopped records why the node of a folder must not start again.
 func MarkStopped(dir string, reason error) error {
 	path := filepath.Join(dir, StoppedFile)
 	if _, err := os.Stat(path); err == nil {
-		return nil // the first reason counts
+		return nil // don't overwrite the first reason
 	}
 	text := time.Now().UTC().Format(time.RFC3339) + " " + strings.ReplaceAll(reason.Error(), "\n", "; ") + "\n"
 	return disk.Replace(path, text)
@@ -42,12 +42,12 @@ type storedReason string
 
 func (r storedReason) Error() string { return string(r) }
 
-// Is recognizes ErrLostChanges. The file has no code, so the text of that error is a part of the stored format.
+// Is matches ErrLostChanges by its text. The file stores no error code, so that text is part of the on-disk format.
 func (r storedReason) Is(target error) bool {
 	return target == ErrLostChanges && strings.Contains(string(r), ErrLostChanges.Error())
 }
 
-// StoppedHint returns the next step for a node that was stopped for a reason.
+// StoppedHint returns repair advice for the error that stopped a node permanently.
 func StoppedHint(reason error) string {
 	if errors.Is(reason, ErrLostChanges) {
 		return "its data directory may have the only copy of them: keep it, and " + LostChangesPage

@@ -1,5 +1,5 @@
-// Package raftstore keeps Raft's files: log, term, vote and snapshots. It adds checksums to them, finds damage, and
-// keeps Raft from panicking on a failing disk. The section "Disk" of ../DESIGN.md has the reasons.
+// Package raftstore manages Raft's files: log, term, vote and snapshots. It adds checksums to them, detects corruption,
+// and prevents Raft from panicking on a failing disk. The section "Disk" of ../DESIGN.md has the reasons.
 package raftstore
 
 import (
@@ -95,8 +95,9 @@ type Store struct {
 	dir  string
 	file string // the name of bolt's file
 	bolt *raftboltdb.BoltStore
-	db   *bbolt.DB // the one in bolt
-	// journal has the newest entries until they move to bolt. moving is held meanwhile, and moveSoon wakes mover.
+	db   *bbolt.DB // the database that the field bolt wraps
+	// journal holds the newest entries until a background goroutine moves them to bolt. moving is locked during a move,
+	// and moveSoon wakes that goroutine.
 	journal   journal.Journal
 	moving    sync.Mutex
 	moveSoon  chan struct{}
@@ -105,7 +106,8 @@ type Store struct {
 	files     *snapshotFiles
 	opts      Options
 	logger    hclog.Logger
-	// acknowledged has the marks. uncertain is the end of the log at the start, unless they were exact.
+	// acknowledged stores the marks, by which a restart detects lost data. uncertain is the last entry that may have
+	// been applied before a crash: the end of the log at startup. It is zero after a clean stop.
 	acknowledged acknowledged
 	uncertain    position
 	// sealedFrom is the first entry that must have a seal; 0 until it is known.
@@ -116,7 +118,7 @@ type Store struct {
 	// obsolete is the last entry that the log no longer needs; 0 if none is left to delete. trimSoon
 	// wakes the caller of Trim.
 	obsolete atomic.Uint64
-	// spare is how many bytes in free pages new entries need.
+	// spare is how many bytes of free bolt pages should be available for new entries.
 	spare    atomic.Int64
 	trimSoon chan struct{}
 	// updating is held during each write to bolt.
@@ -142,7 +144,8 @@ func newStore(opts Options) *Store {
 	return s
 }
 
-// Open opens the files, and creates them in a new folder. It returns ErrLogLost if one has forgotten something.
+// Open opens the files, or creates them if the directory is new. It returns ErrLogLost if a term, a vote or a log entry
+// was lost.
 func Open(opts Options) (_ *Store, err error) {
 	s := newStore(opts)
 	if err := os.MkdirAll(opts.Dir, 0o700); err != nil {
@@ -175,8 +178,8 @@ func Open(opts Options) (_ *Store, err error) {
 	if err := s.restore(known); err != nil {
 		return nil, logError(err)
 	}
-	// After a power loss a synced file can lack its name. So sync the folders that have the
-	// names of the log, the snapshots and this folder.
+	// A power loss can lose the directory entry of a synced file. So sync this directory, which lists the log and the
+	// snapshots, and its parent.
 	if err := errors.Join(disk.SyncParent(filepath.Join(opts.Dir, LogFile)), disk.SyncParent(opts.Dir)); err != nil {
 		return nil, fmt.Errorf("cluster: data directory: %w", err)
 	}
@@ -236,7 +239,7 @@ func (s *Store) openLog() error {
 
 func logError(err error) error {
 	if errors.Is(err, ErrDamaged) || errors.Is(err, ErrLogLost) {
-		return err // it has the path
+		return err // the error already names the file
 	}
 	return fmt.Errorf("cluster: raft log: %w", err)
 }
@@ -245,7 +248,7 @@ func logError(err error) error {
 // that is never released.
 const closeTimeout = time.Second
 
-// Close moves the entries of the journal and closes the files.
+// Close moves the journal's entries into the database and closes the files.
 func (s *Store) Close() error {
 	s.Release()
 	done := make(chan error, 1)
@@ -271,8 +274,7 @@ func (s *Store) Release() { s.once.Do(func() { close(s.closed) }) }
 
 func (s *Store) path() string { return filepath.Join(s.dir, s.file) }
 
-// Start starts raft with these files. Raft panics if it can't read its log then, and start
-// returns that as damage.
+// Start starts raft with these files. If raft panics because it can't read its log, Start returns ErrDamaged.
 func (s *Store) Start(conf *raft.Config, machine raft.FSM, transport raft.Transport) (r *raft.Raft, err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// acks remembers, for each peer, the last request that the peer accepted from this
-// node as leader: its term and when it was sent. "When" is a count of requests.
+// acks remembers, for each peer, the last request that the peer accepted from this node as leader. It stores the
+// request's term and its send time on a logical clock that counts requests.
 type acks struct {
 	count atomic.Uint64
 

@@ -23,7 +23,7 @@ const (
 	// connPool is the number of idle connections to a peer.
 	connPool = 3
 	// maxInFlight is how many requests a pipeline has in progress: one is prepared while another one awaits its
-	// response. More was slower.
+	// response. Higher values were measured to be slower.
 	maxInFlight = 2
 )
 
@@ -42,8 +42,8 @@ type Transport struct {
 
 	mu        sync.Mutex
 	pipelines map[*pipeline]struct{}
-	// ends has the end of the last request that each peer has accepted outside a pipeline. Its next pipeline
-	// continues there, and so announces the first commit of a term too.
+	// ends holds, for each peer, the log position after the last request that it accepted outside a pipeline. The
+	// peer's next pipeline starts from that position, so it can announce even the first commit of a term.
 	ends map[raft.ServerID]*raft.AppendEntriesRequest
 }
 
@@ -53,20 +53,22 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// Options configure a transport. All are required. The functions ask raft, which is made after the transport.
+// Options configure a transport. All fields are required. Raft is queried through callbacks, because it is created
+// after the transport.
 type Options struct {
-	// Streams are the connections. Their Dial gets addresses that SplitAddress understands.
+	// Streams provides the connections. Its Dial method receives addresses of the form id@address; see SplitAddress.
 	Streams raft.StreamLayer
-	// Closed is closed with the streams.
+	// Closed is a channel that is closed when Streams shuts down.
 	Closed <-chan struct{}
-	// Load returns the first of the entries with their data, which the log store may have left out.
+	// Load fills in entry data that the log store has omitted. To limit memory, it may return only a prefix of the
+	// entries.
 	Load   func(entries []*raft.Log, applied uint64) ([]*raft.Log, error)
 	Logger hclog.Logger
 	// Committed returns the commit index; ok is false if this node does not lead in the term.
 	Committed func(term uint64) (index uint64, ok bool)
 	// Follows reports whether this node is a follower in the term.
 	Follows func(term uint64) bool
-	// CandidateFollows reports whether this node is a candidate and yet names a leader.
+	// CandidateFollows reports whether this node is in the candidate state although it knows a leader.
 	CandidateFollows func() bool
 	// Servers returns the configuration.
 	Servers func() []raft.Server
@@ -91,8 +93,8 @@ func New(opts Options) (*Transport, error) {
 	}, nil
 }
 
-// sendingEnd returns the channel of requests to raft's main loop, which is a private field of its transport. The
-// library only gives out the receiving end. With a channel of our own, a goroutine would have to pass on every request.
+// sendingEnd uses reflection to get the channel that feeds requests to raft's main loop. The library exposes only its
+// receiving end. The alternative, a second channel, would need a goroutine that relays every request.
 func sendingEnd(network any, receiving <-chan raft.RPC) (chan<- raft.RPC, error) {
 	field := reflect.ValueOf(network).Elem().FieldByName("consumeCh")
 	if field.IsValid() && field.Type() == reflect.TypeFor[chan raft.RPC]() {
@@ -122,8 +124,8 @@ func (t *Transport) LastContact(peer raft.ServerID, term uint64) time.Time {
 // SetHandingOver marks the beginning and the end of a transfer of leadership.
 func (t *Transport) SetHandingOver(is bool) { t.handingOver.Store(is) }
 
-// AppendEntries implements raft.Transport. Heartbeats come this way. It may send only the first
-// entries, and raft continues after the last one that args has then.
+// AppendEntries implements raft.Transport, and also carries heartbeats. It may shorten args.Entries to a prefix; raft
+// then continues after the last entry of that prefix.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (err error) {
 	if args.Entries, err = t.opts.Load(args.Entries, 0); err != nil {
 		return err
@@ -136,16 +138,15 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	return t.appendEntries(id, target, args, resp)
 }
 
-// limitCommit lowers the commit index of a request to its last entry, because the follower compares its log only up to
-// there. Raft's follower would commit up to the end of its own log, which may have entries of a former leader.
+// limitCommit caps a request's commit index at the request's last entry, because the follower's log is known to match
+// only up to there. Without the cap, the follower could commit later entries that remain from a former leader.
 func limitCommit(args *raft.AppendEntriesRequest) {
 	args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
 }
 
-// SetHeartbeatHandler implements raft.Transport. Raft handles heartbeats beside its main loop, so that they
-// don't wait for the disk. If a heartbeat changes the term, that races with the main loop: the term could go
-// back below one in which this node has voted. So heartbeats that change the term or the role go through the
-// main loop.
+// SetHeartbeatHandler implements raft.Transport. Raft handles heartbeats outside its main loop, so that they don't wait
+// for the disk. A heartbeat that changes the term races with the main loop, and could lower the term below one in which
+// this node has voted. So heartbeats that change the term or the role are routed through the main loop.
 func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
 		if args, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && t.opts.Follows(args.Term) {
@@ -178,7 +179,7 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	}
 	err := t.NetworkTransport.InstallSnapshot(id, withID(id, target), args, resp, data)
 	if err != nil {
-		// The stream can't be read again, so raft has to retry. It does when the peer is back.
+		// The snapshot data can't be read twice, so leave the retry to raft, but delay it until the peer is back.
 		t.awaitReturn(id, args.Term)
 	}
 	return err
@@ -192,11 +193,10 @@ func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 // returnPoll is how often awaitReturn checks for a heartbeat.
 const returnPoll = 20 * time.Millisecond
 
-// awaitReturn waits until a peer responds to a heartbeat again. It returns false if this node stops leading in the term
-// before. Raft's replication pauses after each failure, for up to ten seconds, and nothing interrupts that pause: a
-// restarted node would get no log for so long. Heartbeats pause for half a heartbeat timeout at most. So replication
-// waits for them here, before raft counts another failure. It retries once after that: if a peer responds to heartbeats
-// and refuses the rest, raft's own pauses are right.
+// awaitReturn waits until a peer responds to a heartbeat again. It returns false if this node first stops leading in
+// the term. Waiting here avoids raft's replication backoff, which grows to ten seconds and can't be interrupted, so a
+// restarted node would receive no entries for that long. Heartbeats back off for only half a heartbeat timeout at most.
+// The caller retries just once: if a peer accepts heartbeats but fails other requests, raft's backoff is appropriate.
 func (t *Transport) awaitReturn(id raft.ServerID, term uint64) bool {
 	since := t.acks.mark()
 	ticker := time.NewTicker(returnPoll)

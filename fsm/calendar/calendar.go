@@ -7,12 +7,12 @@ import "slices"
 
 // The numbers below are part of the replicated format.
 const (
-	// MaxStepMs is the largest step of the clocks that does not count as a leap. Iceberg's Java client accepts metadata
-	// that is twice as far ahead.
+	// MaxStepMs is the largest jump of the clocks that is not treated as a leap. Iceberg's Java client tolerates
+	// metadata timestamps that are twice this far in the future.
 	MaxStepMs = 30_000
 	// TrustDelayMs is how long the cluster must run after a leap or a start until it trusts the clocks.
 	TrustDelayMs = 24 * 60 * 60 * 1000
-	// maxGaps bounds the gaps of a calendar.
+	// maxGaps limits the number of gaps in a calendar.
 	maxGaps = 32
 )
 
@@ -23,10 +23,10 @@ type Calendar struct {
 	Gaps     Gaps
 }
 
-// Time returns the replicated time at a steady time. 0 stays 0.
+// Time converts steady time to replicated time. It returns 0 for 0.
 func (c Calendar) Time(steadyMs uint64) uint64 { return add(steadyMs, c.OffsetMs) }
 
-// Steady returns the steady time at a replicated time. 0 stays 0.
+// Steady converts replicated time to steady time. It returns 0 for 0.
 func (c Calendar) Steady(timeMs uint64) uint64 { return add(timeMs, -c.OffsetMs) }
 
 func add(ms uint64, by int64) uint64 {
@@ -39,8 +39,8 @@ func add(ms uint64, by int64) uint64 {
 	return sum(ms, uint64(by))
 }
 
-// Leap returns the gaps after replicated time has jumped from fromMs to toMs. The skipped time does not count toward
-// any age. off says that the cluster was not running.
+// Leap returns the updated gaps after replicated time has jumped from fromMs to toMs. A forward jump adds a gap, so
+// that the skipped time is excluded from ages and delays. off is set if the jump is due to cluster downtime.
 func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 	next := slices.Clone(gaps.At(fromMs))
 	if toMs > sum(fromMs, MaxStepMs) {
@@ -62,11 +62,11 @@ func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 	return next
 }
 
-// startTrustDelayMs is how long after a cluster start the clocks may undo the gap of that start. It is short, because
-// the downtime before most starts is real.
+// startTrustDelayMs is how long after a cluster start a backward jump of the clocks may cancel the downtime recorded at
+// that start. It is short, because the recorded downtime is usually real and not a clock error.
 const startTrustDelayMs = 60 * 60 * 1000
 
-// TakenBack reports whether clocks that are behind replicated time merely undo the gaps of recent leaps or starts.
+// TakenBack reports whether setting replicated time back from nowMs to clocksMs would only undo recent gaps.
 func (gaps Gaps) TakenBack(nowMs, clocksMs uint64) bool {
 	var skipped uint64
 	for _, g := range gaps {

@@ -5,12 +5,13 @@ import (
 	"slices"
 )
 
-// Gap is replicated time that was skipped by a clock jump or while the cluster was down. The clocks may have been wrong
-// before it or after it, so it counts toward no delay that protects data.
+// Gap is an interval of replicated time that was skipped by a clock jump or while the cluster was down. The clocks may
+// have been wrong before or after it, so delays that protect data from deletion are paused during a gap.
 type Gap struct {
 	FromMs uint64 `json:"FromMs"`
 	ToMs   uint64 `json:"ToMs"`
-	// Off is set if the cluster was not running. Such a gap counts once the cluster trusts the clocks.
+	// Off is set if the gap is cluster downtime. Such a gap is treated as elapsed time once the cluster trusts the
+	// clocks; see TrustedFrom.
 	Off bool `json:"Off"`
 }
 
@@ -53,7 +54,7 @@ func (gaps Gaps) At(nowMs uint64) (open Gaps) {
 	return open
 }
 
-// skip returns the end of a delay toward which no gap counts.
+// skip returns sinceMs plus delayMs, extended by every gap in between.
 func (gaps Gaps) skip(sinceMs, delayMs uint64) uint64 {
 	end := sum(sinceMs, delayMs)
 	for _, g := range gaps {
@@ -64,7 +65,7 @@ func (gaps Gaps) skip(sinceMs, delayMs uint64) uint64 {
 	return end
 }
 
-// sum adds without an overflow.
+// sum returns a + b, saturating at math.MaxUint64.
 func sum(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
 // After returns the length of the gaps after a time.

@@ -53,8 +53,8 @@ func checkKnown(entry *Entry) error {
 	return nil
 }
 
-// checkFields returns an error if any message of an entry has unknown fields. It names each message, because
-// reflection over the fields would cost more than the decoding.
+// checkFields returns an error if any message of an entry has unknown fields. It visits each nested message explicitly,
+// because walking the fields by reflection would cost more than the decoding.
 func checkFields(entry *Entry) error {
 	unknown := unknownBytes(entry)
 	for _, c := range entry.GetCommands() {
@@ -111,8 +111,8 @@ func (t *Transaction) unknownBytes() int {
 	return unknown
 }
 
-// checkKind returns an error if the command, a precondition or a write has no kind. An
-// unknown kind decodes in this way.
+// checkKind returns an error if the command, a precondition or a write has a nil kind. Protobuf decodes an unknown kind
+// as nil.
 func (c *Command) checkKind() error {
 	switch kind := c.GetKind().(type) {
 	case *Command_OpenTerm:

@@ -16,9 +16,8 @@ const (
 	// Expired means that the deadline had passed. The transaction had no effect and never
 	// will.
 	Expired Outcome = 3
-	// Forgotten means that the deadline passed so long ago that the outcome of an earlier
-	// copy may have been removed. This copy had no effect; the result of an earlier copy
-	// is unknown.
+	// Forgotten means that the deadline passed so long ago that the state machine may no longer remember the
+	// transaction's id. This attempt had no effect, but the outcome of any earlier attempt is unknown.
 	Forgotten Outcome = 4
 )
 
@@ -38,8 +37,8 @@ func (o Outcome) String() string {
 	}
 }
 
-// Malformed is the value of Result.Failed if the transaction was not well-formed. Encode
-// prevents this.
+// Malformed is the value of Result.Failed if the transaction was not well-formed. It should not occur, because Encode
+// refuses such transactions.
 const Malformed = -1
 
 // Result is the state machine's result for a transaction.

@@ -11,48 +11,55 @@ import "fmt"
 const (
 	// FirstVersion is the version in use in a new cluster.
 	FirstVersion uint32 = 1
-	// SmallHeadsVersion is the version from which on tables are stored with small heads.
+	// SmallHeadsVersion is the first version that stores table metadata with small heads; see "Head and parts" in
+	// internal/iceberg/DESIGN.md.
 	SmallHeadsVersion uint32 = 2
-	// ScanPlanningVersion is the version from which on all members plan scans for clients.
+	// ScanPlanningVersion is the first version in which all members plan scans for clients.
 	ScanPlanningVersion = SmallHeadsVersion
-	// LabelsVersion is the version from which on tables and views can have labels.
+	// LabelsVersion is the first version in which tables and views can have labels.
 	LabelsVersion = SmallHeadsVersion
-	// AppendsVersion is the version from which on each member recognizes rebased appends.
+	// AppendsVersion is the first version in which all members recognize rebased appends.
 	AppendsVersion = SmallHeadsVersion
-	// TermStreamsVersion is the version from which on all members serve term streams.
+	// TermStreamsVersion is the first version in which all members serve term streams.
 	TermStreamsVersion = SmallHeadsVersion
-	// FoldersVersion is the version from which on the state has all folders of each table.
+	// FoldersVersion is the first version in which the state records all directories of each table.
 	FoldersVersion uint32 = 3
-	// AppendReceiptsVersion is the version from which on each leader takes appends with receipts, and rebases no repeated ones.
+	// AppendReceiptsVersion is the first version in which every leader accepts forwarded appends with a ledger.Receipt,
+	// and does not rebase a repeated append.
 	AppendReceiptsVersion = FoldersVersion
-	// HostStyleVersion is the version from which on all members obey a warehouse's host style.
+	// HostStyleVersion is the first version in which all members honor a warehouse's setting to put the bucket into the
+	// host name.
 	HostStyleVersion = FoldersVersion
-	// TaskIndexVersion is the version from which on all members maintain the index of due tasks.
+	// TaskIndexVersion is the first version in which all members maintain the index of due tasks.
 	TaskIndexVersion = FoldersVersion
-	// RandomSkipVersion is the version from which on a restore skips a random number of revisions.
+	// RandomSkipVersion is the first version in which a restore skips a random number of revisions.
 	RandomSkipVersion = FoldersVersion
-	// HistoryVersion is the version from which on the state keeps its history, and what was dropped.
+	// HistoryVersion is the first version in which the state stores its history and records of dropped objects.
 	HistoryVersion uint32 = 4
-	// PatchesVersion is the version from which on large old values are stored as patches.
+	// PatchesVersion is the first version in which large old values are stored as patches.
 	PatchesVersion uint32 = 5
-	// ShortenVersion is the version from which on the history of one warehouse can be deleted.
+	// ShortenVersion is the first version in which the history of one warehouse can be deleted.
 	ShortenVersion = PatchesVersion
-	// SetTimeVersion is the version from which on replicated time can differ from steady time.
+	// SetTimeVersion is the first version in which replicated time can differ from steady time.
 	SetTimeVersion = PatchesVersion
-	// SkipVersion is the version from which on a transaction can skip revisions.
+	// SkipVersion is the first version in which a transaction can skip revisions.
 	SkipVersion = PatchesVersion
-	// GrantsVersion is the version from which on all members obey grants, and delete them with their warehouse.
+	// GrantsVersion is the first version in which all members enforce grants, and delete a warehouse's grants with the
+	// warehouse.
 	GrantsVersion = PatchesVersion
-	// AddedFoldersVersion is the version from which on no member deletes files in the added folders of a table.
+	// AddedFoldersVersion is the first version in which no member deletes files in directories that were added to a
+	// table.
 	AddedFoldersVersion = PatchesVersion
-	// HoldsVersion is the version from which on all members obey the holds on deletions, and a restore drill.
+	// HoldsVersion is the first version in which all members honor holds on file deletion, and the restrictions of a
+	// restore drill.
 	HoldsVersion uint32 = 6
-	// ClaimsVersion is the version from which on all members keep a record of each table that has left, and delete no file
-	// that another table reaches.
+	// ClaimsVersion is the first version in which all members store a tombstone for each table that has left the
+	// catalog, and delete no file that another table references.
 	ClaimsVersion uint32 = 7
-	// RetentionVersion is the version from which on all members let only owners change a table's row retention.
+	// RetentionVersion is the first version in which all members let only owners change a table's row retention.
 	RetentionVersion = ClaimsVersion
-	// NameLabelsVersion is the version from which on all members keep labels with the name, and know columns by their paths.
+	// NameLabelsVersion is the first version in which labels remain attached to a name after its table is gone, and
+	// identify columns by path.
 	NameLabelsVersion uint32 = 8
 	// NewestVersion is the newest version that this binary supports. fsm/DESIGN.md lists the changes of each version.
 	NewestVersion = NameLabelsVersion + versionsAhead

@@ -11,7 +11,8 @@ func ClaimsAt(directory string) KeyRange { return rangeInSpace(SpaceClaim, Purge
 // ClaimsBelow returns the range of the claims on a directory and on all below it.
 func ClaimsBelow(directory string) KeyRange { return rangeInSpace(SpaceClaim, PurgesBelow(directory)) }
 
-// WaitingPurgeKey returns the key with which releases before command version 7 mark a directory of a waiting purge.
+// WaitingPurgeKey returns the key that marks a directory whose purge has not begun. Such keys are written before
+// command version 7.
 func WaitingPurgeKey(directory string, tableID []byte) []byte {
 	return inSpace(SpaceWaitingPurge, PurgeKey(directory, tableID))
 }
@@ -37,7 +38,8 @@ func TombstoneKey(warehouse string, tableID []byte) []byte {
 	return append(TombstonesOf(warehouse).Start, tableID...)
 }
 
-// Tombstone returns the record of a table that has left the catalog and its revision, or nil.
+// Tombstone returns the tombstone of a table that has left the catalog, and the tombstone's revision. The record is nil
+// if there is none.
 func (v *View) Tombstone(warehouse string, tableID []byte) (*Tombstone, uint64, error) {
 	rec := &Tombstone{}
 	revision, ok, err := load(v, TombstoneKey(warehouse, tableID), rec)
@@ -53,8 +55,8 @@ func ClaimSearchKey(warehouse string) []byte { return KeyIn(SpaceRange(SpaceClai
 // ClaimSearchOf returns the range of ClaimSearchKey and of each UnsearchedKey of a warehouse.
 func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKey(warehouse)) }
 
-// UnsearchedKey returns the key that makes the claim search read all snapshots of a table. Its value is not empty if
-// that has failed.
+// UnsearchedKey returns the key that asks the claim search to read all snapshots of a table. A nonempty value means
+// that reading them has failed.
 func UnsearchedKey(warehouse string, tableID []byte) []byte {
 	return append(ClaimSearchKey(warehouse), tableID...)
 }

@@ -20,9 +20,9 @@ func DataKeyKey(id []byte) []byte {
 	return append([]byte{byte(SpaceDataKey), dataKeyItself}, id...)
 }
 
-// DataKeySealsKey returns the key that marks a data key as the active one, which encrypts new secrets. At most one
-// data key is marked. A transaction that adds an encrypted secret uses the mark as a precondition, because secrets
-// under other data keys are being replaced.
+// DataKeySealsKey returns the state key that marks a data key as active. At most one data key is active, and it
+// encrypts new secrets. A transaction that stores a secret requires this mark as a precondition, so that it can't use a
+// data key that is being rotated out.
 func DataKeySealsKey(id []byte) []byte {
 	return append([]byte{byte(SpaceDataKey), dataKeySeals}, id...)
 }
@@ -30,8 +30,8 @@ func DataKeySealsKey(id []byte) []byte {
 // DataKeysThatSeal returns the range of the mark for the active data key.
 func DataKeysThatSeal() KeyRange { return prefixRange([]byte{byte(SpaceDataKey), dataKeySeals}) }
 
-// SealedKindKey returns the key that marks a kind of secret as in use. It is never deleted: a binary that does not know
-// the kind must not delete data keys.
+// SealedKindKey returns the key that marks a kind of secret as in use. The mark is never deleted. A binary that finds a
+// mark of an unknown kind must not delete data keys, because it can't see which of them those secrets need.
 func SealedKindKey(kind string) []byte {
 	return appendName([]byte{byte(SpaceDataKey), dataKeyKind}, kind)
 }

@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	// maxDerivedRows limits the memory of Derived: it counts the keys and rows that the kept values have read.
+	// maxDerivedRows limits the memory of Derived. It is the total number of keys and rows that the cached values may
+	// depend on.
 	maxDerivedRows = 200_000
-	// maxChangedKeys is the number of changed keys at which all values are discarded.
+	// maxChangedKeys limits how many changed keys are tracked. Beyond it, all cached values are invalidated.
 	maxChangedKeys = 50_000
 	// keepUnusedMs is how long Refresh keeps a value that nobody asks for.
 	keepUnusedMs = 7 * 24 * 3600 * 1000
@@ -26,13 +27,14 @@ func isTracked(key []byte) bool {
 	return false
 }
 
-// Derived keeps the results of Derive until a key that they have read changes. All states of a store share it.
+// Derived caches the results of Derive. A result is invalidated when a key that was read to compute it changes. All
+// views of a store share one Derived.
 type Derived struct {
 	changes changedKeys
 
 	mu     sync.Mutex
 	values map[string]*derivedValue
-	// through is the log index up to which all changes have been compared with the values.
+	// through is the log index up to which changed keys have been checked against the cached values.
 	through uint64
 	rows    int
 }
@@ -48,8 +50,8 @@ type derivedValue struct {
 	rows  int
 }
 
-// Derive returns the result of derive for a view, from memory if none of the keys that it has read have changed. Callers must not
-// change the result. The result must depend only on the name and the view, because Refresh calls derive again.
+// Derive calls derive on a view and caches the result under name, until a key that derive has read changes. Callers
+// must not change the result. The result must depend only on the name and the view, because Refresh calls derive again.
 // A result can include an expired record until the state machine deletes that record.
 func Derive[T any](v *View, name string, derive func(*View) (T, error)) (T, error) {
 	d := v.Caches.Derived
@@ -84,7 +86,7 @@ func (d *Derived) compute(v *View, name string, next *derivedValue) (any, error)
 	next.value, next.from, next.reads, next.rows = value, v.Index, r.reads, r.rows
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if v.Index == d.through { // For an older view, the changes since then are no longer known.
+	if v.Index == d.through { // Don't cache the result for an older view: the changes since then are no longer known.
 		if d.remove(name); err == nil && !r.untracked && d.rows+next.rows <= maxDerivedRows {
 			d.values[name], d.rows = next, d.rows+next.rows
 		}
@@ -119,7 +121,7 @@ func (d *Derived) advance(index uint64) {
 	}
 }
 
-// Refresh derives the stale values again, so that the next request need not, and forgets those that are no longer used.
+// Refresh recomputes the stale values ahead of the next request, and evicts values that are no longer used.
 func (d *Derived) Refresh(ctx context.Context, v *View) {
 	stale := map[string]*derivedValue{}
 	d.mu.Lock()
@@ -141,10 +143,12 @@ func (d *Derived) Refresh(ctx context.Context, v *View) {
 	}
 }
 
-// changedKeys has a lock of its own, so that the state machine never waits for a comparison.
+// changedKeys collects the keys that the state machine has changed. It has its own lock, so that the state machine
+// never waits while Derived checks its cached values.
 type changedKeys struct {
 	mu sync.Mutex
-	// last has the log index of each key's last change. It is nil until the first take, and after it has grown too large.
+	// last maps each key to the log index of its last change. It is nil before the first call of take, and after it has
+	// reached maxChangedKeys.
 	last map[string]uint64
 	// missed is the highest log index of a change that is not recorded in the map.
 	missed uint64
@@ -160,7 +164,7 @@ func (c *changedKeys) add(key []byte, index uint64) {
 	c.last[string(key)] = index
 }
 
-// take returns all changed keys, and forgets those that have not changed after a log index.
+// take returns all changed keys. It then forgets the keys whose last change is at or before index.
 func (c *changedKeys) take(index uint64) (keys []string, missed uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,25 +15,27 @@ func (v *View) HistorySettings() (*HistorySettings, uint64, error) {
 	return rec, revision, err
 }
 
-// HistoryCutKey returns a key that is present while history is shorter than configured because of its size limit. It
-// ends in two bytes with which no name begins.
+// HistoryCutKey returns a key that is present while the size limit makes history shorter than its age limit. The key's
+// suffix is not a valid encoded name, so it can't collide with a WarehouseCreatedKey.
 func HistoryCutKey() []byte { return append(HistorySettingsKey(), escape, escape) }
 
-// WarehouseCreatedKey returns a key whose revision is that of a warehouse's creation. Earlier history under the name is
-// of another warehouse. The default warehouse, and those of older binaries, have no such key.
+// WarehouseCreatedKey returns a key whose revision is the revision at which a warehouse was created. Older history
+// belongs to a previous warehouse of the same name. The default warehouse, and warehouses created by older binaries,
+// have no such key.
 func WarehouseCreatedKey(name string) []byte { return appendName(HistorySettingsKey(), name) }
 
 // LastNameKey returns the key of the LastName record of a table or view.
 func LastNameKey(id []byte) []byte { return append([]byte{byte(SpaceLastName)}, id...) }
 
-// LastName returns the last name of a table or view. ok is false if it exists and never had another one.
+// LastName returns the most recent name of the table or view with the given id. ok is false if the object still exists
+// and was never renamed.
 func (v *View) LastName(id []byte) (*LastName, bool, error) {
 	rec := &LastName{}
 	_, ok, err := load(v, LastNameKey(id), rec)
 	return rec, ok, err
 }
 
-// EndedKey returns the key that schedules the deletion of the LastName record of a table or view that has ended.
+// EndedKey returns the key that schedules the deletion of the LastName record of a table or view that no longer exists.
 func EndedKey(timeMs uint64, id []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{byte(SpaceEnded)}, timeMs), id...)
 }
@@ -49,7 +51,8 @@ func droppedBelow(warehouse string, kind Space, path []string) []byte {
 	return key
 }
 
-// droppedAt returns the key prefix for the dropped objects of one name. It ends in two bytes with which no name begins.
+// droppedAt returns the key prefix for the dropped objects with exactly this path. Its last two bytes can't begin an
+// encoded name, so longer paths don't match.
 func droppedAt(warehouse string, kind Space, path []string) []byte {
 	return append(droppedBelow(warehouse, kind, path), escape, escape)
 }
@@ -89,7 +92,7 @@ func (v *View) Dropped(key []byte) (*Dropped, uint64, bool, error) {
 	return rec, revision, ok, err
 }
 
-// DroppedDueKey returns the key of a Dropped in the index of the times at which they end.
+// DroppedDueKey returns the key of a Dropped record in the index that is sorted by expiry time.
 func DroppedDueKey(untilMs uint64, droppedKey []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{byte(SpaceDroppedDue)}, untilMs), droppedKey...)
 }

@@ -10,8 +10,8 @@ import (
 // ErrBadKey is returned when bytes are not a key of the expected keyspace.
 var ErrBadKey = errors.New("state: malformed key")
 
-// A name may contain any byte. In a key, 0x00 is escaped as 0x00 0xFF, and 0x00 0x01 ends the name. So keys sort like
-// the lists of their names, and no name runs into the next one.
+// A name may contain any byte. In a key, 0x00 is escaped as 0x00 0xFF, and 0x00 0x01 ends the name. So keys sort name
+// by name, and the boundary between two names is unambiguous.
 const (
 	escape     = 0x00
 	escapedNul = 0xFF
@@ -116,12 +116,13 @@ func SpaceRange(space Space) KeyRange {
 	return KeyRange{Start: []byte{byte(space)}, End: []byte{byte(space) + 1}}
 }
 
-// KeyIn returns the key of a name in a range whose entries have one name, such as a namespace's tables.
+// KeyIn returns the key for name in a range whose keys consist of a common prefix and one name, such as a namespace's
+// tables.
 func KeyIn(entries KeyRange, name string) []byte {
 	return appendName(bytes.Clone(entries.Start), name)
 }
 
-// NameIn returns the name in a key of such a range.
+// NameIn is the inverse of KeyIn: it returns the name in a key.
 func NameIn(entries KeyRange, key []byte) (string, error) {
 	if !bytes.HasPrefix(key, entries.Start) {
 		return "", ErrBadKey
@@ -156,10 +157,10 @@ func NamesWith(prefix string) NameRange {
 	return NameRange{From: prefix, To: string(end)}
 }
 
-// KeysIn returns the keys of a range of names within a range whose entries have one name.
+// KeysIn is like KeyIn, but converts a range of names to a range of keys.
 func KeysIn(entries KeyRange, names NameRange) KeyRange {
-	// The terminator only occurs at the end of a name. So a key that starts with the bytes of a name sorts neither
-	// before that name nor after a greater one.
+	// The bounds omit the terminator. Such a bound sorts before the key of its name, and after the keys of all smaller
+	// names.
 	out := KeyRange{Start: appendEscaped(bytes.Clone(entries.Start), names.From), End: entries.End}
 	if names.To != "" {
 		out.End = appendEscaped(bytes.Clone(entries.Start), names.To)
@@ -241,7 +242,8 @@ func TablesOf(warehouse string, namespace []string) KeyRange {
 	return entriesOf(SpaceTable, warehouse, namespace)
 }
 
-// TablesBelow returns the ranges of the tables in a namespace, and in those below it with up to maxDepth levels.
+// TablesBelow returns the key ranges of the tables in a namespace and its descendants. It covers namespaces whose paths
+// have at most maxDepth levels.
 func TablesBelow(warehouse string, namespace []string, maxDepth int) (ranges []KeyRange) {
 	if len(namespace) == 0 {
 		return []KeyRange{TablesIn(warehouse)}
@@ -291,7 +293,7 @@ func PartsOf(tableID []byte) KeyRange {
 	return prefixRange(append([]byte{byte(SpacePart)}, tableID...))
 }
 
-// PartOf returns the array and the ordinal in a part's key.
+// PartOf returns the list and the ordinal in a PartKey.
 func PartOf(key []byte) (list uint8, ordinal uint64, err error) {
 	if len(key) < 10 || key[0] != byte(SpacePart) {
 		return 0, 0, ErrBadKey
@@ -325,7 +327,7 @@ const (
 	uploadLease  = 0x01
 )
 
-// UploadKey returns the key that marks parts under an id as not yet owned by a table.
+// UploadKey returns the key that marks the metadata parts stored under id as uploaded, but not yet owned by a table.
 func UploadKey(id []byte) []byte {
 	return append(append([]byte{byte(SpaceUpload)}, id...), uploadItself)
 }
@@ -358,8 +360,8 @@ func PurgeTaskID(key []byte) (id []byte, ok bool) {
 	return key[len(key)-taskIDBytes:], true
 }
 
-// PurgesEndedKey returns a key whose revision changes when any purge ends, and while one waits for backups.
-// It is not in the range of any location.
+// PurgesEndedKey returns a key that is rewritten whenever a purge ends. A purge that waits for old backups to expire
+// also rewrites it, to trigger a new backup. The key lies outside the range of every location.
 func PurgesEndedKey() []byte { return []byte{byte(SpacePurge)} }
 
 // purgesAt returns the key prefix of the purges at a location. It ends in a byte that no location has, which separates

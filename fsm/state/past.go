@@ -18,14 +18,15 @@ func HasHistory(key []byte) bool {
 	return false
 }
 
-// AppendOldValueKey appends the key of the value that a revision replaced under a key.
+// AppendOldValueKey appends a history key to dst. The history key stores the value that key had until revision
+// replacedBy.
 func AppendOldValueKey(dst, key []byte, replacedBy uint64) []byte {
 	return binary.BigEndian.AppendUint64(appendName(append(dst, byte(SpaceOldValue)), string(key)), replacedBy)
 }
 
-// At returns the view as it was at a revision, which must not be before History.Oldest. Keys without a history have their
-// present values. A read by name fails with a ForgottenError if its warehouse has lost that revision.
-// The result lives as long as v, and closing it closes v.
+// At returns the view as it was at a revision, which must not be before History.Oldest. Keys without a history have
+// their present values. Reading an object by name fails with a ForgottenError if its warehouse's history no longer
+// covers the revision. The result is valid as long as v is open, and closing the result closes v.
 func (v *View) At(revision uint64) *View {
 	present := v.Present()
 	then := *present
@@ -45,7 +46,7 @@ func (v *View) ReplacedAfter(key []byte, revision uint64) (written []uint64, err
 	return written, err
 }
 
-// Present returns the view of which v is an earlier state, or v itself.
+// Present returns the view from which At derived v. If v is not a view of the past, it returns v.
 func (v *View) Present() *View {
 	if v.present != nil {
 		return v.present
@@ -56,8 +57,8 @@ func (v *View) Present() *View {
 // IsPast reports whether the view is from At.
 func (v *View) IsPast() bool { return v.present != nil }
 
-// past reads the state at a revision. A key has its present value if that is old enough, otherwise the old value that was
-// written up to the revision and replaced after it.
+// past reads the state as of a revision. It returns a key's present value if that was written at or before the
+// revision. Otherwise it looks up the old value that was current at the revision.
 type past struct {
 	present  Reader
 	revision uint64
@@ -86,7 +87,8 @@ func (p past) Get(key []byte) (Value, bool, error) {
 	return v, ok, err
 }
 
-// whole returns the old value that a key had at the revision, from its row.
+// whole returns the full old value for a history row. If the row is a patch, it reconstructs the value from the key's
+// newer values.
 func (p past) whole(key []byte, row Value) (Value, error) {
 	if !row.Patch {
 		return row, nil
@@ -139,7 +141,7 @@ func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
 	return errors.Join(err, failed)
 }
 
-// seekAfter is the number of old values of one key after which a new search is faster than reading on.
+// seekAfter is how many old values of one key a scan steps over before it seeks instead, which is faster from then on.
 const seekAfter = 16
 
 // OldValuesOf returns the range of the old values of the keys in a range.

@@ -14,9 +14,10 @@ const (
 	SpaceExpiry Space = 0x03
 	// SpaceIdentity has the outcomes of recent transactions.
 	SpaceIdentity Space = 0x04
-	// SpaceEvent has the last events, in order, until the timeline begins.
+	// SpaceEvent has the most recent events, in order. SpaceTimeline replaces it from command.HistoryVersion on.
 	SpaceEvent Space = 0x05
-	// SpaceOldValue has the values that were replaced or deleted, by key and by the revision that did it.
+	// SpaceOldValue has the values that were replaced or deleted, by key and by the revision that replaced or deleted
+	// them.
 	SpaceOldValue Space = 0x06
 	// SpaceTimeline has an entry for each revision with events or old values.
 	SpaceTimeline Space = 0x07
@@ -37,7 +38,8 @@ const (
 	SpaceHead Space = 0x15
 	// SpacePart has the parts of tables' metadata, by table id, list and ordinal.
 	SpacePart Space = 0x16
-	// SpaceLocation has the owners of table and view locations and of tables' other folders, by path.
+	// SpaceLocation maps each location of a table or view, and each further directory of a table, to the object that
+	// owns it.
 	SpaceLocation Space = 0x17
 	// SpaceAPIKey has API keys by the hash of their secret.
 	SpaceAPIKey Space = 0x18
@@ -55,14 +57,13 @@ const (
 	SpaceRestore Space = 0x22
 	// SpaceAudit has the confirmed positions of the nodes' audit logs, by node and sink.
 	SpaceAudit Space = 0x2A
-	// SpacePolicySet has the heads of policy sets, with the version in force, by scope.
+	// SpacePolicySet has one record per policy set, by scope. The record names the set's active version.
 	SpacePolicySet Space = 0x30
 	// SpacePolicyVersion has the texts of policy sets by scope and version.
 	SpacePolicyVersion Space = 0x31
-	// SpaceWarehouses has one entry about all warehouses together.
+	// SpaceWarehouses has a single key, which is rewritten whenever any warehouse changes; see WarehousesChangedKey.
 	SpaceWarehouses Space = 0x32
-	// SpaceKeyID has API keys by their id, which is not secret. The entry leads to the record, whose key is the hash
-	// of the secret.
+	// SpaceKeyID is an index of API keys by their public id. Each entry points to a record in SpaceAPIKey.
 	SpaceKeyID Space = 0x38
 	// SpaceKeyUse has the times when API keys were last used, by id.
 	SpaceKeyUse Space = 0x39
@@ -72,29 +73,31 @@ const (
 	SpaceDataKey Space = 0x3C
 	// SpaceLabels has the labels of tables and views by warehouse, namespace and name.
 	SpaceLabels Space = 0x3D
-	// SpaceSharedFolder has the folders that overlapped another table's when a table got them, by path and table id.
+	// SpaceSharedFolder has the table directories that overlapped another table's directory when they were assigned, by
+	// path and table id.
 	SpaceSharedFolder Space = 0x3E
 	// SpaceTaskDue has the unfinished tasks by kind, due time and id.
 	SpaceTaskDue Space = 0x3F
-	// SpaceHistory has the limits of history, a mark for the creation of each warehouse, and one for a cut by the size limit.
+	// SpaceHistory has the history settings, a WarehouseCreatedKey for each warehouse, and the HistoryCutKey.
 	SpaceHistory Space = 0x40
 	// SpaceDropped has dropped namespaces, tables and views by warehouse, kind, path and id.
 	SpaceDropped Space = 0x41
-	// SpaceDroppedDue has the keys of SpaceDropped in the order in which their records end.
+	// SpaceDroppedDue is an index of SpaceDropped, sorted by the time at which each record expires.
 	SpaceDroppedDue Space = 0x42
-	// SpaceLastName has the last names of tables and views that have had several, or have ended, by id.
+	// SpaceLastName has the most recent names of tables and views that were renamed or no longer exist, by id.
 	SpaceLastName Space = 0x43
 	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun, before command version 7.
 	SpaceWaitingPurge Space = 0x44
-	// SpaceEnded has the ids of the tables and views that have ended while history still has them, by time.
+	// SpaceEnded has the ids of tables and views that no longer exist but still appear in history, by time.
 	SpaceEnded Space = 0x45
 	// SpaceMaintenance has the settings of maintenance, and the schedule and last results of tables by id.
 	SpaceMaintenance Space = 0x46
-	// SpaceMaintenanceDue has the ids of tables in the order of their next run.
+	// SpaceMaintenanceDue has table ids, sorted by the time of each table's next maintenance run.
 	SpaceMaintenanceDue Space = 0x47
-	// SpaceTableChanged has the ids of maintained tables that have changed and are not scheduled for that yet.
+	// SpaceTableChanged has the ids of tables that have changed, and whose maintenance has not been rescheduled since.
 	SpaceTableChanged Space = 0x48
-	// SpaceMaintenanceSweep has the warehouses whose tables must be checked after a change of their parts.
+	// SpaceMaintenanceSweep has the warehouses whose tables must be rechecked for maintenance, because settings or
+	// inherited properties have changed.
 	SpaceMaintenanceSweep Space = 0x49
 	// SpaceUnusedFiles has the files that wait for their deletion, by table id.
 	SpaceUnusedFiles Space = 0x4A
@@ -120,7 +123,8 @@ const (
 	SpaceLoginToken Space = 0x66
 	// SpaceLoginCutoff has the revocations of all tokens of a person, by the id of a principal or of a verified name.
 	SpaceLoginCutoff Space = 0x67
-	// SpaceClaim has the directories in which tables have files without owning them, by path and table id.
+	// SpaceClaim has the directories that contain files of a table but are not owned by that table, by path and table
+	// id.
 	SpaceClaim Space = 0x68
 	// SpaceTombstone has the tables that have left the catalog and still have files, by warehouse and id.
 	SpaceTombstone Space = 0x69

@@ -1,5 +1,4 @@
-// Package state names the keys of the replicated state, encodes their values
-// and reads them back, typed.
+// Package state defines the keys of the replicated state, and provides encoding and typed reads of their values.
 package state
 
 import (
@@ -43,14 +42,15 @@ type View struct {
 	Index uint64
 	// TimeMs is the replicated time at that entry, in milliseconds since the Unix epoch.
 	TimeMs uint64
-	// Calendar relates that time to the steady time of deadlines and of values that expire, and has the gaps that delays don't count.
+	// Calendar converts between TimeMs and steady time, which deadlines and expiry use. It also lists the gaps during
+	// which delays are paused.
 	Calendar calendar.Calendar
 	// CommandVersion is the command version in use at that entry. All members of the cluster support it.
 	CommandVersion uint32
-	// PermissionsVersion is local to this node. Two of its views with the same version agree on all records for which
-	// AffectsPermissions is true. 0 means unknown.
+	// PermissionsVersion is a counter that is local to this node. Two views of this node with the same value agree on
+	// all records for which AffectsPermissions is true. 0 means unknown.
 	PermissionsVersion uint64
-	// Caches are those of this state, if the node knows them.
+	// Caches are this node's caches that are valid for this state. They may be unset.
 	Caches Caches
 	// Revision is the last revision that the view shows.
 	Revision uint64
@@ -172,7 +172,7 @@ func (v *View) IdempotencyRecord(principal, key string) (*IdempotencyRecord, boo
 	return rec, ok, err
 }
 
-// IdempotencyPrincipals returns the principals that have idempotency records. It reads one key of each.
+// IdempotencyPrincipals returns the principals that have idempotency records. It reads only one key per principal.
 func (v *View) IdempotencyPrincipals() ([]string, error) {
 	var principals []string
 	remaining := SpaceRange(SpaceIdempotency)

@@ -139,7 +139,8 @@ func create(path string) error {
 }
 
 // restrict removes other users' access to the directory, which holds hashes of keys and all metadata. It refuses a
-// directory with foreign files: to restrict /tmp or a home directory by mistake would lock its users out.
+// directory that contains only unrelated files, because restricting /tmp or a home directory by mistake would lock its
+// users out.
 func restrict(path string) error {
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() == 0o700 {
@@ -169,7 +170,8 @@ func namesIn(path string) ([]string, error) {
 	return names, err
 }
 
-// isForeign reports whether a directory has contents, but none of ours. A new volume counts as empty.
+// isForeign reports whether a directory listing is not empty, yet contains none of the names in ours. It ignores the
+// lost+found directory of a new volume.
 func isForeign(names []string, ours ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return name != LostAndFound }) &&
 		!slices.ContainsFunc(names, func(name string) bool { return slices.Contains(ours, name) })

@@ -15,15 +15,15 @@ import (
 // Format is the newest format of data directories that this binary knows: the names and the layout of their contents.
 // The state, snapshots and log entries have formats of their own.
 //
-// In format 2 the Raft log may have entries in journalFile. A directory without that file has format 1 while nobody
-// uses it, so that an operator can return to the previous release.
+// In format 2 the Raft log may have entries in journalFile. If that file is gone at shutdown, Close relabels the
+// directory as format 1, so that an operator can downgrade to the previous release.
 const (
 	Format         = 2
 	withoutJournal = 1
 )
 
-// The first line of the format file is formatMagic and the format's number. The second line names the binary that last
-// used the directory, for the error message of an older one.
+// The first line of the format file is formatMagic and the format's number. The second line is the version of the
+// binary that last used the directory. An older binary quotes that version when it refuses the directory.
 const (
 	formatFile  = "format"
 	formatMagic = "floeberg data "
@@ -50,7 +50,7 @@ func checkFormat(dir, version string) error {
 	return readFormat(dir, version, string(raw))
 }
 
-// updateFormat checks the directory's format, and records that of this binary.
+// updateFormat checks the directory's format, and then writes this binary's format and version to the format file.
 func (d *Dir) updateFormat(version string) error {
 	if err := checkFormat(d.path, version); err != nil {
 		return err

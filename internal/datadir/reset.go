@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// A reset collects the data in resetFolder, and then gives that folder a name that begins with resetPrefix.
+	// A reset moves the data into resetFolder, and then renames that directory to a name that begins with resetPrefix.
 	resetFolder = "resetting"
 	resetPrefix = "before-reset-"
-	// NoBootstrap keeps the node from bootstrapping a cluster.
+	// NoBootstrap is the name of a marker file that prevents the node from bootstrapping a cluster.
 	NoBootstrap     = "no-bootstrap"
 	noBootstrapText = "This directory was reset, so its node only joins a cluster. See floeberg cluster reset --help.\n"
 )
@@ -58,10 +58,10 @@ func OpenReset(path, version string) (*Reset, error) {
 // Close unlocks the folder.
 func (r *Reset) Close() error { return r.dir.Close() }
 
-// Run moves the node's data into a new folder inside the data folder, and returns it, or "" if there was no data. Other
-// files stay, such as the audit log, the gossip keys, the copy of the cluster settings and a warehouse.
-// Unless mayBootstrap is set, the node only joins a
-// cluster afterwards. After an interruption, Open refuses the folder until another Run has completed.
+// Run moves the node's data into a new subdirectory of the data directory. It returns the subdirectory's path, or "" if
+// there was no data. Other files remain in place, such as the audit log, the gossip keys, the copy of the cluster
+// settings and a warehouse. Unless mayBootstrap is set, the node can only join an existing cluster afterwards. After an
+// interruption, Open refuses the directory until another Run has completed.
 func (r *Reset) Run(mayBootstrap bool, now time.Time) (kept string, err error) {
 	marker := r.dir.Join(NoBootstrap)
 	if err := disk.Write(marker, noBootstrapText); err != nil {
@@ -81,7 +81,8 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 	if err != nil {
 		return "", err
 	}
-	// The log comes first, because even an older binary refuses a state without its log.
+	// Move the log first. After an interruption, even an older binary then refuses to start, because the state has no
+	// log.
 	names := []string{Raft, State, Recovering, nodeIDFile, formatFile, SeenKeys, AdminKey + PendingSuffix}
 	if mayBootstrap {
 		names = append(names, AdminKey) // a new cluster would overwrite it
@@ -96,7 +97,8 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 		return "", nil
 	}
 	collected := r.dir.Join(resetFolder)
-	// An older binary may have started after an interruption. Its files must not replace the collected ones.
+	// An older binary may have created new files after an interrupted reset. Finish that reset first, so that the new
+	// files don't overwrite those that were already moved.
 	if slices.ContainsFunc(names, func(name string) bool { return exists(filepath.Join(collected, name)) }) {
 		if _, err := r.finish(now); err != nil {
 			return "", err
@@ -114,7 +116,7 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 	return r.finish(now)
 }
 
-// finish gives the collected data a name that no earlier reset has.
+// finish renames resetFolder to a unique name and returns the new path.
 func (r *Reset) finish(now time.Time) (kept string, _ error) {
 	kept = r.dir.NewName(resetPrefix, now)
 	return kept, disk.Rename(r.dir.Join(resetFolder), kept)
@@ -139,7 +141,8 @@ func CheckReset(path string) error {
 	return nil
 }
 
-// MayBootstrap reports whether the node may bootstrap a cluster. After a reset, that would be a second one.
+// MayBootstrap reports whether the node may bootstrap a cluster. A reset normally forbids this, because the node would
+// create a second cluster beside its old one.
 func (d *Dir) MayBootstrap() bool { return !exists(d.Join(NoBootstrap)) }
 
 func exists(path string) bool {

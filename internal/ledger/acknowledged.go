@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// maxStaleWait is how long after a change a stale read waits for it. A node that is further
-// behind is not ready, and one that has lost its leader may never get the change.
+// maxStaleWait limits how long stale reads wait for this node to apply a change, measured from the change's
+// acknowledgement. A node that lags more is not ready, and a node without a leader may never receive the change.
 const maxStaleWait = 2 * time.Second
 
 // acknowledged is the newest change that this node has acknowledged to a client. A follower gets the result from the
@@ -41,5 +41,5 @@ func (l *Ledger) AwaitAcknowledged(ctx context.Context) {
 	}
 	ctx, cancel := context.WithDeadline(ctx, last.at.Add(maxStaleWait))
 	defer cancel()
-	_ = l.log.WaitApplied(ctx, last.index) // the read shows the older state then
+	_ = l.log.WaitApplied(ctx, last.index) // on an error, the read is served from the older state
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Receipt ensures that a delegated change is applied at most once, as the id and the deadline do for a transaction. The
-// transaction that carries out the change writes the receipt, and applies only if it is the first to write it.
+// Receipt ensures that a delegated change is applied at most once. The transaction that makes the change also writes
+// the receipt, with the precondition that the receipt does not exist yet.
 type Receipt struct {
 	// ID is "" if the change has no receipt.
 	ID string
@@ -19,13 +19,14 @@ type Receipt struct {
 	DeadlineMs uint64
 }
 
-// receiptLifetime is the time to the deadline of a receipt if the request has no deadline.
+// receiptLifetime is how long a receipt can be written if the request's context has no deadline.
 const receiptLifetime = 30 * time.Second
 
 // key returns the receipt's key in the state. It can't collide with an Idempotency-Key, which is a UUID.
 func (r Receipt) key() []byte { return state.IdempotencyKey("", "receipt "+r.ID) }
 
-// addTo makes a transaction write the receipt. The receipt expires after the deadline, so no transaction finds it expired.
+// addTo makes a transaction write the receipt. The stored receipt expires only after the transaction's deadline, so a
+// duplicate always finds it.
 func (r Receipt) addTo(tx *command.Transaction) {
 	tx.Preconditions = append(tx.Preconditions, command.KeyAbsent(r.key()))
 	tx.Writes = append(tx.Writes, command.PutExpiring(r.key(), nil, r.DeadlineMs+1))
@@ -40,8 +41,9 @@ func (r Receipt) open(v *state.View) bool {
 	return err == nil && !written && v.Calendar.Steady(v.TimeMs) <= r.DeadlineMs
 }
 
-// Delegate has another node or goroutine carry out a change, by Plan.Join. The function send hands the change over and
-// returns its outcome. If that is unknown, Delegate lets the state machine decide.
+// Delegate hands a change to another node or goroutine, which applies it through Plan.Join. send delivers the change
+// and returns its outcome. If the outcome is unknown, Delegate resolves it by trying to write the receipt itself; see
+// withdraw.
 //
 // The result is a log index at which the change is applied. It is 0 if the change was not applied and never will be, so
 // that the caller can try it in another way.
@@ -72,8 +74,9 @@ func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *clu
 	return l.withdraw(ctx, ch.Receipt)
 }
 
-// withdraw writes a receipt without its change. If that succeeds, the change can't be applied any more. If the receipt
-// exists, the change was applied, and withdraw returns a log index after it.
+// withdraw writes a receipt without its change. If that succeeds, the change can no longer be applied, and withdraw
+// returns 0. If the receipt already exists, the change was applied, and withdraw returns a log index that includes the
+// change.
 func (l *Ledger) withdraw(ctx context.Context, r Receipt) (index uint64, err error) {
 	tx := &command.Transaction{}
 	r.addTo(tx)
@@ -88,7 +91,7 @@ func (l *Ledger) withdraw(ctx context.Context, r Receipt) (index uint64, err err
 	return 0, RefuseBecause(KindCommitUnknown, err, "The change may have been proposed and its outcome is unknown")
 }
 
-// ProposalResultOf returns the outcome of the changes that joined a plan, from the result of its Transact.
+// ProposalResultOf converts the result of Transact into the outcome for the changes that were added with Plan.Join.
 func ProposalResultOf(res Result, err error) *cluster.ProposalResult {
 	switch {
 	case err == nil:

@@ -19,7 +19,7 @@ const (
 	KindForbiddenLocation Kind = "forbidden-location"
 	// KindUnprocessable is returned when a request contradicts itself.
 	KindUnprocessable Kind = "unprocessable"
-	// KindKeyReused is returned when an Idempotency-Key comes with another request than its first.
+	// KindKeyReused is returned when an Idempotency-Key was already used for a different request.
 	KindKeyReused Kind = "key-reused"
 	// KindUnsupported is returned when the protocol defines a feature that floeberg lacks.
 	KindUnsupported Kind = "unsupported"
@@ -35,13 +35,13 @@ const (
 	KindNoSuchView Kind = "no-such-view"
 	// KindNoSuchPlan is returned when a plan id is invalid, or its snapshot has expired.
 	KindNoSuchPlan Kind = "no-such-plan"
-	// KindNoSuchPlanTask is the same for a plan task.
+	// KindNoSuchPlanTask is returned when a plan task is invalid, or its snapshot has expired.
 	KindNoSuchPlanTask Kind = "no-such-plan-task"
 	// KindNoSuchTask is returned when the background job does not exist.
 	KindNoSuchTask Kind = "no-such-task"
 	// KindNoSuchPolicyVersion is returned when the version of a policy set does not exist, or was deleted.
 	KindNoSuchPolicyVersion Kind = "no-such-policy-version"
-	// KindNoSuchGrant is returned when a holder does not have the grant that a request revokes, or a mask or filter to drop does not exist.
+	// KindNoSuchGrant is returned when the grant to revoke, or the mask or filter to drop, does not exist.
 	KindNoSuchGrant Kind = "no-such-grant"
 	// KindPoliciesChanged is returned when the policy set is at another version than the request expects.
 	KindPoliciesChanged Kind = "policies-changed"
@@ -49,11 +49,13 @@ const (
 	KindPolicyLockout Kind = "policy-lockout"
 	// KindReadRestricted is returned when policies restrict reads of a table and the client can't enforce the restrictions.
 	KindReadRestricted Kind = "read-restricted"
-	// KindViewOwner is returned when a view would run with the permissions of a user whom the caller may not name.
+	// KindViewOwner is returned when a view would run with the permissions of a user whom the caller may not set as its
+	// owner.
 	KindViewOwner Kind = "view-owner"
 	// KindReadOnly is for a change in a warehouse that is read only.
 	KindReadOnly Kind = "read-only"
-	// KindWarehouseRefused is returned when a change of a warehouse would do harm, such as to another one.
+	// KindWarehouseRefused is returned when a change of a warehouse is unsafe, for example because it would harm
+	// another warehouse.
 	KindWarehouseRefused Kind = "warehouse-refused"
 	// KindWarehouseChanged is returned when the warehouse is at another generation than the request expects.
 	KindWarehouseChanged Kind = "warehouse-changed"
@@ -75,7 +77,8 @@ const (
 	KindSettingsRefused Kind = "settings-refused"
 	// KindSettingsBreaking is returned when a change of the cluster settings would break clients, and is not forced.
 	KindSettingsBreaking Kind = "settings-breaking"
-	// KindNotFound is returned when a metadata file is missing from the object store, or a dropped object from the catalog.
+	// KindNotFound is returned when a metadata file is missing from the object store, or when the catalog has no record
+	// of a dropped object.
 	KindNotFound Kind = "not-found"
 	// KindGone is returned when history does not cover a point in time, or the files from that time may be deleted.
 	KindGone Kind = "gone"

@@ -47,8 +47,8 @@ func (l *Ledger) storeIdempotencyRecord(ch Change, record *state.IdempotencyReco
 	return command.KeyAbsent(key), command.PutExpiring(key, data, expires), nil
 }
 
-// storeRefusal stores a refusal that the state decided, so that a repeat gets the same
-// one even if the state has changed since.
+// storeRefusal stores a state-dependent refusal under the request's Idempotency-Key. A retry then gets the same
+// refusal, even if the state has changed since.
 func (l *Ledger) storeRefusal(ctx context.Context, ch Change, refusal error) (Result, next, error) {
 	failure := &state.Failure{Kind: string(KindOf(refusal)), Message: MessageOf(refusal)}
 	res, n, err := l.propose(ctx, ch, &Plan{IdempotencyRecord: &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Failure{Failure: failure}}})

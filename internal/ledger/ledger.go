@@ -21,12 +21,12 @@ import (
 type Log interface {
 	// Propose appends a transaction to the log and returns its outcome.
 	Propose(ctx context.Context, tx *command.Transaction) (command.Result, error)
-	// View returns the state as current as asked for. The caller closes it.
+	// View returns the state with the requested consistency. The caller closes it.
 	View(ctx context.Context, c cluster.Consistency, maxStaleness time.Duration) (*state.View, error)
 	// WaitApplied returns once this node has applied the log up to index. It returns
 	// cluster.ErrUnavailable soon if the node is far behind.
 	WaitApplied(ctx context.Context, index uint64) error
-	// SteadyMs returns steady time, and Calendar its relation to replicated time in this node's state.
+	// SteadyMs returns steady time. Calendar converts between steady time and replicated time, as of this node's state.
 	SteadyMs() uint64
 	Calendar() calendar.Calendar
 	// LeapMs returns the time of the nodes' clocks while they have jumped away from replicated time; otherwise 0.
@@ -40,8 +40,8 @@ type Options struct {
 	// MaxWaiters bounds the changes of one entity that wait for each other on this
 	// node. Default 256.
 	MaxWaiters int
-	// MaxChangeBytes is the largest transaction that the nodes' memory allows; 0 leaves only MaxTransactionBytes.
-	// It must fit into the log's queue of proposals.
+	// MaxChangeBytes limits the size of a transaction to fit the nodes' memory. With 0, only MaxTransactionBytes
+	// applies. A transaction of this size must fit into the log's queue of proposals.
 	MaxChangeBytes int
 	// Conflict is called each time another change invalidates a proposal. Optional.
 	Conflict func()
@@ -61,14 +61,13 @@ type Ledger struct {
 	locks             *entityLocks
 	lockQueue         *lockQueue
 
-	// proposed is the newest log entry of this node's own changes. Changes start from
-	// a state that contains it, so that a client of one node causes no conflict with
-	// itself.
+	// proposed is the log index of this node's latest proposal. Each change is planned on a state that includes this
+	// index, so that a client's consecutive changes on one node don't conflict with each other.
 	proposed atomic.Uint64
 	// acknowledged lets a client of one node read its own changes.
 	acknowledged acknowledged
-	// synced is set after the first linearizable read: before that, a restarted node may take the time at which it
-	// stopped for the current time.
+	// synced is set after the first linearizable read. Before that, a restarted node's cluster time may still be the
+	// time at which it stopped.
 	synced atomic.Bool
 }
 
@@ -100,8 +99,8 @@ type Read struct {
 // local reads the state of this node, which may be behind.
 var local = Read{Consistency: cluster.Local}
 
-// View returns the state as current as asked for, or a refusal. A bounded read also has all changes
-// that this node has acknowledged. The caller closes the view.
+// View returns the state with the requested consistency, or a refusal. A bounded read also includes all changes that
+// this node has acknowledged. The caller closes the view.
 func (l *Ledger) View(ctx context.Context, read Read) (v *state.View, err error) {
 	if read.Revision != 0 {
 		return l.pastView(ctx, read)
@@ -199,9 +198,8 @@ func (l *Ledger) Apply(ctx context.Context, tx *command.Transaction) (revision u
 const supersededText = "This cluster takes no changes, because another cluster was restored from its backup or recovered from one of its nodes; nothing was changed. " +
 	"Use that cluster, or keep this one: floeberg cluster status has the steps"
 
-// notApplied turns an error of a proposal into a refusal. Only errors that are known
-// to mean "nothing was proposed" say so, because clients retry then. Every other error
-// means that the outcome is unknown.
+// notApplied converts the error of a proposal into a refusal. Clients retry if told that nothing was changed, so only
+// errors that guarantee this get such a refusal. Every other error becomes KindCommitUnknown.
 func notApplied(err error) error {
 	switch {
 	case errors.Is(err, cluster.ErrUnknown):

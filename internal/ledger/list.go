@@ -9,21 +9,20 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// A listing reads listChunk visible entries at a time and looks at scanChunk entries
-// at most for that. Between two chunks only the view is open, so a slow client holds
-// no iterator.
+// A listing reads in chunks. A chunk ends after listChunk visible entries or scanChunk scanned entries. The iterator is
+// closed between chunks, so a slow client holds only the view open.
 const (
 	listChunk = 500
 	scanChunk = 5000
 )
 
-// maxScanned bounds the entries that are read for one page. If a filter hides nearly
-// all of very many entries, the page ends early, at the next visible entry: a token
-// must not reveal a hidden entry, and clients take an empty page for the last one.
+// maxScanned limits the entries that are scanned for one page, in case a filter hides nearly all of them. Beyond the
+// limit, the page ends as soon as another visible entry is found. It can't end sooner: a page token must not reveal a
+// hidden entry, and clients treat an empty page as the last one.
 const maxScanned = 1_000_000
 
-// List is a listing of one state. It is read while it is sent, so a response may be larger than a node's memory. Close
-// it exactly once.
+// List is a listing from one fixed state. Entries are streamed as they are read, so a response may be larger than a
+// node's memory. Close it exactly once.
 type List[T any] struct {
 	// Index is the log index that the listing reflects.
 	Index uint64
@@ -31,8 +30,8 @@ type List[T any] struct {
 	view   *state.View
 	all    state.KeyRange
 	start  []byte
-	size   int    // the most entries; 0 is all
-	most   int    // the most entries that are read
+	size   int    // page size; 0 means unlimited
+	most   int    // limit of scanned entries for one page; see maxScanned
 	filter Filter // nil hides nothing
 	entry  func(key []byte) (T, error)
 }
@@ -122,8 +121,8 @@ func (w *walk[T]) readRange(ctx context.Context, keys state.KeyRange) error {
 			if visible, failed = w.allows(key); failed != nil || !visible {
 				return failed == nil
 			}
-			// Only a visible entry may show that there is another page: an empty last
-			// page would reveal hidden entries.
+			// Report a next page only after finding a visible entry for it. An empty last page would reveal that hidden
+			// entries exist.
 			if w.full = w.isFull(); w.full {
 				return false
 			}
@@ -162,8 +161,8 @@ func (w *walk[T]) allows(key []byte) (bool, error) {
 	return err == nil && w.filter.Allows(name), err
 }
 
-// readOne reads the entry of one name. The filter is asked first, so that a hidden
-// entry takes as long as a missing one.
+// readOne reads the entry of one name. It checks the filter first, so that the response time does not reveal whether a
+// hidden entry exists.
 func (w *walk[T]) readOne(name string) error {
 	key := state.KeyIn(w.all, name)
 	if bytes.Compare(key, w.start) < 0 || !w.filter.Allows(name) {

@@ -10,21 +10,21 @@ import (
 )
 
 const (
-	// busyFor is how long after a conflict the changes of an entity must take its lock.
+	// busyFor is how long an entity remains busy after a conflict. Changes of a busy entity must acquire its lock.
 	busyFor = 10 * time.Second
 	// A lock expires after its lease if its node does not release it. The lease doubles each time that a change has a
 	// conflict despite holding the lock.
 	firstLease, longestLease = time.Second, 4 * time.Second
 	// lockTimeout bounds how long a change waits for its locks.
 	lockTimeout = 5 * time.Second
-	// firstGrace is how long a node keeps a lock so that its refused clients can retry. It doubles each time that the
-	// node could not use the lock.
+	// firstGrace is how long a node retains a lock after a conflict, so that its refused clients can retry first. The
+	// period doubles, up to longestGrace, each time that it passes without a successful change.
 	firstGrace, longestGrace = 10 * time.Millisecond, 640 * time.Millisecond
 )
 
-// entityLocks lets the nodes change a busy entity one after the other, so that a loser is refused before it writes
-// files. The locks are advisory and only save work: the preconditions still ensure correctness. DESIGN.md has the
-// rules.
+// entityLocks serializes the changes of a busy entity across nodes, so that a change that would lose a conflict is
+// refused before it writes files. The locks are advisory and only save work: the preconditions still ensure
+// correctness. DESIGN.md has the rules.
 type entityLocks struct {
 	// send sends a request to the leader's lock queue.
 	send func(context.Context, lockRequest) error
@@ -41,13 +41,13 @@ type busyEntity struct {
 
 	lockID string // identifies the lock that this node holds
 	grace  time.Duration
-	// keepUntil is set by the first refusal while the lock is held. The timer kept releases the lock at that time,
-	// unless another change has taken it over.
+	// keepUntil is the end of the grace period, set by the first conflict while the lock is held. kept is a timer that
+	// releases the lock then, unless another change on this node reuses the lock first.
 	keepUntil time.Time
 	kept      *time.Timer
 }
 
-// noteConflict makes an entity busy.
+// noteConflict marks an entity as busy for the next busyFor.
 func (l *entityLocks) noteConflict(name []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -106,8 +106,8 @@ func (h *heldLocks) end(ctx context.Context, conflict bool) {
 	h.entities = nil
 }
 
-// end releases a lock. After a conflict, the node keeps it briefly for its next change: otherwise the clients of the
-// node that hears of a change first would always win.
+// end releases a lock. After a conflict it delays the release briefly, so that this node's next change can reuse the
+// lock. Otherwise the node that learns of each change first would always win.
 func (l *entityLocks) end(ctx context.Context, e *busyEntity, conflict bool) {
 	switch {
 	case !conflict:

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// RequireHistory refuses a state that keeps no history yet.
+// RequireHistory returns a refusal if the cluster's command version is too old to record history.
 func RequireHistory(v *state.View) error { return RequireRelease(v, command.HistoryVersion, "History") }
 
 // RequireRelease refuses a feature until the cluster uses the command version that introduced it.
@@ -32,7 +32,8 @@ func forgotten(h state.History) error {
 		of, state.Time(h.OldestMs).Format(time.RFC3339Nano), h.Oldest)
 }
 
-// InWarehouse returns a view with one warehouse's History. Closing it closes v.
+// InWarehouse returns a view whose History field describes the history of the given warehouse. Closing the result
+// closes v.
 func InWarehouse(v *state.View, warehouse string) (*state.View, error) {
 	in, err := v.In(warehouse)
 	if err != nil {
@@ -41,7 +42,8 @@ func InWarehouse(v *state.View, warehouse string) (*state.View, error) {
 	return in, nil
 }
 
-// CheckRevision refuses a revision whose state a view can't show. For a warehouse, the view must be from InWarehouse.
+// CheckRevision returns a refusal if the view's history does not contain a revision. To check against one warehouse's
+// history, pass a view from InWarehouse.
 func CheckRevision(v *state.View, revision uint64) error {
 	if err := RequireHistory(v); err != nil {
 		return err
@@ -62,7 +64,7 @@ func CheckRevision(v *state.View, revision uint64) error {
 	return nil
 }
 
-// ViewWith is View for a state that should contain a revision. A node that is behind catches up first.
+// ViewWith is like View, but falls back to a linearizable read if the state has not reached the given revision.
 func (l *Ledger) ViewWith(ctx context.Context, read Read, revision uint64) (*state.View, error) {
 	read.Revision = 0
 	v, err := l.View(ctx, read)

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// MaxTransactionBytes bounds the data of one log entry, far above any commit.
+// MaxTransactionBytes limits the size of one transaction. It is far larger than any table commit.
 const MaxTransactionBytes = 48 << 20
 
 // Plan is one attempt at a change: a transaction, and the callbacks for its outcome. Its slices may be changed
@@ -21,12 +21,14 @@ type Plan struct {
 	Preconditions []*command.Precondition
 	Writes        []*command.Write
 	Events        []*state.Event
-	// ForgetThrough deletes some of the history up to this revision.
+	// ForgetThrough asks to delete the history up to this revision. One transaction deletes only a limited number of
+	// rows.
 	ForgetThrough uint64
 	// Nothing means that there is nothing to change. Then only the idempotency record of a request with an
 	// Idempotency-Key is written.
 	Nothing bool
-	// IdempotencyRecord is stored for repeats of a request with an Idempotency-Key. Default: done.
+	// IdempotencyRecord is the response to store for retries of a request with an Idempotency-Key. Default: a record
+	// that only says that the request succeeded.
 	IdempotencyRecord *state.IdempotencyRecord
 
 	joined    []Change        // see Join
@@ -72,9 +74,9 @@ func (p *Plan) put(key []byte, record proto.Message, steadyMs uint64) error {
 	return nil
 }
 
-// Join adds another request, which the plan carries out, too: its guards become preconditions, and its repeats get the
-// plan's response. It returns false if the request needs a plan of its own: a guard does not hold, it already has an
-// idempotency record, or the request was withdrawn.
+// Join adds another request to the plan's transaction. The request's guards become preconditions, and a retry with its
+// Idempotency-Key gets the plan's stored response. Join returns false if a guard does not hold, the request already has
+// an idempotency record, or the request was withdrawn. Such a request needs a plan of its own.
 func (p *Plan) Join(ch Change) bool {
 	if checkGuards(p.View, ch) != nil || ch.Receipt.ID != "" && !ch.Receipt.open(p.View) {
 		return false

@@ -13,29 +13,31 @@ import (
 // NowMs returns the replicated time in milliseconds since the Unix epoch.
 func (l *Ledger) NowMs() uint64 { return l.log.Calendar().Time(l.log.SteadyMs()) }
 
-// NowIn returns the replicated time by the calendar of a view. A decision that a delay is over needs this time together
-// with the gaps of the same view, because the time may be set concurrently.
+// NowIn returns the current replicated time, computed with a view's calendar. Use it with the gaps of the same view to
+// decide whether a delay is over, because the calendar may change concurrently.
 func (l *Ledger) NowIn(v *state.View) uint64 { return v.Calendar.Time(l.log.SteadyMs()) }
 
-// SteadyMs returns the steady time, in which values expire.
+// SteadyMs returns the current steady time, on which the expiry of values is based.
 func (l *Ledger) SteadyMs() uint64 { return l.log.SteadyMs() }
 
-// Calendar returns the relation of both times in this node's state.
+// Calendar returns the mapping between steady time and replicated time in this node's state.
 func (l *Ledger) Calendar() calendar.Calendar { return l.log.Calendar() }
 
-// ClocksMs returns the time of the nodes' clocks. It is nowMs, the replicated time, unless they are a leap away from it.
+// ClocksMs returns the time of the nodes' clocks if they have jumped away from replicated time. Otherwise it returns
+// nowMs, the replicated time.
 func (l *Ledger) ClocksMs(nowMs uint64) uint64 { return cmp.Or(l.log.LeapMs(), nowMs) }
 
 // futureMargin is how far the clocks of nodes and clients may be ahead of replicated time.
 const futureMargin = time.Minute
 
-// InFuture reports whether only a wrong clock can have given a time.
+// InFuture reports whether ms is so far after nowMs that it must come from a wrong clock.
 func InFuture(ms, nowMs uint64) bool { return ms > nowMs+uint64(futureMargin.Milliseconds()) }
 
-// The pages of RepairTimes end after so many records were read, or so many writes planned.
+// RepairTimes works in batches. A batch ends after repairReads records were read or repairWrites writes were planned.
 const repairReads, repairWrites = 10_000, 500
 
-// RepairTimes calls repair for each record in a range, and applies the planned writes, unless the record has changed. It returns the number of repaired records.
+// RepairTimes calls repair for each record in a range, and applies the planned writes in batches. It redoes a batch if
+// a record to repair has changed concurrently. It returns the number of repaired records.
 func RepairTimes[R any, P state.Record[R]](ctx context.Context, l *Ledger, keys state.KeyRange, repair func(p *Plan, e state.Entry[P], nowMs uint64) error) (repaired int, err error) {
 	for keys.Start != nil {
 		v, err := l.View(ctx, Read{})

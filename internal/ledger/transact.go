@@ -17,7 +17,7 @@ import (
 type Change struct {
 	// Principal is the caller. Each principal has Idempotency-Keys of its own.
 	Principal string `json:"Principal"`
-	// PrincipalName is the caller's name for people, or "".
+	// PrincipalName is the caller's display name, or "".
 	PrincipalName string `json:"PrincipalName"`
 	// Key is the Idempotency-Key, or "".
 	Key string `json:"Key"`
@@ -30,32 +30,34 @@ type Change struct {
 	ExpectedUUID string `json:"ExpectedUUID"`
 	// ExpectedMetadata is the metadata file that a table must have to be unregistered or overwritten. Optional.
 	ExpectedMetadata string `json:"ExpectedMetadata,omitempty"`
-	// LiftsRules lets a rename take a table or view away from the masks and filters that the caller may drop.
+	// LiftsRules allows a rename after which masks or filters no longer apply to the table or view. The caller must
+	// have permission to drop those masks and filters.
 	LiftsRules bool `json:"LiftsRules"`
-	// Fingerprint is the hash of method, path and body that the key is bound to.
+	// Fingerprint is the hash of the request's method, path and body. A retry with the same Idempotency-Key must match
+	// it.
 	Fingerprint []byte `json:"Fingerprint"`
 	// Recorded waits until the audit log has the records that must precede the proposal. Optional.
 	Recorded func(context.Context) error `json:"-"`
-	// Permissions are those of the caller. Nil denies.
+	// Permissions checks the caller's permissions. If it is nil, every check is denied.
 	Permissions Permissions `json:"-"`
 	// Receipt is set by Delegate.
 	Receipt Receipt `json:"-"`
 
 	names       [][]byte // see On
 	warehouse   string   // see In
-	warehouseID []byte   // distinguishes the warehouse from earlier ones of the name
+	warehouseID []byte   // distinguishes the warehouse from deleted warehouses of the same name
 }
 
-// On returns the change with the names of the entities that it is about. Changes of one name wait for each other on
-// this node. A name is usually the entity's key. A change that need not wait for the entity's other changes uses a
+// On returns a copy of the change that names the entities which it modifies. Changes that share a name are serialized
+// on this node. A name is usually the entity's key. A change that need not wait for the entity's other changes uses a
 // different name.
 func (ch Change) On(names ...[]byte) Change {
 	ch.names = names
 	return ch
 }
 
-// In returns the change bound to a warehouse: an idempotency record that was stored for a deleted warehouse of the same
-// name does not count.
+// In returns a copy of the change that is bound to a warehouse. A response that was stored for a deleted warehouse of
+// the same name is then not replayed.
 func (ch Change) In(warehouse string) Change {
 	ch.warehouse = warehouse
 	return ch
@@ -93,19 +95,21 @@ type Result struct {
 // maxAttempts bounds how often a change is retried after conflicts.
 const maxAttempts = 50
 
-// Transact carries out a change. The attempt reads the plan's view and either adds to the plan or refuses with an
-// *Error. It may be called several times: after a conflict, and if it refused on a state that was not known to be
-// current. DESIGN.md has the details.
+// Transact carries out a change. The function attempt reads the plan's view, and either fills the plan or refuses with
+// an *Error. Transact calls it again after a conflict, and after a refusal that was based on a possibly stale state.
+// DESIGN.md has the details.
 func (l *Ledger) Transact(ctx context.Context, ch Change, attempt func(context.Context, *Plan) error) (Result, error) {
 	res, contended, err := l.transactInQueue(ctx, ch, attempt)
 	if err == nil && contended {
-		// The winner has the new state first. Without this pause it would win again before the losers have read it.
+		// Delay the response for fairness. Otherwise this client would learn the new state first, and win the next
+		// conflict before the other clients have reloaded.
 		backoff.Sleep(ctx, firstGrace)
 	}
 	return res, err
 }
 
-// transactInQueue waits for the other changes of the entities. contended is true if more changes of a busy entity wait on this node.
+// transactInQueue waits for this node's earlier changes of the same entities, and then carries out the change.
+// contended is true if further changes of a busy entity are queued on this node.
 func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(context.Context, *Plan) error) (res Result, contended bool, err error) {
 	leave, err := l.queues.EnterAll(ctx, ch.names)
 	if err != nil {
@@ -113,8 +117,8 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 	}
 	defer leave()
 	if ch.Key != "" {
-		// A repeat that arrives during the first request waits here. On other nodes the precondition on the idempotency
-		// record's key stops it.
+		// A retry that arrives while the original request still runs waits here. A retry on another node fails the
+		// precondition that the idempotency record is absent.
 		leave, err := l.idempotencyQueues.Enter(ctx, string(state.IdempotencyKey(ch.Principal, ch.Key)))
 		if err != nil {
 			return Result{}, false, err
@@ -154,11 +158,11 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldL
 		case retryOnCurrent:
 			read = Read{}
 		case conflict:
-			// The conflicting entry came after the request, so this node's own state is current enough once it has that
-			// entry.
+			// The rejected transaction was logged after the request began. So the local state is current enough once it
+			// includes that log entry, for which latestOwn waits.
 			read = local
 			if tries > 2 {
-				// This happens only if many nodes change one entity at once.
+				// Back off with jitter. So many conflicts happen only if many nodes change one entity at once.
 				backoff.Sleep(ctx, time.Duration(1+rand.IntN(2*tries))*time.Millisecond)
 			}
 		}
@@ -166,8 +170,9 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldL
 	}
 }
 
-// giveUp is the last attempt. Its refusal is stored under the Idempotency-Key like any other, so a copy of the request that still
-// runs on another node can't commit after the client has deleted its files.
+// giveUp replaces the attempt function after maxAttempts. Its refusal is stored under the Idempotency-Key like any
+// other. So a duplicate request that still runs on another node can't commit after the refused client has deleted its
+// files.
 func giveUp(context.Context, *Plan) error {
 	return Refuse(KindCommitFailed, "Commit failed: other changes of the same entity came first %d times; refresh and try again", maxAttempts)
 }
@@ -259,8 +264,7 @@ func checkGuards(v *state.View, ch Change) error {
 	return nil
 }
 
-// warehouseID returns the identity of a warehouse, or nil if it does not exist or was
-// made before warehouses had one.
+// warehouseID returns the id of a warehouse, or nil if the warehouse does not exist or predates warehouse ids.
 func warehouseID(v *state.View, name string) ([]byte, error) {
 	if name == "" {
 		return nil, nil

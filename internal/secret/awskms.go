@@ -70,7 +70,7 @@ func (k awsKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, err
 	var out struct {
 		Plaintext []byte
 	}
-	// The ciphertext names its key. KeyId would fail after an alias has moved to another one.
+	// Omit KeyId, because the ciphertext identifies its key. Passing an alias would fail once it points to another key.
 	err := k.ask(ctx, "Decrypt", map[string]any{"CiphertextBlob": wrapped, "EncryptionContext": awsContext}, &out)
 	return out.Plaintext, err
 }

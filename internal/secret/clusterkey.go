@@ -27,7 +27,7 @@ var services = map[string]service{
 
 // service is a key management service.
 type service struct {
-	// form shows the form of its URLs, for messages.
+	// form is a template of the service's URLs, for error messages.
 	form string
 	// open parses a URL. It makes no request.
 	open func(*url.URL, Cloud) (keyWrapper, error)
@@ -53,7 +53,7 @@ type clusterKey struct {
 }
 
 func parseURL(address string, cloud Cloud) (*clusterKey, error) {
-	// The error does not quote the text: it may be a key in the wrong place.
+	// Don't quote the address in the error: the user may have passed the key itself instead of a URL.
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme == "" {
 		return nil, fmt.Errorf("%w: expected %s", ErrBadKey, keyForms)
@@ -167,9 +167,9 @@ func (r keyring) names() []string {
 	return out
 }
 
-// unwrap decrypts a data key that the named secret key wrapped. Nodes may know the same
-// key of a service by different names, and a name may have moved to another key, so all
-// keys of that service are tried, those of that name first.
+// unwrap decrypts a data key that was wrapped by the secret key called name. It tries the keys with that name first,
+// and then all other keys of the same service. This is needed because nodes may know one key by different names, and a
+// name may now point to another key.
 func (r keyring) unwrap(ctx context.Context, name string, wrapped []byte) ([]byte, error) {
 	if len(r) == 0 {
 		return nil, ErrNoKey

@@ -79,8 +79,8 @@ func (b *Encrypter) ensureDataKey(ctx context.Context, known *state.DataKeys) {
 	}
 }
 
-// createMissing stores the missing kinds and the first data key. If another node was
-// first, nothing changes and the next poll finds its key.
+// createMissing stores the missing kinds of secrets and the first data key. If another node wins the race, the
+// transaction is rejected, and the next poll finds that node's data key.
 func (b *Encrypter) createMissing(ctx context.Context, known *state.DataKeys, kinds []string) error {
 	tx := &command.Transaction{}
 	for _, kind := range kinds {

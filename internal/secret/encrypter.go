@@ -46,8 +46,8 @@ type Options struct {
 	Poll time.Duration
 	// KeyTimeout is how long Seal and Open wait for a data key. Default 5 s.
 	KeyTimeout time.Duration
-	// RetryFirst and RetryMost bound the pause after a failed unwrapping of a data key or
-	// a failed rotation. The pause doubles each time. Defaults 1 s and 1 min.
+	// RetryFirst is the first pause after a failure to unwrap a data key or to complete a rotation; default 1 s. The
+	// pause doubles up to RetryMost; default 1 min.
 	RetryFirst, RetryMost time.Duration
 }
 
@@ -76,15 +76,15 @@ type Encrypter struct {
 	mu       sync.Mutex
 	open     map[keyID]cipher.AEAD
 	shut     map[keyID]*attempt
-	creating *attempt      // the creation of the first data key; nil if one exists
+	creating *attempt      // retry state for creating the first data key; nil if no creation is pending
 	polled   chan struct{} // closed at the end of the next poll
 
 	rotating   sync.Mutex // held during a rotation
-	unfinished attempt    // the completion of an interrupted rotation
+	unfinished attempt    // retry state for completing an interrupted rotation
 	checkAt    time.Time  // the next check of the secret keys; only the polling loop uses it
 }
 
-// attempt is an operation that is retried.
+// attempt is the retry state of an operation: its last error, and when to try again.
 type attempt struct {
 	err    error
 	again  time.Time
@@ -137,9 +137,9 @@ func (b *Encrypter) Close(context.Context) error {
 	return nil
 }
 
-// Seal encrypts a secret. Open needs the same purpose: the secret's kind (see Owner) and
-// its subject, such as "warehouse/prod/credentials". The transaction that stores the
-// secret must include Precondition; each retry of the transaction calls Seal again.
+// Seal encrypts a secret for a purpose, which must also be passed to Open. A purpose consists of the secret's kind (see
+// Owner) and its subject, such as "warehouse/prod/credentials". The transaction that stores the secret must include
+// Precondition, and each retry of that transaction must call Seal again.
 func (b *Encrypter) Seal(ctx context.Context, purpose string, plain []byte) ([]byte, error) {
 	kind := kindOf(purpose)
 	if !slices.ContainsFunc(b.opts.Owners, func(o Owner) bool { return o.Kind() == kind }) {
@@ -297,7 +297,7 @@ func (b *Encrypter) pause(d time.Duration, kick <-chan struct{}) bool {
 	return true
 }
 
-// poll unwraps new data keys, creates the first one, and completes a rotation.
+// poll unwraps new data keys, creates a data key if there is none, and completes an interrupted rotation.
 func (b *Encrypter) poll(ctx context.Context) {
 	known, err := b.dataKeys()
 	if err != nil {
@@ -327,8 +327,8 @@ func (b *Encrypter) poll(ctx context.Context) {
 // checkInterval is how often the secret keys are checked.
 const checkInterval = time.Hour
 
-// checkKeys uses the secret keys as this node would after a restart, and renews Vault's
-// token. Otherwise the loss of a key would go unnoticed until then.
+// checkKeys reloads and tests the secret keys, so that a lost key is noticed before the next restart. It also renews
+// Vault's token.
 func (b *Encrypter) checkKeys(ctx context.Context, known *state.DataKeys) {
 	if _, shut := b.Counts(); shut > 0 || known.Seals == nil || time.Now().Before(b.checkAt) {
 		return

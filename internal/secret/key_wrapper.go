@@ -13,7 +13,7 @@ import (
 type keyWrapper interface {
 	// encrypt wraps a data key.
 	encrypt(ctx context.Context, plain []byte) ([]byte, error)
-	// decrypt unwraps it.
+	// decrypt unwraps a data key.
 	decrypt(ctx context.Context, wrapped []byte) ([]byte, error)
 }
 

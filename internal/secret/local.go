@@ -14,7 +14,8 @@ func IsLocal(keyURL string) bool {
 	return strings.HasPrefix(keyURL, schemeFile+":") || strings.HasPrefix(keyURL, schemeEnv+":")
 }
 
-// SealLocal encrypts data that a node needs before it has the state with the data keys. The secret key must be local.
+// SealLocal encrypts data directly with the secret key, which must satisfy IsLocal. It is for data that a node needs
+// before it can read the data keys from the replicated state.
 func SealLocal(keyURL string, plain []byte) ([]byte, error) {
 	aead, err := localCipher(keyURL)
 	if err != nil {

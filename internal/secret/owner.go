@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Owner is a component that stores encrypted secrets in the state. A rotation finds them through it.
+// Owner is a component that stores encrypted secrets in the state. A key rotation asks each Owner for the secrets to
+// re-encrypt.
 type Owner interface {
 	// Kind is the first part of its secrets' purposes: "warehouse" of
 	// "warehouse/prod/credentials". It is stored, so it must never change.

@@ -178,7 +178,8 @@ func (b *Encrypter) planRotation(ctx context.Context) (*rotationPlan, error) {
 		return nil, err
 	}
 	defer v.Close()
-	// The data keys that the plan finds are then read from this node's own state.
+	// Wait until the local state has reached the view, because the plan's data keys are later read from the local
+	// state.
 	if err := b.opts.Ledger.WaitApplied(ctx, v.Index); err != nil {
 		return nil, err
 	}

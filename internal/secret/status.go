@@ -36,7 +36,7 @@ type NodeStatus struct {
 	ClusterKey string `json:"cluster_key"`
 	// Previous are the earlier secret keys that the node also has.
 	Previous []string `json:"previous"`
-	// Open and Closed count the data keys that the node has and has not unwrapped.
+	// Open counts the data keys that the node has unwrapped. Closed counts those that it failed to unwrap.
 	Open   int `json:"open"`
 	Closed int `json:"closed"`
 	// Problem is why the node can't read the cluster's secrets or does not respond; "" if there is no problem.
@@ -115,7 +115,7 @@ func (b *Encrypter) ownStatus() *NodeStatus {
 	return out
 }
 
-// Counts returns how many data keys of the state this node has and has not unwrapped.
+// Counts returns how many data keys this node has unwrapped (open), and how many it failed to unwrap (closed).
 func (b *Encrypter) Counts() (open, closed int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -7,19 +7,20 @@ import (
 	"unicode/utf8"
 )
 
-// Circumstances are the inputs of a decision besides principal, action, resource and source address. With them the
-// decision can be repeated.
+// Circumstances are the inputs of an authorization decision besides principal, action, resource and source address.
+// They are recorded so that the decision can be evaluated again.
 type Circumstances struct {
 	// Access is the requested access to files.
 	Access string `json:"access"`
 	// Authentication is the method by which the principal was authenticated.
 	Authentication string `json:"authentication"`
-	// Engine is the principal that asked for its user, and EngineOperation its word for the request. Both may be "".
+	// Engine is the principal of a query engine that asked on behalf of its user. EngineOperation is the engine's name
+	// for the operation. Both may be "".
 	Engine          string `json:"engine,omitempty"`
 	EngineOperation string `json:"engine_operation,omitempty"`
 	// ReferencedBy are the views through which the caller claims to read.
 	ReferencedBy []Resource `json:"referenced_by,omitempty"`
-	// ViewedAs is the principal as whom the caller asked to view the response, or "".
+	// ViewedAs is the principal whose view of the response the caller asked to see, or "".
 	ViewedAs string `json:"viewed_as,omitempty"`
 	// Time is the replicated time of the decision.
 	Time time.Time `json:"time,omitzero"`
@@ -34,8 +35,9 @@ func (c Circumstances) Raw() json.RawMessage {
 	return raw
 }
 
-// Circumstances returns those of a decision. ok is false if the decision can't be repeated from the record because
-// something was too long and was cut. Records of versions that did not keep circumstances have none, and ok is true.
+// Circumstances decodes the circumstances of a decision record. ok is false if an input was truncated, so that the
+// decision can't be evaluated again. For records of older versions, which stored no circumstances, c is empty and ok is
+// true.
 func (r *Record) Circumstances() (c Circumstances, ok bool) {
 	var context struct {
 		Circumstances
@@ -52,7 +54,7 @@ func (r *Record) Circumstances() (c Circumstances, ok bool) {
 	return context.Circumstances, true
 }
 
-// isComplete reports whether the record still has all inputs of the decision uncut.
+// isComplete reports whether none of the decision's inputs in the record was truncated.
 func (r *Record) isComplete() bool {
 	if n := len(r.Groups); n > 0 && strings.HasPrefix(r.Groups[n-1], listCut) || isCut(r.Principal, r.PrincipalName, r.Tenant) || isCut(r.Groups...) {
 		return false
@@ -67,7 +69,7 @@ func (r *Resource) isComplete() bool {
 	return !isCut(r.Warehouse, r.Name) && !isCut(r.Namespace...)
 }
 
-// isCut reports whether appendText may have cut one of the texts.
+// isCut reports whether appendText may have truncated one of the texts.
 func isCut(texts ...string) bool {
 	for _, text := range texts {
 		if len(text) > maxText-utf8.UTFMax && strings.HasSuffix(text, textCut) {

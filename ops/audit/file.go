@@ -29,7 +29,7 @@ type File struct {
 	opts FileOptions
 
 	file    *os.File
-	size    int64     // of whole lines
+	size    int64     // bytes of complete lines in the current file
 	begun   time.Time // the time of the file's first line
 	next    uint64    // the number of the next line
 	start   uint64    // the number of the file's first line; 0 if it has none
@@ -37,7 +37,7 @@ type File struct {
 	full    bool      // there are as many files as Keep allows
 	lastSeq uint64
 	lastSum Hash
-	beganAt time.Time // when the chain began in an empty data folder; zero if that is unknown
+	beganAt time.Time // when the hash chain was started in an empty data directory; zero if unknown
 	// torn is the size of an unfinished line that was removed after a crash.
 	torn int64
 }
@@ -107,7 +107,7 @@ func (f *File) Write(lines []byte) error {
 	n, err := f.file.Write(lines)
 	if err != nil {
 		if n > 0 {
-			// The remainder would be an unfinished line between others.
+			// Undo the partial write, which would leave a torn line in the middle of the file.
 			err = errors.Join(err, f.file.Truncate(f.size))
 		}
 		return err
@@ -173,7 +173,7 @@ func (f *File) Close() error {
 // began implements history.
 func (f *File) began() time.Time { return f.beganAt }
 
-// setBegan looks at the oldest line for the beginning of the chain.
+// setBegan sets beganAt if first, the oldest line, started the hash chain in an empty data directory.
 func (f *File) setBegan(first *Line, err error) {
 	if err == nil && first != nil && first.beganInNewFolder() {
 		f.beganAt = first.Time

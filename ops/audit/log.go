@@ -16,13 +16,13 @@ import (
 // ErrUnavailable is returned when a change must not be made because its audit record can't be written.
 var ErrUnavailable = errors.New("audit: the change can't be recorded")
 
-// Log passes records to all sinks. Each sink has a chain of its own.
+// Log passes records to all sinks. Each sink has its own hash chain of records.
 type Log struct {
 	opts        Options
 	writers     []*writer
 	failed      *failures
-	history     history // the sink that has older records, or nil
-	searchLimit int     // how many bytes of it are searched for one response
+	history     history // the sink from which older records can be read back, or nil
+	searchLimit int     // how many bytes of that sink one request may search
 	end         sync.Once
 	ending      chan struct{}
 	ended       chan struct{}
@@ -30,8 +30,8 @@ type Log struct {
 	verifying sync.Mutex
 
 	mu      sync.Mutex
-	last    time.Time // of the last record
-	encoded []byte    // the buffer of stamp
+	last    time.Time // time of the last record
+	encoded []byte    // scratch buffer for the stamp method
 	recent  *ring
 	closed  bool
 }
@@ -111,7 +111,7 @@ func (l *Log) loadRecent(k history) error {
 		}
 	}
 	for _, raw := range slices.Backward(kept) {
-		l.recent.add(slices.Clone(raw)) // All lines share one buffer.
+		l.recent.add(slices.Clone(raw)) // Clone the line, because all lines share one buffer.
 	}
 	return nil
 }
@@ -122,8 +122,8 @@ func (l *Log) Add(r Record) {
 	_ = l.put(r, nil)
 }
 
-// AddFailure writes a record of a failed authentication. Of many failures from one address it writes only the first
-// ones separately, so that an unauthenticated client can't fill the log.
+// AddFailure records a failed authentication. If one address fails many times, only the first failures get their own
+// records, and the rest are aggregated. So an unauthenticated client can't fill the log.
 func (l *Log) AddFailure(r Record) {
 	r.Event, r.Decision = Authentication, Deny
 	if l.failed.isSeparate(r, l.opts.Now()) {
@@ -141,7 +141,8 @@ func (l *Log) AddBefore(ctx context.Context, r Record) error {
 	return written(ctx)
 }
 
-// Announce is AddBefore for a change that still needs preparations: it queues the record, and written waits for it.
+// Announce is an asynchronous AddBefore. It queues the record, so that the caller can prepare the change meanwhile. The
+// returned function waits until the record is written.
 func (l *Log) Announce(r Record) (written func(context.Context) error, err error) {
 	if l.opts.OnFailure != Refuse {
 		l.Add(r)
@@ -186,7 +187,7 @@ func (l *Log) await(ctx context.Context, results <-chan error) error {
 	return nil
 }
 
-// Flush has the queued records written at once. It does not wait for that.
+// Flush wakes the writers to write the queued records at once. It does not wait for them.
 func (l *Log) Flush() {
 	for _, w := range l.writers {
 		w.signal()
@@ -280,7 +281,7 @@ type SinkStatus struct {
 	Sink string
 	// Problem is nil if the sink works.
 	Problem error
-	// Waiting is the number of records in the queue, Lost the number of those that were never written.
+	// Waiting is the number of records in the queue. Lost is the number of records that were never written.
 	Waiting int
 	Lost    uint64
 }
@@ -299,7 +300,7 @@ func (l *Log) Status() []SinkStatus {
 	return out
 }
 
-// Marks returns the positions that the chains have reached for certain.
+// Marks returns the last synced position of each sink's hash chain.
 func (l *Log) Marks() []Mark {
 	out := make([]Mark, 0, len(l.writers))
 	for _, w := range l.writers {

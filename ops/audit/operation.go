@@ -2,10 +2,11 @@ package audit
 
 import "strings"
 
-// Mode distinguishes a change from the plain form of its operation.
+// Mode names a variant of an operation, such as a DropTable with purge.
 type Mode string
 
-// The modes. A Grant or RevokeGrant has its level as the mode. A restriction has mask or filter.
+// The modes. In addition, Grant and RevokeGrant use the grant's level as their mode, and operations on restrictions use
+// "mask" or "filter".
 const (
 	// Purge is a DropTable that also deletes the table's files.
 	Purge Mode = "purge"
@@ -15,7 +16,8 @@ const (
 	Staged Mode = "staged"
 )
 
-// changeActions are the actions of the changes in records of older binaries, which have no operation.
+// changeActions lists the actions that indicate a change. It classifies records of older binaries, which have no
+// Operation.
 var changeActions = strings.Fields(`
 	CreateNamespace UpdateNamespace DropNamespace
 	CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable
@@ -23,8 +25,8 @@ var changeActions = strings.Fields(`
 	ManageLabels CreateWarehouse ManageWarehouse ManageKeys ManagePolicies ManageCluster ManageSecrets
 	CreateBackup VerifyBackup RestoreBackup CancelTask`)
 
-// Operations returns the verbs of changes. Each route that changes something has one of them. Stored records
-// contain the names, so a name is never changed or removed.
+// Operations returns all values of Record.Operation. Each route that changes something uses one of them. Stored records
+// contain these names, so a name is never changed or removed.
 func Operations() []string {
 	return strings.Fields(`
 		CreateNamespace UpdateNamespace DropNamespace
@@ -43,7 +45,7 @@ func Operations() []string {
 		CancelTask`)
 }
 
-// ToWord returns the word that stands between the object of a record and its field To.
+// ToWord returns the preposition to display between a record's Object and To: "to", "from" or "on".
 func (r *Record) ToWord() string {
 	if r.Operation == "RevokeGrant" {
 		return "from"

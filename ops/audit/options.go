@@ -16,7 +16,7 @@ type OnFailure string
 const (
 	// Refuse refuses changes that can't be recorded.
 	Refuse OnFailure = "refuse"
-	// Count allows them and counts the lost records.
+	// Count allows changes that can't be recorded, and counts the lost records.
 	Count OnFailure = "count"
 )
 
@@ -67,17 +67,18 @@ type Options struct {
 	// Timeout is how long a change waits for its record, and how long a write may take before its sink counts as failed.
 	// Default 10 s, because a busy disk can take seconds for one sync.
 	Timeout time.Duration
-	// Withdrawn ends that wait early if it returns an error: the node has left its work to the others. Optional.
+	// Withdrawn returns an error if this node has withdrawn from service. A change then stops waiting for its record.
+	// Optional.
 	Withdrawn func() error
-	// Recent is how many records are kept in memory for queries, in at most 16 MiB. Default 16384, or 2048 if a sink
-	// has older ones.
+	// Recent is how many records are kept in memory for queries, in at most 16 MiB. Default 16384, or 2048 if older
+	// records can be read back from a sink.
 	Recent int
 	// Now returns the current time. Default time.Now.
 	Now func() time.Time
 	// Version is the binary's version, for the first record of a process.
 	Version string
-	// NewFolder means that the node's data folder was empty. The first record of a new log says so, and a verification
-	// distinguishes an emptied folder from a deleted log by it.
+	// NewFolder means that the node's data directory was empty. This is noted in the first record, so that a
+	// verification can distinguish a wiped data directory from a deleted audit log.
 	NewFolder bool
 	// Disk watches the writes to a File if OnFailure is Refuse. Optional.
 	Disk *disk.Watch

@@ -10,17 +10,18 @@ import (
 	"time"
 )
 
-// Query selects records. An empty field matches all. Older binaries ignore the fields that they don't know, so a new
-// field may only narrow the selection: Trail.Find applies it to their responses.
+// Query selects records. An empty field matches all. Older binaries ignore fields that they don't know, so Trail.Find
+// filters their responses again. This works only if each new field narrows the selection.
 type Query struct {
 	// Principal is an id. Older binaries use this field.
 	Principal string `json:"principal,omitempty"`
-	// Caller is the id or the name of a principal, or the id of an API key. KeyOwner is the principal of that key; it
-	// is used to match the records that name no key.
+	// Caller is the id or the name of a principal, or the id of an API key. If it is a key's id, KeyOwner is that key's
+	// principal, and records without a KeyID are matched by this principal instead.
 	Caller   string `json:"caller,omitempty"`
 	KeyOwner string `json:"key_owner,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
-	// Action is an action or an operation. ExceptAction leaves out the records of one.
+	// Action selects the records with this action or operation. ExceptAction excludes the records with this action or
+	// operation.
 	Action       string `json:"action,omitempty"`
 	ExceptAction string `json:"except_action,omitempty"`
 	// Changes selects the outcomes of changes, and the denials of changes.
@@ -29,8 +30,8 @@ type Query struct {
 	Event     Event   `json:"event,omitempty"`
 	RequestID string  `json:"request_id,omitempty"`
 	Node      string  `json:"node,omitempty"`
-	// Warehouse and Resource select by a record's resource or objects. Resource has the levels of a name, and
-	// everything below it matches, too.
+	// Warehouse and Resource are matched against a record's Resource, Object and To. Resource is a path, such as a
+	// namespace's levels and a table's name. It also matches everything below that path.
 	Warehouse string   `json:"warehouse,omitempty"`
 	Resource  []string `json:"resource,omitempty"`
 	// Since is inclusive, and Until is exclusive.
@@ -75,8 +76,9 @@ func (q *Query) matchesResource(r *Record) bool {
 
 func (r *Record) hasAction(name string) bool { return name == r.Action || name == r.Operation }
 
-// isChange reports whether a record is the outcome or the denial of a change. A record without an operation and a key
-// may be from an older binary, so its action decides, although a few reads need the same actions.
+// isChange reports whether a record is the outcome or the denial of a change. A denial with neither Operation nor KeyID
+// may be from an older binary, so it is classified by its action. This also matches the few reads that need the same
+// action as a change.
 func (r *Record) isChange() bool {
 	return r.Event == Outcome || r.Decision == Deny && (r.Operation != "" || r.KeyID == "" && slices.Contains(changeActions, r.Action))
 }
@@ -126,11 +128,13 @@ func (p Position) after(other Position) bool {
 	return strings.Compare(p.Node, other.Node) > 0
 }
 
-// maxSearched limits how much of its files a node searches for one request. The next request continues there.
+// maxSearched limits how many bytes of its files a node searches for one request. The request for the next page resumes
+// the search.
 const maxSearched = 16 << 20
 
-// After skipping maxSkipped bytes that can't match, a search parses one line to learn the time that it has reached.
-// skipDiscount skipped bytes count as one byte toward the search limit.
+// A search skips lines that can't match without parsing them. After maxSkipped bytes it parses one line anyway, to
+// learn which time it has reached. Skipped bytes are divided by skipDiscount before they are charged to the search
+// limit.
 const maxSkipped, skipDiscount = 64 << 10, 8
 
 // Found is the result of a search on one node.
@@ -163,7 +167,7 @@ func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Fou
 		oldest, recent = first.Time, nil // all of these were already listed
 	}
 	required := q.requiredTexts()
-	if len(recent) > 1 { // The oldest record stays, because the search of the files begins at its time.
+	if len(recent) > 1 { // Don't filter out the oldest record: the search of the files begins at its time.
 		recent = recent[:1+len(slices.DeleteFunc(recent[1:], required.missingIn))]
 	}
 	err := newestFirst(recent, func(r *Record) bool {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Event is the subject of a record.
+// Event is the type of a record.
 type Event string
 
 // The events.
@@ -20,7 +20,7 @@ const (
 	Decision Event = "decision"
 	// Outcome is the result of an allowed change.
 	Outcome Event = "outcome"
-	// Credentials are issued to a client.
+	// Credentials records that credentials were issued to a client.
 	Credentials Event = "credentials"
 	// Begin is the start of a process.
 	Begin Event = "begin"
@@ -52,8 +52,8 @@ const (
 	Deny  Verdict = "deny"
 )
 
-// Record describes one event. It contains no secrets: no keys, tokens, headers or properties, and of a request's body
-// only the names of objects.
+// Record describes one event. It contains no secrets: no keys, tokens, headers or properties. From a request's body it
+// includes only the names of objects.
 type Record struct {
 	// Time is set by the log. It increases with each record of a node, even if the clock goes back.
 	Time time.Time `json:"time" doc:"Unique among the records of a node."`
@@ -63,7 +63,7 @@ type Record struct {
 	// RequestID is the same in all records and log lines of a request.
 	RequestID string `json:"request_id,omitempty" doc:"The id of the request."`
 
-	// Principal is the caller's id. The other fields are its properties at that time.
+	// Principal is the caller's id. The following fields describe the caller at the time of the request.
 	Principal     string   `json:"principal,omitempty" doc:"The id."`
 	PrincipalName string   `json:"principal_name,omitempty"`
 	VerifiedName  string   `json:"verified_name,omitempty" doc:"The name by which grants know a user of an identity provider."`
@@ -73,7 +73,7 @@ type Record struct {
 	KeyID         string   `json:"key_id,omitempty" doc:"The API key that was used, itself or through a token. Records of older versions have none."`
 	Source        string   `json:"source,omitempty" doc:"The client's address."`
 
-	// Operation is one of Operations. Older binaries wrote neither it nor Object and To.
+	// Operation is one of Operations. Records of older binaries have no Operation, Object or To.
 	Operation string    `json:"operation,omitempty" doc:"The verb of a change, such as CreateKey. Records of older versions have none."`
 	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged, read, write, own, mask, filter]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one. The level of a Grant or RevokeGrant. The type of a restriction."`
 	Object    *Resource `json:"object,omitempty" doc:"The object of a change. A transaction has an outcome for each table."`
@@ -96,7 +96,7 @@ type Record struct {
 	Count  uint64 `json:"count,omitempty" doc:"Number of events that the record stands for, if more than one."`
 }
 
-// Verb returns the operation with its mode for people, or the action if the record has no operation.
+// Verb returns a display text: the operation with its mode, or the action if the record has no operation.
 func (r *Record) Verb() string {
 	if r.Mode != "" {
 		return r.Operation + " (" + string(r.Mode) + ")"
@@ -104,10 +104,11 @@ func (r *Record) Verb() string {
 	return cmp.Or(r.Operation, r.Action)
 }
 
-// Subject returns the object, or the resource if the record has none. It may be nil.
+// Subject returns r.Object, or r.Resource if there is no object. The result may be nil.
 func (r *Record) Subject() *Resource { return cmp.Or(r.Object, r.Resource) }
 
-// OtherWarehouse returns the warehouse of the subject, or "" if it is the default one or is itself the subject.
+// OtherWarehouse returns the warehouse that contains the record's Subject. It returns "" for the default warehouse, and
+// if the subject is itself a warehouse.
 func (r *Record) OtherWarehouse(defaultWarehouse string) string {
 	of := r.Subject()
 	if of == nil || len(of.Path()) == 0 || of.Warehouse == defaultWarehouse {
@@ -116,8 +117,8 @@ func (r *Record) OtherWarehouse(defaultWarehouse string) string {
 	return of.Warehouse
 }
 
-// HasOtherRight reports whether the record is a decision about a change, and the permission that it decides is not the
-// same as the change's verb and object.
+// HasOtherRight reports whether the record is a decision about a change in which the checked permission (Action and
+// Resource) differs from the change itself (Operation and Object).
 func (r *Record) HasOtherRight() bool {
 	if r.Event != Decision || r.Object == nil || r.Resource == nil {
 		return false

@@ -42,7 +42,7 @@ type request struct {
 	Most  int      `json:"most,omitempty"`
 	// Trouble requests the problems of the node's sinks.
 	Trouble bool `json:"trouble,omitempty"`
-	// Verify requests a comparison of the node's files with the positions that the cluster remembers.
+	// Verify asks the node to check its files against these hash chain positions from the replicated state.
 	Verify *[]Head `json:"verify,omitempty"`
 }
 
@@ -87,8 +87,8 @@ func (l *Log) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 	return nil, fmt.Errorf("this version does not support the request %q", raw)
 }
 
-// Find returns records of all nodes that come after a position, the newest first. A page may have few records or none
-// although there is a next one, if a node has much to search.
+// Find returns the records of all nodes that come after a position, the newest first. If a node reaches its search
+// limit, a page may be short or empty even though another page follows.
 func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*Page, error) {
 	most = min(most, maxFound-1)
 	// One more record than requested shows whether there is another page.
@@ -103,14 +103,14 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 			last := PositionOf(&records[len(records)-1])
 			stopped = &last
 		}
-		// An older binary ignores parts of the query.
+		// Filter the records again, because an older binary ignores parts of the query.
 		page.Records = append(page.Records, slices.DeleteFunc(records, func(r Record) bool { return !q.matches(&r) })...)
 		if stopped != nil && (page.Next == nil || page.Next.after(*stopped)) {
 			page.Next = stopped
 		}
 	}
 	if page.Next != nil {
-		// Beyond this position, records may be missing.
+		// Drop the records beyond page.Next, because at least one node has not searched that far.
 		page.Records = slices.DeleteFunc(page.Records, func(r Record) bool { return PositionOf(&r).after(*page.Next) })
 	}
 	slices.SortFunc(page.Records, func(a, b Record) int {

@@ -7,11 +7,12 @@ import (
 	"time"
 )
 
-// longestChange is how far before the last record of a killed process its unfinished changes are looked for.
+// longestChange limits how far back from a killed process's last record unfinishedChanges searches.
 const longestChange = 15 * time.Minute
 
-// unfinishedChanges returns an outcome for each change that the last process has allowed and not finished, because it was
-// killed. Such a change may have been made, so a list of changes must have it. Records are the last ones, the oldest first.
+// unfinishedChanges returns a synthetic Outcome record for each change that the previous process authorized but did not
+// finish because it was killed. Such a change may have been applied, so it must appear in lists of changes. records are
+// the most recent records, the oldest first.
 func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 	finished := make(map[string]bool)
 	var last time.Time
@@ -30,8 +31,8 @@ func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 		case r.Event != Outcome:
 			return true
 		}
-		// A change can need several permissions. One may be decided before the body is read, which has the last levels
-		// of the name.
+		// Mark every prefix of the path as finished. A change can have several decisions, and a decision made before
+		// the request body was read lacks the last levels of the object's name.
 		for levels := range len(path) + 1 {
 			finished[changeOf(r, path[:levels])] = true
 		}
@@ -41,13 +42,14 @@ func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 	return outcomes, err
 }
 
-// changeOf returns a key that is equal for the decisions and the outcome of a change. Clients can choose the id of a request,
-// so the object's path is a part of it.
+// changeOf returns a key that is equal for the decisions and the outcome of one change. The key includes the object's
+// path, because clients can choose request ids, so these need not be unique.
 func changeOf(r *Record, path []string) string {
 	return fmt.Sprintf("%q %q %q %q", r.RequestID, r.Principal, r.Operation, path)
 }
 
-// catalogPath returns the path of a namespace, table or view. Other objects may only be known from the result.
+// catalogPath returns the path of the record's object if that is a namespace, table or view. It returns nil for other
+// objects, whose names may be unknown until the outcome.
 func catalogPath(r *Record) []string {
 	if r.Object == nil || len(r.Object.Namespace) == 0 {
 		return nil

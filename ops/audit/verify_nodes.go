@@ -18,7 +18,7 @@ var (
 	errVerifying = errors.New("this node is already verifying its audit log")
 )
 
-// verify compares this node's own files with the positions that the cluster remembers.
+// verify checks this node's audit files against heads, the hash chain positions stored in the replicated state.
 func (l *Log) verify(ctx context.Context, heads []Head) (*Verification, error) {
 	if !l.verifying.TryLock() {
 		return nil, errVerifying
@@ -47,7 +47,8 @@ func (l *Log) verify(ctx context.Context, heads []Head) (*Verification, error) {
 // verifyTimeout allows for gigabytes of records.
 const verifyTimeout = 10 * time.Minute
 
-// VerifyAll makes every node compare its own files with the positions that the cluster remembers.
+// VerifyAll makes every node check its audit files against heads, the hash chain positions stored in the replicated
+// state.
 func (t *Trail) VerifyAll(ctx context.Context, heads []Head) ([]NodeVerification, error) {
 	if heads == nil {
 		heads = []Head{}

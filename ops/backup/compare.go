@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// longestComparison is how long deletions wait for a store that can't be compared.
+// longestComparison is how long file deletions are blocked while the check for a Revert keeps failing.
 const longestComparison = 10 * time.Minute
 
-// comparisons are the state of a leader's search for a revert. Only poll changes them.
+// comparisons tracks the leader's periodic check for a Revert. Only poll changes it.
 type comparisons struct {
-	// first is the time of the first attempt, and next that of the next one.
+	// first is the time of the first check. next is when the next check is due.
 	first, next time.Time
 	// ended is closed by end.
 	ended chan struct{}
 	end   func()
 }
 
-// compare makes a leader look for a Revert: at once, and then at intervals, because an idle cluster writes nothing. It
-// reports whether the newest known snapshot is of an earlier line.
+// compare checks the backup store for a Revert if this node leads. It checks right after an election and then
+// periodically, because an idle cluster writes no backup that would reveal a revert. It reports whether the newest
+// known snapshot belongs to an earlier backup line.
 func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	c := &k.comparisons
 	if !k.opts.Leading() {
@@ -36,7 +37,7 @@ func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 		c.end()
 	}
 	if err != nil {
-		// Backups and the archive fail for the same reason, and report it.
+		// Don't report the error here: backups and log archiving fail for the same reason and report it.
 		c.next = time.Now().Add(k.opts.RetryAfter)
 		return false
 	}
@@ -46,7 +47,7 @@ func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	return k.newest != nil && k.newest.Line != line
 }
 
-// Compared is closed once this node has looked for a revert as the leader, or has failed to for ten minutes. A leader
-// starts no deletions before that: if it was started from an old disk image, its deletion delays would all appear to be
-// over.
+// Compared returns a channel that is closed once this node, as leader, has checked for a Revert, or the check has
+// failed for ten minutes. A leader starts no deletions before that: if it was started from an old disk image, all its
+// deletion delays would appear to be over.
 func (k *Scheduler) Compared() <-chan struct{} { return k.comparisons.ended }

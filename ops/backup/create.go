@@ -20,7 +20,7 @@ type Source interface {
 
 // About describes the origin of a snapshot in its manifest.
 type About struct {
-	// Node writes the snapshot with this Version of the binary.
+	// Node is the id of the node that writes the snapshot. Version is the version of its binary.
 	Node, Version string
 	// Members are the nodes of the cluster.
 	Members []Member
@@ -34,9 +34,9 @@ type About struct {
 const (
 	// PhaseWriting streams the state to the store.
 	PhaseWriting Phase = "writing"
-	// PhaseChecking reads it back.
+	// PhaseChecking reads the uploaded snapshot back.
 	PhaseChecking Phase = "checking"
-	// PhaseRestoring restores it into a scratch state.
+	// PhaseRestoring restores the snapshot into a scratch state.
 	PhaseRestoring Phase = "restoring"
 )
 
@@ -50,12 +50,12 @@ func (w Progress) report(phase Phase, done, total int64) {
 	}
 }
 
-// writeBuffer combines the small writes of a stream, so that each pause is worthwhile.
+// writeBuffer is the size of the buffer that combines a stream's small writes, so that throttling pauses only after a
+// worthwhile amount of work.
 const writeBuffer = 64 << 10
 
-// Create streams the state to the store, reads it back, compares it, and then writes the manifest. It holds a few
-// megabytes at a time and pauses between blocks. After an error there is no such snapshot; Prune removes a leftover
-// object.
+// Create streams the state to the store, reads it back to verify it, and then writes the manifest. It buffers only a
+// few megabytes and pauses between blocks. A failed upload leaves no snapshot, and Prune removes any leftover object.
 func (v *Repository) Create(ctx context.Context, from Source, about About, progress Progress) (*Manifest, error) {
 	m := &Manifest{
 		Format: manifestFormat, ID: newID(v.opts.Now()), ClusterID: v.opts.ClusterID, CreatedAt: v.opts.Now().UTC(),
@@ -70,7 +70,7 @@ func (v *Repository) Create(ctx context.Context, from Source, about About, progr
 		return nil, err
 	}
 	if id := m.ClusterID; id != v.opts.ClusterID {
-		m.ClusterID = v.opts.ClusterID // whose folder has the object
+		m.ClusterID = v.opts.ClusterID // so that discard finds the object in this cluster's directory
 		return nil, v.discard(ctx, m, fmt.Errorf("%w: the state belongs to %q, this store's directory to %s", ErrForeign, id, v.opts.ClusterID))
 	}
 	if err := v.Check(ctx, m, progress); err != nil {
@@ -150,7 +150,8 @@ func (v *Repository) write(ctx context.Context, w io.Writer, from Source) (heade
 	return header, end()
 }
 
-// discard removes the object of an unusable snapshot and returns why. If the removal fails, it adds that error.
+// discard deletes the object of an unusable snapshot. It returns the error why, combined with the error of the deletion
+// if that fails.
 func (v *Repository) discard(ctx context.Context, m *Manifest, why error) error {
 	if err := v.opts.Store.DeleteMany(ctx, []string{v.objectAt(m)}); err != nil {
 		return fmt.Errorf("%w (its object could not be removed: %w)", why, err)

@@ -11,13 +11,13 @@ var (
 	ErrNewerFormat = errors.New("backup of a newer version")
 	// ErrForeign is returned when a snapshot belongs to another cluster.
 	ErrForeign = errors.New("backup of another cluster")
-	// ErrKey is returned when no key opens a snapshot, or when keys can't be read.
+	// ErrKey is returned when no key can decrypt a snapshot, or when keys can't be read.
 	ErrKey = errors.New("backup key")
 	// ErrNoStore is returned when a node has no snapshot store.
 	ErrNoStore = errors.New("there is no backup store: run floeberg config set backup-store=URL")
 	// ErrNotNow is returned when nothing was started and a retry may succeed.
 	ErrNotNow = errors.New("not now")
-	// ErrKeyReused is returned when an earlier, different request had the same key.
+	// ErrKeyReused is returned when an earlier, different request had the same Idempotency-Key.
 	ErrKeyReused = errors.New("the Idempotency-Key was used for another request")
 	// ErrNoNode is returned by Peers for a node that the cluster does not have.
 	ErrNoNode = errors.New("no such node")

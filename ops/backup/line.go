@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/ops/archive"
 )
 
-// Log is the history of the node that writes to a repository; *cluster.Node is one.
+// Log is the Raft log of the node that writes to a repository; *cluster.Node implements it.
 type Log interface {
 	// Fingerprint identifies the last applied entry.
 	Fingerprint() fsm.Fingerprint
@@ -25,7 +25,8 @@ type Log interface {
 	CatchUp(ctx context.Context) error
 }
 
-// Revert is the finding that the store has a history which the cluster lacks.
+// Revert reports that the backup store has log entries which the cluster lacks, for example because the nodes were
+// started from old disk images. Later backups then begin a new line, a separately numbered series.
 type Revert struct {
 	// Finding is the name of the mark that revealed the revert. It stays the same until the new line has begun.
 	Finding string
@@ -75,7 +76,8 @@ func (v *Repository) marks(ctx context.Context) (marks []mark, _ error) {
 	return marks, nil
 }
 
-// impliedMarks stands in for the marks that an older binary does not write: the newest snapshot and the last segment.
+// impliedMarks derives a mark from the newest snapshot or log segment, whichever is later. It covers backups by older
+// binaries, which write no marks.
 func (v *Repository) impliedMarks(ctx context.Context) (marks []mark, _ error) {
 	l, err := v.List(ctx)
 	if err != nil {
@@ -96,8 +98,9 @@ func (v *Repository) impliedMarks(ctx context.Context) (marks []mark, _ error) {
 	return marks[max(0, len(marks)-1):], err
 }
 
-// Mark compares the store with the log, and returns the line of this node's history. It leaves a mark of the last applied
-// entry, so call it after a snapshot or segment was made, and before it becomes visible.
+// Mark checks the store for a Revert, and returns the backup line to which this node's log belongs. It also writes a
+// mark for the last applied entry. Call it after producing a snapshot or log segment and before publishing it, so that
+// the mark covers that data.
 func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 	if v.opts.Log == nil {
 		return 0, nil
@@ -122,18 +125,19 @@ func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 	if err := v.opts.Store.Put(ctx, storepath.Join(v.marksFolder(), own.name()), []byte("\n")); err != nil && !errors.Is(err, storage.ErrExists) {
 		return 0, err
 	}
-	// The newest of the earlier marks stays, so that a concurrent listing finds at least one.
+	// Delete the earlier marks except the newest, so that a concurrent listing always finds a mark.
 	var old []string
 	for _, m := range stored[:max(0, len(stored)-1)] {
 		old = append(old, storepath.Join(v.marksFolder(), m.name()))
 	}
 	if len(old) > 0 {
-		_ = v.opts.Store.DeleteMany(ctx, old) // The next call retries, and Prune reports a store that refuses.
+		_ = v.opts.Store.DeleteMany(ctx, old) // The next call retries, and Prune reports failing deletions.
 	}
 	return line, nil
 }
 
-// lineAfter returns the line of the newest mark if the log has all marks of that line, and otherwise a new line.
+// lineAfter returns the line of the newest mark if this node has applied every marked entry of that line. Otherwise it
+// reports a Revert and returns the next line number.
 func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error) {
 	if len(marks) == 0 {
 		return 0, nil
@@ -150,7 +154,8 @@ func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error
 	if _, lacks := lacking(); !lacks {
 		return line, nil
 	}
-	// This node may be a deposed leader. Each mark was committed before the listing, so a current state has them all.
+	// This node may merely be behind, as a deposed leader, so catch up first. Each marked entry was committed before
+	// the listing, so a current state contains all of them unless the cluster was reverted.
 	if err := v.opts.Log.CatchUp(ctx); err != nil {
 		return 0, fmt.Errorf("compare the backup store with the log: %w", err)
 	}
@@ -158,7 +163,7 @@ func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error
 	if !lacks {
 		return line, nil
 	}
-	// Record the revert in the cluster first: after the first mark of the new line, nobody would find the revert again.
+	// Record the revert in the cluster's state first. Once the new line has a mark, the revert can't be detected again.
 	if err := v.opts.Reverted(ctx, Revert{Finding: m.name(), Index: m.Index, Line: line + 1}); err != nil {
 		return 0, fmt.Errorf("the backup store has entry %d, which the cluster lacks: %w", m.Index, err)
 	}

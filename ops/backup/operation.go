@@ -63,7 +63,7 @@ func newOperations(node string, now func() time.Time, logger *slog.Logger) *oper
 	return o
 }
 
-// close stops all operations and waits for them, no longer than ctx.
+// close cancels all operations and waits until they have ended or ctx is done.
 func (o *operations) close(ctx context.Context) error {
 	o.mu.Lock()
 	o.done = true
@@ -79,8 +79,8 @@ func (o *operations) close(ctx context.Context) error {
 	}
 }
 
-// start queues work. If an operation that would give the caller the same result exists, it returns that one. A key
-// that started an operation never starts another.
+// start queues work as a new operation. It returns an existing operation instead if that would give the same result, or
+// if it was started with the same idempotency key.
 func (o *operations) start(kind Kind, backup, key string, work func(context.Context, *operation) error) (Operation, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -92,7 +92,7 @@ func (o *operations) start(kind Kind, backup, key string, work func(context.Cont
 		if other.Status == StatusWaiting {
 			waiting++
 		}
-		// A snapshot that is already being written lacks the latest changes.
+		// Don't reuse a running KindCreate operation: its snapshot lacks the latest changes.
 		joins := other.Status == StatusWaiting || other.Status == StatusRunning && kind == KindVerify
 		same := other.Kind == kind && other.subject == backup
 		switch {

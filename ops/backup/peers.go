@@ -116,8 +116,8 @@ func (k *Scheduler) Handle(_ context.Context, data []byte) ([]byte, error) {
 	return json.Marshal(a)
 }
 
-// Create makes the leader create a snapshot, and returns once that is started. If key is not "" it identifies the
-// request: a repetition starts nothing new.
+// Create asks the leader to create a snapshot, and returns once the operation is queued. key is an optional idempotency
+// key: a retry returns the operation that the key has started.
 func (k *Scheduler) Create(ctx context.Context, key string) (*Operation, error) {
 	leader := k.opts.LeaderID()
 	if leader == "" {
@@ -168,7 +168,8 @@ func (k *Scheduler) Verify(ctx context.Context, id, key string) (*Operation, err
 	return &op, err
 }
 
-// A state takes up to about three times the disk space of its snapshot. Other users of the disk need some space too.
+// A test restore requires roomFactor times the snapshot's size, because a state is up to about three times as large as
+// its snapshot. It also leaves roomKept bytes free for other users of the disk.
 const (
 	roomFactor = 4
 	roomKept   = 512 << 20

@@ -15,14 +15,15 @@ type Retention struct {
 	Keep int
 	// MaxAge is their maximum age; 0 means no limit.
 	MaxAge time.Duration
-	// Abandoned keeps all snapshots of earlier lines. Otherwise they count as the oldest.
+	// Abandoned exempts the snapshots of earlier backup lines (see Revert) from deletion. Otherwise they are treated as
+	// the oldest snapshots.
 	Abandoned bool
-	// Gaps count toward no age.
+	// Gaps are periods of time that are excluded from a snapshot's age.
 	Gaps calendar.Gaps
 }
 
-// leftoverAge is the age, by the store's clock, from which an object without a manifest or an unfinished upload is a
-// leftover. No upload takes that long.
+// leftoverAge is the age, by the store's clock, at which Prune deletes unfinished uploads and objects that have no
+// manifest. No upload takes that long.
 const leftoverAge = 24 * time.Hour
 
 // Prune deletes the snapshots that are not to be kept and returns their ids. It also deletes leftovers of failed or
@@ -36,7 +37,7 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 	before := func(age time.Duration) time.Time {
 		return time.UnixMilli(int64(keep.Gaps.Before(uint64(now.UnixMilli()), uint64(age.Milliseconds()))))
 	}
-	made := now // A backup is not younger than a later one, whatever the clocks showed.
+	made := now // Cap each backup's time at that of the next newer backup, in case the clocks were wrong.
 	var ids, manifests, objects []string
 	keptLines := make(map[uint64]bool)
 	for i, m := range l.Snapshots {
@@ -56,7 +57,7 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 			objects = append(objects, object.Location)
 		}
 	}
-	// Delete the manifests first: a crash in between leaves leftovers and no damaged snapshots.
+	// Delete the manifests first, so that a crash leaves only orphaned objects, and no manifest without its object.
 	for _, locations := range [][]string{manifests, objects} {
 		if len(locations) == 0 {
 			continue

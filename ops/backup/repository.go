@@ -34,18 +34,19 @@ type Options struct {
 	// Store and Root are the location of the snapshots. Required.
 	Store Store
 	Root  string
-	// ClusterID is the id of their cluster. Required.
+	// ClusterID is the id of the cluster to which the snapshots belong. Required.
 	ClusterID string
 	// Others are further clusters whose snapshots ListAll and Find include, such as those from which this one was
 	// recovered.
 	Others []string
-	// Keys encrypt the snapshots unless they are nil.
+	// Keys encrypt the snapshots. If Keys is nil, snapshots are not encrypted.
 	Keys *Keys
-	// Log is compared with the store before each write. If it is nil, all snapshots are of line 0.
+	// Log is used to check for a Revert before each write. If it is nil, all snapshots belong to backup line 0.
 	Log Log
-	// Reverted is called before a new line begins, which an error prevents. Required with Log.
+	// Reverted is called before a new backup line begins. If it returns an error, the line does not begin. Required
+	// with Log.
 	Reverted func(context.Context, Revert) error
-	// FullSpeed works without pauses: for machines that have nothing else to do.
+	// FullSpeed disables throttling, for machines that have nothing else to do.
 	FullSpeed bool
 	// Now returns the current time. Default: time.Now.
 	Now func() time.Time
@@ -60,7 +61,7 @@ type Repository struct {
 
 	mu   sync.Mutex
 	read map[string]*Manifest // manifests read so far; they never change
-	// comparedTerm is the term of the last comparison with the store.
+	// comparedTerm is the Raft term in which Mark last checked the store for a Revert.
 	comparedTerm atomic.Uint64
 }
 
@@ -112,7 +113,7 @@ type Listing struct {
 	// Snapshots lists the snapshots whose objects have the expected sizes. The newest comes first: by line, and then by
 	// the position in the log.
 	Snapshots []*Manifest
-	// Line is the current line of the repository's own cluster.
+	// Line is the current backup line (see Revert) of the repository's own cluster.
 	Line uint64
 	// Damaged snapshots have a manifest but can't be used.
 	Damaged []Damage
@@ -133,7 +134,8 @@ func (l *Listing) Newest() *Manifest {
 	return l.Snapshots[0]
 }
 
-// AbandonedHint is a suffix for the error that a snapshot or a point is missing. It is "" if no snapshot is abandoned.
+// AbandonedHint returns a note about abandoned snapshots, to append to a "not found" error for a snapshot or a restore
+// point. It returns "" if no snapshot is abandoned.
 func (l *Listing) AbandonedHint() string {
 	i := slices.IndexFunc(l.Snapshots, func(m *Manifest) bool { return m.Abandoned })
 	if i < 0 {
@@ -202,7 +204,8 @@ func (v *Repository) List(ctx context.Context) (*Listing, error) {
 	return &l, nil
 }
 
-// findAbandoned sets the current line, which may have no snapshot yet, and labels the snapshots of earlier ones.
+// findAbandoned sets l.Line to the current backup line, which may have no snapshot yet. It marks the snapshots of
+// earlier lines as Abandoned.
 func (v *Repository) findAbandoned(ctx context.Context, l *Listing) error {
 	marks, err := v.marks(ctx)
 	for _, m := range marks {
@@ -218,7 +221,8 @@ func (v *Repository) findAbandoned(ctx context.Context, l *Listing) error {
 	return err
 }
 
-// ListAll lists the snapshots of all clusters. Those of each cluster keep their order.
+// ListAll lists the snapshots of this cluster and of Options.Others. It merges them by time, preserving the order
+// within each cluster.
 func (v *Repository) ListAll(ctx context.Context) (*Listing, error) {
 	all, err := v.List(ctx)
 	for _, other := range v.others {
@@ -243,7 +247,8 @@ func mergeByTime(a, b []*Manifest) (merged []*Manifest) {
 	return slices.Concat(merged, a, b)
 }
 
-// newestFirst orders the snapshots of one cluster. Their time does not count, because it can go back.
+// newestFirst orders the snapshots of one cluster by line and log position. It does not use replicated time, which can
+// be set back.
 func newestFirst(a, b *Manifest) int {
 	return cmp.Or(cmp.Compare(b.Line, a.Line), cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index), b.CreatedAt.Compare(a.CreatedAt))
 }
@@ -251,8 +256,8 @@ func newestFirst(a, b *Manifest) int {
 // NewestID can be used as the id of the newest snapshot.
 const NewestID = "newest"
 
-// Find returns a snapshot by its id, or ErrNoSnapshot. The newest is this cluster's own, if it has one: after a
-// recovery, the old majority may still write later snapshots.
+// Find returns a snapshot by its id, or ErrNoSnapshot. For NewestID it prefers this cluster's snapshots to those of
+// Options.Others, because the old cluster may still be writing newer snapshots after a recovery.
 func (v *Repository) Find(ctx context.Context, id string) (*Manifest, error) {
 	if id == NewestID {
 		l, err := v.List(ctx)
@@ -280,7 +285,7 @@ func (v *Repository) Find(ctx context.Context, id string) (*Manifest, error) {
 	return m, err
 }
 
-// labeledManifest returns a manifest that says whether it is abandoned.
+// labeledManifest returns a copy of a manifest with the field Abandoned filled in.
 func (v *Repository) labeledManifest(ctx context.Context, id string) (*Manifest, error) {
 	m, err := v.manifest(ctx, id)
 	if err != nil {
@@ -295,7 +300,7 @@ func (v *Repository) labeledManifest(ctx context.Context, id string) (*Manifest,
 	return &labeled, nil
 }
 
-// maxManifest is larger than any manifest, with the most nodes and keys.
+// maxManifest limits the size of a manifest. It suffices even for the largest number of nodes and keys.
 const maxManifest = 1 << 20
 
 func (v *Repository) manifest(ctx context.Context, id string) (*Manifest, error) {

@@ -19,7 +19,7 @@ import (
 
 // SchedulerOptions configure a Scheduler.
 type SchedulerOptions struct {
-	// Store and Root are the destination of the snapshots. Required. Keys encrypt them unless they are nil.
+	// Store and Root are the destination of the snapshots. Required. Keys are optional, and encrypt the snapshots.
 	Store Store
 	Root  string
 	Keys  *Keys
@@ -28,12 +28,12 @@ type SchedulerOptions struct {
 	// Source is this node's state. Revision returns the revision of its last change. Required.
 	Source   Source
 	Revision func() (uint64, error)
-	// Log and Reverted are those of Options.
+	// Log and Reverted are passed to the Repository; see Options.
 	Log      Log
 	Reverted func(context.Context, Revert) error
 	// KeepsAbandoned returns the present value of Retention.Abandoned. It may be nil.
 	KeepsAbandoned func() bool
-	// About returns the origin for manifests; its Node is this node. Required.
+	// About describes this node and its cluster for the manifests. Required.
 	About func() About
 	// Leading reports whether this node writes snapshots now. Required.
 	Leading func() bool
@@ -43,7 +43,7 @@ type SchedulerOptions struct {
 	Peers Peers
 	// Now returns replicated time. Required.
 	Now func() time.Time
-	// Calendar returns the offset and the gaps of that time. Optional.
+	// Calendar returns the offset and the gaps of replicated time. Optional.
 	Calendar func() calendar.Calendar
 	// Interval is how often the leader writes a snapshot. Required.
 	Interval time.Duration
@@ -94,10 +94,10 @@ type Scheduler struct {
 	newest     *Manifest
 	// offsetMs is the highest offset of replicated time since the last backup of this node.
 	offsetMs int64
-	// listed is when the store was last listed, by this machine's clock, and listFailed the error of that attempt.
+	// listed is when the store was last listed, by this machine's clock. listFailed is the error of that attempt.
 	listed     time.Time
 	listFailed error
-	// failures is the number of consecutive failed uploads, failed the error of the last one, and retry the time of
+	// failures is the number of consecutive failed uploads. failed is the last upload's error, and retry is the time of
 	// the next attempt.
 	failures int
 	pauses   backoff.Pauses
@@ -125,7 +125,7 @@ func StartScheduler(opts SchedulerOptions) (*Scheduler, error) {
 	return k, nil
 }
 
-// Stop stops all work, and waits for it no longer than ctx. An interrupted upload leaves no snapshot.
+// Stop cancels all work, and waits until it has ended or ctx is done. An interrupted upload leaves no snapshot.
 func (k *Scheduler) Stop(ctx context.Context) error { return k.ops.close(ctx) }
 
 func (k *Scheduler) run(ctx context.Context) {
@@ -157,7 +157,7 @@ func (k *Scheduler) poll(ctx context.Context) {
 	}
 	if !k.opts.Leading() {
 		k.mu.Lock()
-		k.failures, k.failed = 0, nil // another node tries now, and reports its own failures
+		k.failures, k.failed = 0, nil // the leader writes the backups now, and reports its own failures
 		k.mu.Unlock()
 		return
 	}
@@ -173,7 +173,7 @@ func (k *Scheduler) poll(ctx context.Context) {
 	}
 	err = k.ops.exclusive(ctx, func(ctx context.Context) error {
 		if !k.due(time.Now()) {
-			return nil // An operator's snapshot came first and is as good.
+			return nil // A manually requested snapshot was written meanwhile.
 		}
 		_, err := k.write(ctx, v, nil)
 		return err
@@ -308,7 +308,7 @@ func (k *Scheduler) recordResult(ctx context.Context, m *Manifest, err error) {
 	case err == nil:
 		k.newest, k.failures, k.failed, k.offsetMs = m, 0, nil, k.calendar().OffsetMs
 		k.listed, k.listFailed = time.Now(), nil
-	case ctx.Err() == nil: // A node that is stopping has not failed.
+	case ctx.Err() == nil: // Don't count a cancellation at shutdown as a failure.
 		k.failed = err
 		if k.failures == 0 {
 			k.pauses = backoff.Pauses{First: k.opts.RetryAfter, Longest: maxRetry}

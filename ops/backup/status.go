@@ -22,7 +22,7 @@ var (
 
 // Status is one node's view of the cluster's snapshots.
 type Status struct {
-	// Store is their location.
+	// Store is the location of the snapshots.
 	Store string `json:"store"`
 	// Newest is nil if there is no snapshot or the store has not been listed yet.
 	Newest *Manifest `json:"newest"`
@@ -30,7 +30,7 @@ type Status struct {
 	AgeSeconds *float64 `json:"age_seconds"`
 	// Writing is true while this node writes a snapshot.
 	Writing bool `json:"writing"`
-	// Failures is the number of consecutive failed uploads of this node, LastError the error of the last one.
+	// Failures is the number of consecutive failed uploads of this node. LastError is the last upload's error.
 	Failures  int     `json:"failures"`
 	LastError *string `json:"last_error"`
 	// Problems are those that this node sees. Warnings has their messages, for nodes before release 0.7.

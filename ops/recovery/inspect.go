@@ -35,8 +35,8 @@ type FolderInfo struct {
 	Members    []Peer     `json:"members"`
 }
 
-// Compare returns a positive number if f has more entries than other, a negative one if it
-// has fewer.
+// Compare compares two logs by last term and then by last index. The result is positive if the log of f is more up to
+// date than that of other, and negative if it is less.
 func (f *FolderInfo) Compare(other *FolderInfo) int {
 	return cmp.Or(cmp.Compare(f.LastTerm, other.LastTerm), cmp.Compare(f.LastIndex, other.LastIndex))
 }
@@ -73,8 +73,8 @@ func Inspect(dirs []string, version string, logger *slog.Logger) (all []*FolderI
 	return all, best, nil
 }
 
-// inspectDirectory describes one directory. The log and the state write when they are opened, so it opens a temporary
-// copy.
+// inspectDirectory describes one data directory. It works on a temporary copy, because opening the log and the state
+// modifies their files.
 func inspectDirectory(dir, version string, logger *slog.Logger) (_ *FolderInfo, err error) {
 	if dir, err = findFolder(dir); err != nil {
 		return nil, err
@@ -162,7 +162,8 @@ func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error)
 	return f, nil
 }
 
-// openData opens the log and the state in dir, which is the directory or a copy. lost says which data is missing.
+// openData opens the log and the state in dir, which is the data directory or a copy of it. If data is missing, lost
+// describes it.
 func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
 	f.machine, err = fsm.Open(fsm.Options{Dir: filepath.Join(dir, datadir.State), Logger: logger, Halt: func(error) {}})
 	if err != nil {
@@ -175,7 +176,8 @@ func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
 		f.stopped = lost
 		return nil, nil
 	}
-	// A start after an interrupted recovery makes an empty log. The real one has more than the state.
+	// Starting a node after an interrupted recovery creates an empty log. Don't recover from that log: the original,
+	// which was moved aside, has entries that the state lacks.
 	_, missing := os.Stat(filepath.Join(f.Join(datadir.Recovering), datadir.Raft))
 	if hint := interruptedHint(f.Path()); lost != nil && missing == nil && hint != "" && len(f.raft.Facts().Servers) == 0 {
 		return nil, fmt.Errorf("data-dir: %w: %s has no entries, so remove it%s", datadir.ErrNoDataFolder, f.Join(datadir.Raft), hint)

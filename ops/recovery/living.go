@@ -14,8 +14,8 @@ import (
 // livingTimeout is how long other members have to respond.
 const livingTimeout = 4 * time.Second
 
-// CheckMajority returns ErrRefused if the other voters that respond are a majority: the cluster lives without this
-// node, and a recovery would make a second one.
+// CheckMajority returns ErrRefused if a quorum of the voters responds without this node. The cluster is then still
+// running, and a recovery would cause a split brain.
 func (r *Recovery) CheckMajority(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, livingTimeout)
 	defer cancel()

@@ -111,10 +111,10 @@ func (r *Recovery) peers() ([]Peer, error) {
 // Close unlocks the data folder.
 func (r *Recovery) Close() error { return r.folder.closeAll() }
 
-// Run writes the log and the state of the new cluster and returns the folder that keeps the
-// old ones. It reports its progress with printf. The old log and state stay in place until
-// the new ones are complete. If Run is interrupted before that, the node starts as before;
-// if it is interrupted later, the node starts recovered or says how to continue.
+// Run writes the log and the state of the new cluster, and returns the directory to which it has moved the old log and
+// state. It reports its progress with printf. The old files remain in place until the new ones are complete. If Run is
+// interrupted before that, the node starts as before. If it is interrupted later, the node either starts as the
+// recovered cluster or prints how to continue.
 func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...any)) (backup string, err error) {
 	build := r.folder.Join(datadir.Recovering)
 	if err := os.RemoveAll(build); err != nil {
@@ -131,9 +131,9 @@ func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...a
 	if err := os.Mkdir(backup, 0o700); err != nil {
 		return "", errors.Join(fmt.Errorf("data-dir: %w", err), os.RemoveAll(build))
 	}
-	// The order matters if this is interrupted. A node with a state but no log refuses to
-	// start. With the new log it starts from that log's snapshot, whether it has the old
-	// state or none.
+	// This order makes an interruption safe. A node with a state but no log refuses to start. With the new log and the
+	// old cluster's state, it asks the operator to move that state aside. With the new log and no state, it restores
+	// the state from the new snapshot.
 	for _, move := range [][2]string{
 		{r.folder.Join(datadir.Raft), filepath.Join(backup, datadir.Raft)},
 		{filepath.Join(build, datadir.Raft), r.folder.Join(datadir.Raft)},

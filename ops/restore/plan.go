@@ -16,7 +16,7 @@ import (
 
 // Place is a folder with backups in an object store.
 type Place struct {
-	// Store has them below Root.
+	// Store holds the backups below the prefix Root.
 	Store interface {
 		backup.Store
 		archive.Store
@@ -41,22 +41,25 @@ type plan struct {
 	backups  *backup.Repository
 	archive  *archive.Archive
 	snapshot *backup.Manifest
-	// line has the snapshots of its line, the newest first, if the request is for a point in time.
+	// line lists the snapshots in the same backup line as snapshot, the newest first. It is set only for a
+	// point-in-time restore.
 	line    []*backup.Manifest
 	request Request
-	// olderRecoveries are the successors of the restored cluster that ended before it.
+	// olderRecoveries are clusters that were restored or recovered from the source cluster, but ended before the source
+	// cluster did.
 	olderRecoveries []string
-	// activated are the clusters that were activated as its replacement. copies were restored from it, and not activated.
+	// activated are the clusters that were activated as the source cluster's replacement. copies are clusters that were
+	// restored from it but not activated.
 	activated, copies []string
 }
 
 // newPlan finds the snapshot to begin with. It refuses impossible requests now, since the
 // restore itself runs in the background.
 //
-// Without a cluster in the request, it looks for the point in the backups of this cluster and
-// of those from which it was recovered. The request must name the cluster if several have the
-// point, and if the store has backups of unrelated clusters: a new cluster that restored another
-// one's state by accident would write to that one's tables.
+// If the request names no cluster, newPlan looks for the restore point in the backups of this cluster and of those from
+// which it was recovered. The request must name a cluster if several clusters have that point, or if the store has
+// backups of unrelated clusters. Otherwise a new cluster could restore an unrelated cluster's state by accident, and
+// write to its tables.
 func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (*plan, error) {
 	found, err := backup.Clusters(ctx, place.Store, place.Root)
 	switch {
@@ -71,7 +74,7 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 		}
 		return p, p.checkNoSuccessor(ctx, found)
 	}
-	// The latest cluster comes first, and unrelated ones last.
+	// Sort this cluster first, then its predecessors from newest to oldest, then unrelated clusters.
 	history := append([]string{own.GetId()}, own.GetPredecessors()...)
 	slices.SortFunc(found, func(a, b string) int {
 		return cmp.Compare(uint(slices.Index(history, a)), uint(slices.Index(history, b)))
@@ -127,7 +130,8 @@ func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *p
 	return p, nil
 }
 
-// choose chooses the snapshot, and the archive of its line. An abandoned line is used only if the request names one of its snapshots.
+// choose selects the snapshot to start from, and the log archive of the same backup line. It uses an abandoned line
+// only if the request names a snapshot of that line.
 func (p *plan) choose(ctx context.Context) error {
 	l, err := p.backups.List(ctx)
 	if err != nil {
@@ -149,7 +153,8 @@ func (p *plan) choose(ctx context.Context) error {
 	case l.Newest() == nil:
 		return errors.Join(fmt.Errorf("%w: cluster %s has no complete one in %s%s", backup.ErrNoSnapshot, p.backups.ClusterID(), p.place.Root, l.AbandonedHint()), damaged)
 	}
-	// An older binary knows no lines, so it continues an abandoned one.
+	// An older binary does not know backup lines, and may have added the newest backup to an abandoned line. In that
+	// case the operator must name the backup.
 	if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool {
 		return p.snapshot == nil && m.Abandoned && m.Term > l.Newest().Term && m.CreatedAt.After(l.Newest().CreatedAt)
 	}); i >= 0 {
@@ -181,12 +186,12 @@ func (p *plan) choose(ctx context.Context) error {
 	return c.check(ctx)
 }
 
-// coverage knows which points can be restored.
+// coverage determines which points in time or log indexes can be restored from the snapshots and the archived log.
 type coverage struct {
 	plan      *plan
 	snapshots []*backup.Manifest // newest first
 	segments  []archive.Segment
-	hint      string // names the points of other lines
+	hint      string // suffix for errors, which mentions abandoned backup lines
 }
 
 // newestBefore returns the newest snapshot that is not after the requested point, or nil.
@@ -247,7 +252,7 @@ func (c *coverage) lastTime(ctx context.Context, m *backup.Manifest, end uint64)
 		}
 		h, _, err := c.plan.archive.Read(ctx, s)
 		if errors.Is(err, archive.ErrDamaged) {
-			continue // reported if the restore needs it
+			continue // the restore reports the damage if it needs this segment
 		}
 		if err != nil {
 			return latest, err

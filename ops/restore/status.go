@@ -43,11 +43,11 @@ type Restore struct {
 	Time        time.Time
 	// Checksum is the checksum of the restored state, which all nodes have compared.
 	Checksum string
-	// BytesRead and BytesTotal count the snapshot, Entries the replayed log entries, and
-	// BytesWritten the bytes that were copied into the log.
+	// BytesRead is how much of the snapshot has been read, out of BytesTotal. Entries counts the replayed log entries.
+	// BytesWritten counts the bytes copied into this cluster's log.
 	BytesRead, BytesTotal, Entries, BytesWritten uint64
-	// Tables counts tables and views, Checked their metadata files that were checked, and
-	// MissingCount those that do not exist. Missing lists the first of these.
+	// Tables counts the tables and views. Checked counts the metadata files checked so far. MissingCount counts the
+	// metadata files that do not exist, and Missing lists the first few of them.
 	Tables, Checked, MissingCount uint64
 	Missing                       []*state.MissingFile
 	// Unchecked counts the files that could not be checked. UncheckedReason is the last
@@ -62,7 +62,7 @@ type Restore struct {
 	LogIndex uint64
 }
 
-// reportWithSteps is report for the record of a state, with the steps that this state still needs.
+// reportWithSteps is like report, but also fills LeftToDo with the operator's remaining steps once the restore is done.
 func reportWithSteps(v *state.View, s *state.Restore, nowMs uint64) (r *Restore, err error) {
 	if r = report(s, v.Index, nowMs); r.Status == Done {
 		r.LeftToDo, err = todo.List(v, r.ClusterID)

@@ -3,7 +3,7 @@ package todo
 
 import "github.com/floeberg/floeberg/fsm/state"
 
-// Drill describes a restore drill, for which no step is left but its removal.
+// Drill is the only step after a restore drill: it asks the operator to remove the drill cluster.
 const Drill = "this cluster is a restore drill: it is read only, deletes no files and writes no backups; afterwards, stop it and delete its data directories"
 
 // CheckAdminKey is a step after each restore.
@@ -14,7 +14,8 @@ func FirstBackup(clusterID string) string {
 	return "backups have the new cluster id " + clusterID + ": write it down for --cluster-id; with a backup store, run floeberg backup create"
 }
 
-// List returns the steps that a state still needs, one line each. from is the id of the cluster whose data it has.
+// List returns the operator's remaining steps for a restored or recovered state, one line each. from is the id of the
+// source cluster.
 func List(v *state.View, from string) ([]string, error) {
 	own, _, err := v.Cluster()
 	if err != nil {

@@ -1,11 +1,11 @@
-// Package traffic keeps the last hour of a node's requests in memory, and adds up those of all
-// nodes. It samples the metrics, so it costs a request nothing.
+// Package traffic holds a node's request counts of the last hour in memory, and sums the counts of all nodes. It
+// samples the existing metrics, so it adds no work to a request.
 package traffic
 
 import "slices"
 
-// Buckets are the upper limits of durations in seconds. They reach from a cached load to a
-// request's deadline. Nodes exchange their counts by position, so a change needs a new Service.
+// Buckets are the upper bounds of the latency histogram, in seconds. They range from a cached table load to a request's
+// deadline. Nodes exchange counts by bucket index, so changing the buckets requires a new Service name.
 var Buckets = [...]float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
 // Counts are numbers of completed requests.
@@ -14,11 +14,11 @@ type Counts struct {
 	// ClientErrors have a status from 400 to 499, and ServerErrors a higher one.
 	ClientErrors uint64 `json:"client_errors,omitempty"`
 	ServerErrors uint64 `json:"server_errors,omitempty"`
-	// Within has for each of the Buckets the requests that took at most that long.
+	// Within is a cumulative histogram: Within[i] counts the requests that took at most Buckets[i] seconds.
 	Within [len(Buckets)]uint64 `json:"within,omitzero"`
 }
 
-// addDifference adds the requests that are in now and were not in before.
+// addDifference adds now minus before to each count in c.
 func (c *Counts) addDifference(now, before *Counts) {
 	c.Requests += now.Requests - before.Requests
 	c.ClientErrors += now.ClientErrors - before.ClientErrors
@@ -28,8 +28,8 @@ func (c *Counts) addDifference(now, before *Counts) {
 	}
 }
 
-// Quantile estimates the seconds within which a share of the requests were completed, as Prometheus does. It returns
-// nil if there are no requests.
+// Quantile estimates a latency quantile in seconds, as Prometheus does; share is between 0 and 1. It returns nil if
+// there are no requests.
 func (c *Counts) Quantile(share float64) *float64 {
 	if c.Requests == 0 {
 		return nil

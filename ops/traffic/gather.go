@@ -15,7 +15,7 @@ const gatherTimeout = time.Second
 
 // Cluster has the requests of all nodes that responded.
 type Cluster struct {
-	// Intervals are in the order of time. Those that no node has are left out.
+	// Intervals are sorted by time. Intervals for which no node has data are omitted.
 	Intervals []Sum
 	// Missing has the reason for each node that did not respond, such as one of an older release.
 	Missing []MissingNode
@@ -46,7 +46,7 @@ func Gather(ctx context.Context, all peers.Peers) Cluster {
 		}
 		for i := range reply.Response {
 			one := &reply.Response[i]
-			// The other node's clock may differ.
+			// Skip intervals outside the window, which occur if the other node's clock differs.
 			if at := int(one.Start.Sub(first) / Step); at >= 0 && at < len(sums) {
 				sums[at].Start = one.Start
 				sums[at].Nodes++

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// Step is the length of an interval. Intervals begin at multiples of it, so those of all nodes match.
+	// Step is the length of an interval. Intervals begin at multiples of Step, so they are aligned across nodes.
 	Step = 15 * time.Second
 	// Span is how long a node keeps an interval.
 	Span = time.Hour
@@ -60,7 +60,7 @@ func (h *History) sample() []Interval {
 	running.addDifference(&counts, &h.counted)
 	h.counted = counts
 	if start := currentStart(); !start.Equal(running.Start) {
-		// Later intervals exist if the clock was set back.
+		// Drop expired intervals, and intervals in the future, which exist if the clock was set back.
 		h.intervals = slices.DeleteFunc(h.intervals, func(i Interval) bool { return !i.Start.Before(start) || start.Sub(i.Start) > Span })
 		h.intervals = append(h.intervals, Interval{Start: start})
 	}

@@ -36,14 +36,13 @@ var routine = map[string]bool{
 	"rejecting pre-vote request since our last index is greater": true,
 }
 
-// Raft writes raft's log lines to slog. Raft's info lines get the level debug, since
-// the node logs the events that matter to operators. So do warnings that report no fault.
-// Repeated warnings are dropped.
+// Raft writes raft's log lines to slog. It lowers info lines to the debug level, since the node itself logs the events
+// that matter to operators. It also lowers harmless warnings to debug, and drops repeated warnings.
 type Raft struct {
-	hclog.Logger // does nothing; it has the methods that raft does not call
+	hclog.Logger // a null logger that supplies the methods which raft does not call
 	to           *slog.Logger
 	repeats      *Repeats
-	// MayBeAbsent reports whether a node, given by its id or cluster address, was stopped in order or is new.
+	// MayBeAbsent reports whether a node, given by its id or cluster address, was stopped gracefully or is new.
 	MayBeAbsent func(node string) bool
 }
 
@@ -74,7 +73,8 @@ func (l *Raft) With(args ...any) hclog.Logger {
 	return &other
 }
 
-// isExpected reports whether a warning of raft belongs to a planned change.
+// isExpected reports whether a warning of raft is harmless: a routine protocol step, or the result of a planned start
+// or stop.
 func (l *Raft) isExpected(msg string, args []any) bool {
 	if routine[msg] {
 		return true
@@ -102,7 +102,7 @@ func (l *Raft) isExpected(msg string, args []any) bool {
 			case "failed to get previous log":
 				return errors.Is(v, raft.ErrLogNotFound) // this follower is behind
 			case "failed to decode incoming command", "failed to flush response":
-				// This node stops, or the other one, which reports a broken connection itself.
+				// Either this node or the peer is stopping. If the connection has really broken, the peer logs that.
 				return errors.Is(v, net.ErrClosed) || errors.Is(v, raft.ErrTransportShutdown) || errors.Is(v, syscall.ECONNRESET)
 			}
 		}

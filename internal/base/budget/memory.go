@@ -11,7 +11,7 @@ import (
 var (
 	// ErrBusy is returned when other requests hold the memory that a request needs.
 	ErrBusy = errors.New("the memory for requests is in use")
-	// ErrTooLarge is returned when a request needs more memory than one can ever get.
+	// ErrTooLarge is returned when a request needs more memory than the limit for a single request.
 	ErrTooLarge = errors.New("the request is too large for this node's memory")
 )
 
@@ -19,24 +19,25 @@ var (
 type Limits struct {
 	// Total is the memory for all requests.
 	Total int64
-	// Request is the most that one request may need. Default: two thirds of Total. A request that
-	// needs more than those holds only them, which keeps other large requests out.
+	// Request is the limit for a single request. Default: two thirds of Total. A request that needs more than two
+	// thirds of Total is charged only that much, which is enough to block other large requests.
 	Request int64
 }
 
-// Unlimited are the limits of a node whose memory has no limit. The largest body and the largest
-// metadata file fit, unless they are made to expand.
+// Unlimited are the limits for a node without a memory limit. They fit the largest request body and the largest
+// metadata file, unless these are crafted to expand in memory.
 var Unlimited = Limits{Total: 768 << 20, Request: 4 << 30}
 
 // Memory is the memory for requests: their bodies, the work on them, and their responses.
 type Memory struct {
 	limits Limits
 	pool   *Pool
-	// mostHeld is less than one owner can hold, so that a large request fits beside small ones.
+	// mostHeld is the most that one request is charged. It is below one owner's limit, so that a large request fits
+	// beside the same owner's small requests.
 	mostHeld int64
 
 	mu      sync.Mutex
-	sending map[*byte]*piece // by the first byte
+	sending map[*byte]*piece // pieces of responses in flight, by the address of their first byte
 }
 
 // NewMemory returns a Memory of the given sizes.
@@ -50,7 +51,7 @@ func (m *Memory) busy() error {
 	return fmt.Errorf("%w: this client has its share of the %d MB that --memory-mb leaves for them; nothing was changed, try again", ErrBusy, m.limits.Total>>20)
 }
 
-// Open returns the account of a new request. Close it.
+// Open returns the account of a new request. The caller closes it.
 func (m *Memory) Open(o Owner) *Account { return &Account{memory: m, owner: o} }
 
 // Account counts the memory that one request needs. It is safe for concurrent use. A nil Account
@@ -72,7 +73,7 @@ func (a *Account) Limit() int64 {
 	return a.memory.limits.Request
 }
 
-// Check returns ErrTooLarge if no request can get n bytes.
+// Check returns ErrTooLarge if n bytes exceed the limit for a single request.
 func (a *Account) Check(n int64) error {
 	if n <= a.Limit() {
 		return nil
@@ -81,8 +82,8 @@ func (a *Account) Check(n int64) error {
 		ErrTooLarge, (n+1<<20-1)>>20, a.Limit()>>20)
 }
 
-// Grow adds n bytes to the account. It returns ErrBusy if they are not free now. It sets
-// no limit, so that a table that exists can always be read and made smaller; see Check.
+// Grow adds n bytes to the account. It returns ErrBusy if they are not free now. Unlike Check, it does not enforce the
+// limit for a single request, so that an existing table can always be read and made smaller.
 func (a *Account) Grow(n int64) error {
 	if a == nil {
 		return nil

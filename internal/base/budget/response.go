@@ -18,10 +18,9 @@ func (p *piece) find(o Owner) int {
 	return slices.IndexFunc(p.holders, func(h holder) bool { return h.owner == o })
 }
 
-// HoldResponse charges the pieces of a response to the budget until release is called. A piece counts once, however
-// many responses contain it, because the loads of a table share its document. It is charged to the owner that has held
-// it longest. If there is no room, HoldResponse returns ErrBusy, unless force is set: the response to a change must be
-// sent.
+// HoldResponse charges the pieces of a response to the budget until release is called. Loads of the same table share
+// one buffer, so each piece is charged only once, to the owner that has held it longest. If there is no room,
+// HoldResponse returns ErrBusy, unless force is set. Set force for the response to a change, which must always be sent.
 func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release func(), err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -30,8 +29,8 @@ func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release fun
 	switch {
 	case force:
 		m.pool.add(o, added)
-	// An owner that shares a piece may inherit its charge later. Without this check, its total could grow without
-	// limit.
+	// An owner that is over its limit may not share another owner's piece. It could inherit the charge later, and its
+	// total would grow without bound.
 	case joins && m.pool.overdrawn(o), added > 0 && !m.pool.Acquire(o, added):
 		return nil, m.busy()
 	}
@@ -51,7 +50,7 @@ func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release fun
 			known.holders = append(known.holders, holder{o, 1})
 		}
 	}
-	if added > 0 { // the response has a piece twice
+	if added > 0 { // refund a piece that occurs twice in this response
 		m.pool.Release(o, added)
 	}
 	return func() { m.releaseResponse(o, pieces) }, nil

@@ -24,7 +24,7 @@ type Info struct {
 	NotAfter  time.Time `json:"not_after"`
 	// State is its validity now.
 	State State `json:"state"`
-	// Server and Client are the sides of a connection that can use it.
+	// Server is set if a TLS server may use the certificate. Client is set if a TLS client may use it.
 	Server bool `json:"server"`
 	Client bool `json:"client"`
 	// GoodFor describes its permitted use.

@@ -149,7 +149,7 @@ func readKey(path string) (*ecdsa.PrivateKey, error) {
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		// Without the parser's error, which may quote a part of the key.
+		// Omit the parser's error, which may quote a part of the key.
 		return nil, fmt.Errorf("%s holds no key that floeberg cert made", path)
 	}
 	ec, ok := key.(*ecdsa.PrivateKey)

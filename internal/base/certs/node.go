@@ -43,7 +43,7 @@ type NodeOptions struct {
 
 // Issue creates a node's key and certificate and writes them.
 func (a *CA) Issue(opts NodeOptions) (*Files, error) {
-	// --node-id would refuse such an id, but only later.
+	// Reject whitespace now. Otherwise the error would only appear later, when the id is passed to --node-id.
 	if strings.ContainsFunc(opts.ID, unicode.IsSpace) {
 		return nil, fmt.Errorf("the node's id %q is %w: expected one word, as for --node-id", opts.ID, ErrInput)
 	}
@@ -125,7 +125,7 @@ func splitHosts(hosts []string) (names []string, addresses []net.IP, err error) 
 	for _, host := range hosts {
 		host = strings.TrimSpace(host)
 		if host == "" {
-			continue // a trailing comma means nothing
+			continue // ignore the empty item after a trailing comma
 		}
 		if ip := net.ParseIP(strings.Trim(host, "[]")); ip != nil {
 			if ip.IsUnspecified() {

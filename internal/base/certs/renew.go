@@ -17,10 +17,11 @@ const renewBefore = 90 * 24 * time.Hour
 var ErrOtherIssuer = errors.New("was signed by another CA")
 
 // Renew replaces the certificate at path if it expires soon, has expired, is not valid yet or lacks one of hosts, and
-// reports whether it did. The old names and the key stay, so a single rename replaces it atomically. caFile may hold
-// several CAs.
+// reports whether it did. The new certificate has the same key and all the old host names, so renaming a single file
+// replaces it atomically. caFile may hold several CAs.
 //
-// The validity only grows, and starts with the CA's. So a renewal by a wrong clock does no harm.
+// The new certificate is valid from the CA's NotBefore, and never expires earlier than the old one. So a renewal on a
+// machine with a wrong clock does no harm.
 func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool, error) {
 	chain, err := readCertificates(path)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Part is a part of a node's files. It is a text for operators, without a path.
+// Part names a group of a node's files in messages for operators. It contains no file path.
 type Part string
 
 // The parts that a node watches.
@@ -20,7 +20,7 @@ const (
 // Access is a call that waits for the disk.
 type Access struct {
 	Part Part
-	// Bytes is how much it writes or syncs. It matters only if that is megabytes.
+	// Bytes is how much the access writes or syncs. It extends the allowed time, which matters only for megabytes.
 	Bytes int64
 	// Timeout is how long the access may take on a healthy disk. It is 0 for an access that should finish at once.
 	Timeout time.Duration
@@ -68,8 +68,8 @@ func (w *Watch) end(a *access) {
 	}
 }
 
-// Overdue returns for each part how long its oldest access has been waiting. The time for a large write does not
-// count, neither for that write nor for those beside it. Overdue never waits for the disk.
+// Overdue returns, for each part, how long its slowest pending access has exceeded the expected duration. The time that
+// a large write needs is excluded, both for that write and for concurrent accesses. Overdue never waits for the disk.
 func (w *Watch) Overdue() map[Part]time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

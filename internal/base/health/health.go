@@ -31,11 +31,12 @@ type Kind struct {
 	// Code is a stable name, such as "purge-overdue".
 	Code     string   `json:"Code"`
 	Severity Severity `json:"Severity"`
-	// Summary is one sentence with a capital letter, and without names, addresses or a full stop.
+	// Summary is one sentence that begins with a capital letter. It has no names, addresses or final period.
 	Summary string `json:"Summary"`
 	// Runbook is a heading of the manual, such as "maintenance.md#workers".
 	Runbook string `json:"Runbook"`
-	// Alert names a Prometheus rule for the same cause, if there is one. The rule for the severity is silent while that one is active.
+	// Alert names a dedicated Prometheus alert for the same cause, if there is one. While that alert is active, it
+	// suppresses the generic alert for this severity.
 	Alert string `json:"Alert"`
 }
 
@@ -46,11 +47,12 @@ type Problem struct {
 	Node string `json:"Node"`
 	// Message has the cause and the fix.
 	Message string `json:"Message"`
-	// Public is the message for callers without a key, without names or addresses. If it is empty, they don't see the problem.
+	// Public is the message for unauthenticated callers. It contains no names or addresses. If it is empty, the problem
+	// is hidden from those callers.
 	Public string `json:"-"`
 }
 
-// Check finds problems. It reads only this node.
+// Check finds problems. It calls no other node.
 type Check func(context.Context) ([]Problem, error)
 
 var kinds = map[string]*Kind{}
@@ -102,7 +104,7 @@ func (p Problem) On(node string) Problem {
 	return p
 }
 
-// WithPublic returns the problem with a message for callers without a key.
+// WithPublic returns the problem with a message for unauthenticated callers.
 func (p Problem) WithPublic(message string) Problem {
 	p.Public = message
 	return p
@@ -111,7 +113,8 @@ func (p Problem) WithPublic(message string) Problem {
 // String returns the code and the message.
 func (p Problem) String() string { return p.Kind.Code + ": " + p.Message }
 
-// UnmarshalJSON decodes a problem from another node. It keeps the sender's kind only if this version doesn't know the code.
+// UnmarshalJSON decodes a problem from another node. It uses the locally registered Kind for the code, or the sender's
+// Kind if the code is unknown here.
 func (p *Problem) UnmarshalJSON(data []byte) error {
 	type plain Problem
 	var decoded plain
@@ -143,7 +146,7 @@ func Messages(problems []Problem) []string {
 	return messages
 }
 
-// Infallible returns a check that can't fail, because it reads only memory.
+// Infallible adapts a function that can't fail, because it reads only memory, to a Check.
 func Infallible(find func() []Problem) Check {
 	return func(context.Context) ([]Problem, error) { return find(), nil }
 }

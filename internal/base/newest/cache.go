@@ -14,8 +14,8 @@ type Cache[T any] struct {
 	generations bounded.Cache[string, generation]
 }
 
-// generation has a value of any type: a type parameter would add the code of otter to the binary once more for each
-// type, 250 kB.
+// generation is a cache entry. Its value is untyped, because a type parameter would instantiate the otter library for
+// each type, which adds 250 kB to the binary each time.
 type generation struct {
 	revision uint64
 	value    any
@@ -27,7 +27,7 @@ func New[T any](bytes int64) (*Cache[T], error) {
 	generations, err := otter.New(&otter.Options[string, generation]{
 		MaximumWeight: uint64(bytes),
 		Weigher:       func(_ string, g generation) uint32 { return g.weight },
-		Executor:      func(evict func()) { evict() }, // a goroutine for each entry costs more
+		Executor:      func(evict func()) { evict() }, // evict inline, which is cheaper than a goroutine for each entry
 	})
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (c *Cache[T]) Remove(name string) { c.generations.Invalidate(name) }
 // Keep stores a generation of the given size, unless the cache has a newer one. So a reader of an
 // old state does not evict the generation that the others use.
 func (c *Cache[T]) Keep(name string, revision uint64, value T, bytes int) {
-	const overhead = 128 // of the cache itself for an entry
+	const overhead = 128 // bytes that the cache itself needs for each entry
 	next := generation{revision, value, uint32(min(len(name)+bytes+overhead, 1<<31))}
 	c.generations.Compute(name, func(old generation, found bool) (generation, otter.ComputeOp) {
 		if found && old.revision >= revision {

@@ -25,8 +25,8 @@ func (f Files) IsSet() bool { return f.Cert != "" }
 // pollInterval is how often Watch checks the files.
 const pollInterval = time.Second
 
-// Reloader keeps the latest valid content of TLS files. If new files are invalid, the old
-// content stays in force: a failed renewal must not stop a node.
+// Reloader holds the latest valid content of TLS files. If new files are invalid, the old content remains in use: a
+// failed renewal must not stop a node.
 type Reloader[T any] struct {
 	parse    func(Files) (*T, error)
 	reloaded func(*T, error)
@@ -34,8 +34,8 @@ type Reloader[T any] struct {
 
 	mu    sync.Mutex
 	files Files
-	seen  stamps // of the files at the last poll
-	read  stamps // of the files when they were last read
+	seen  stamps // the files' stamps at the last poll
+	read  stamps // the files' stamps when they were last read
 }
 
 // stamps identify a version of the files.
@@ -66,7 +66,7 @@ func New[T any](files Files, parse func(Files) (*T, error), reloaded func(*T, er
 	return r, nil
 }
 
-// Current returns the content in force.
+// Current returns the latest valid content.
 func (r *Reloader[T]) Current() *T { return r.current.Load() }
 
 // Reload reads the files now. They may have other names than before.
@@ -90,8 +90,8 @@ func (r *Reloader[T]) Watch(ctx context.Context, polled func()) {
 	}
 }
 
-// Poll reads the files if they have changed before the last poll and not since: certificate
-// and key are replaced one after the other.
+// Poll reloads changed files once they have been stable for two consecutive polls. It waits because the certificate and
+// the key are replaced one after the other.
 func (r *Reloader[T]) Poll() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,7 +99,7 @@ func (r *Reloader[T]) Poll() {
 	settled := now == r.seen
 	r.seen = now
 	if settled && now != r.read {
-		_ = r.load(r.files, now) // reloaded gets the error
+		_ = r.load(r.files, now) // load passes the error to r.reloaded
 	}
 }
 

@@ -16,17 +16,17 @@ type Phase uint8
 // The phases, besides authorization and writing the response.
 const (
 	Body        Phase = iota // receiving the request's body
-	Queue                    // other changes of the same entity, or other large documents
+	Queue                    // waiting behind other changes of the same entity, or other large documents
 	Freshness                // getting a read index, to confirm that the state is current
 	Consensus                // writing a change to the logs of a majority
-	NodeCall                 // other nodes, such as the leader when it combines appends
+	NodeCall                 // calling other nodes, such as the leader when it combines appends
 	ObjectStore              // the sum of all calls to object stores, which can overlap
 	phases
 )
 
 var names = [phases]string{"body", "queue", "freshness", "consensus", "node_call", "object_store"}
 
-// Request is the ID of a client's request and the times that it has spent.
+// Request holds the ID of a client's request and the time that the request has spent in each phase.
 type Request struct {
 	ID string
 	// Begun is when the node began to handle the request.
@@ -80,8 +80,7 @@ func (w Wait) End() time.Duration {
 	return took
 }
 
-// Authorized is called when the request is authorized. Authorization took the time since Begun,
-// except for the other phases.
+// Authorized records the duration of authorization: the time from Begun to now, minus the time spent in other phases.
 func (r *Request) Authorized(now time.Time) {
 	if r.authorization > 0 {
 		return // only the first attempt counts
