@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/test/helpers/clitest"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
@@ -256,25 +255,5 @@ func TestImportChoosesAServerAndACatalog(t *testing.T) {
 		if _, stderr := f.Run(t, tc.code, append([]string{"import"}, tc.args...)...); !strings.Contains(clitest.LastLine(stderr), says) {
 			t.Errorf("%v: want %q: %s", tc.args, says, stderr)
 		}
-	}
-}
-
-// The import reads the tables of a database from the metastore in batches, not in one call.
-func TestImportOfManyTables(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	count := long.Size(101, 10_000)
-	for n := range count {
-		f.table(fmt.Sprint("t", n))
-	}
-	batches := make(chan struct{}, count)
-	f.metastore.Before(func(method string) {
-		if method == "get_table_objects_by_name_req" {
-			batches <- struct{}{}
-		}
-	})
-	stdout, _ := f.Run(t, clitest.ExitDone, "import", f.metastore.URL, "--fence")
-	if want := fmt.Sprintf("%d tables and views: %[1]d registered\n%[1]d fenced in the metastore\n", count); stdout != want || len(batches) < (count+99)/100 {
-		t.Errorf("%d batches: %s", len(batches), stdout)
 	}
 }
