@@ -42,7 +42,7 @@ func script(t *testing.T, m *fsm.Machine) string {
 	}
 	for i, commands := range entries {
 		index := uint64(i + 1)
-		for _, r := range apply(t, m, index, commands...) {
+		for _, r := range applyExactly(t, m, index, commands...) {
 			fmt.Fprintf(&out, "entry %d: %s failed=%d revision=%d index=%d\n", index, r.Outcome, r.Failed, r.Revision, r.Index)
 		}
 		sum, at := m.Checksum()

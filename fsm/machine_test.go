@@ -128,7 +128,20 @@ func empty(from, to string) *command.Precondition {
 func event(text string) *command.Event { return &command.Event{Payload: []byte(text)} }
 
 // apply applies commands as one entry and returns their results.
+// As in a new cluster, the first entry begins by raising the command version to the newest, unless it names a version itself.
 func apply(t testing.TB, m *fsm.Machine, index uint64, commands ...*command.Command) []command.Result {
+	t.Helper()
+	applied, _ := m.Applied()
+	namesVersion := len(commands) > 0 && commands[0].GetRaiseVersion() != nil
+	if applied > 0 || namesVersion {
+		return applyExactly(t, m, index, commands...)
+	}
+	commands = append([]*command.Command{raise(0, command.NewestVersion)}, commands...)
+	return applyExactly(t, m, index, commands...)[1:]
+}
+
+// applyExactly is apply without an added command, so a new machine stays at the first command version.
+func applyExactly(t testing.TB, m *fsm.Machine, index uint64, commands ...*command.Command) []command.Result {
 	t.Helper()
 	result := m.Apply(entryLog(t, index, commands...))
 	results, ok := result.([]command.Result)
@@ -328,6 +341,7 @@ func TestReservedKeysAreRejected(t *testing.T) {
 	}
 }
 
+// Before command.HistoryVersion, the state keeps only the last events.
 func TestEventsAreKeptInOrder(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -339,7 +353,7 @@ func TestEventsAreKeptInOrder(t *testing.T) {
 			total++
 			commands = append(commands, at(1, transaction(uint64(total), put("a", "1"), event(fmt.Sprint("event ", total)))))
 		}
-		apply(t, m, index, commands...)
+		applyExactly(t, m, index, commands...)
 	}
 	v, err := m.View()
 	if err != nil {

@@ -143,7 +143,7 @@ func TestModel(t *testing.T) {
 		want := newModel()
 		for i, commands := range entries {
 			index := uint64(i + 1)
-			results := apply(t, m, index, commands...)
+			results := applyExactly(t, m, index, commands...)
 			for n, c := range commands {
 				allowed := want.apply(index, c)
 				if !slices.Contains(allowed, results[n]) {

@@ -44,12 +44,12 @@ func TestRestoreByEntry(t *testing.T) {
 	}
 	defer before.Close()
 	got := applyTransaction(t, m, 3, 5_001, restoreTransaction(102, put("mine", "again"), event("restored")))
-	if want := (command.Result{Outcome: command.Applied, Revision: 1<<32 + 3, Index: 3}); got != want {
-		t.Fatalf("%+v instead of %+v", got, want)
+	if got.Outcome != command.Applied || got.Index != 3 || got.Revision < 1<<32+3 { // TestModel checks the exact skip.
+		t.Fatalf("got %+v", got)
 	}
 	want := contents(t, theirs)
 	delete(want, "b") // it has expired
-	want["mine"] = fmt.Sprint("again@", uint64(1<<32+3))
+	want["mine"] = fmt.Sprint("again@", got.Revision)
 	if diff := cmp.Diff(want, contents(t, m)); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
@@ -79,9 +79,9 @@ func TestRestoreByEntry(t *testing.T) {
 	if again := applyTransaction(t, m, 5, 5_002, transaction(100, put("mine", "1"))); again.Index != 1 {
 		t.Errorf("a copy of a transaction from before was decided anew: %+v", again)
 	}
-	applyTransaction(t, m, 6, 5_003, transaction(103, atRevision("mine", 1<<32+3), put("mine", "goes on")))
-	if got := contents(t, m)["mine"]; got != fmt.Sprint("goes on@", uint64(1<<32+4)) {
-		t.Errorf("the next write: %s", got)
+	applyTransaction(t, m, 6, 5_003, transaction(103, atRevision("mine", got.Revision), put("mine", "goes on")))
+	if next := contents(t, m)["mine"]; next != fmt.Sprint("goes on@", got.Revision+1) {
+		t.Errorf("the next write: %s", next)
 	}
 	verify(t, m)
 }
@@ -177,7 +177,7 @@ func TestRestoresOfOneBackupShareNoRevision(t *testing.T) {
 	stream := dump(t, machineWithHistory(t, "c"))
 	restored := func(id uint64) uint64 {
 		m := open(t, vfs.NewMem())
-		apply(t, m, 1, raise(1, command.RandomSkipVersion))
+		apply(t, m, 1, raise(1, command.NewestVersion))
 		applyTransaction(t, m, 2, 1, writeStream(101, stream))
 		return applyTransaction(t, m, 3, 100_000, restoreTransaction(id)).Revision
 	}
@@ -216,7 +216,7 @@ func TestRestoreByEntryCrash(t *testing.T) {
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "c"))
 	logs := []*raft.Log{
-		entryLog(t, 1, at(1, transaction(101, put("mine", "1")))),
+		entryLog(t, 1, raise(1, command.NewestVersion), at(1, transaction(101, put("mine", "1")))),
 		entryLog(t, 2, at(2, writeStream(102, stream))),
 		entryLog(t, 3, at(3, restoreTransaction(103, put("mine", "2")))),
 		entryLog(t, 4, at(4, transaction(104, put("later", "1")))),

@@ -249,7 +249,7 @@ func TestRestoreOfAnOlderBackupBeginsHistory(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
 	defer closeMachine(t, m)
-	applyTransaction(t, m, 1, 1, transaction(1, command.PutValue(headKey("a"), nil), event("old")))
+	applyExactly(t, m, 1, at(1, transaction(1, command.PutValue(headKey("a"), nil), event("old"))))
 	backup := dump(t, m)
 	apply(t, m, 2, raise(2, command.HistoryVersion))
 	applyTransaction(t, m, 3, 3, transaction(2, put("stream 1", string(backup)), command.DeleteKey(headKey("a"))))

@@ -29,7 +29,7 @@ func TestCommandVersionIsState(t *testing.T) {
 		t.Errorf("a new cluster uses version %d", got)
 	}
 	const newer = command.FirstVersion + 1
-	apply(t, m, 1, openTerm(1_000))
+	applyExactly(t, m, 1, openTerm(1_000))
 	before, _ := m.Checksum()
 	if got := apply(t, m, 2, raise(1_000, newer), at(1_001, transaction(1, put("a", "1")))); got[0].Outcome != command.Applied {
 		t.Errorf("raising it: %+v", got)
@@ -145,7 +145,7 @@ const goldenRaised = "testdata/state.raised.v1.txt"
 func TestGoldenRaisedState(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
-	apply(t, m, 1, openTerm(1_000))
+	applyExactly(t, m, 1, openTerm(1_000))
 	apply(t, m, 2, raise(1_001, command.FirstVersion))
 	apply(t, m, 3, raise(1_002, command.FirstVersion+1))
 	apply(t, m, 4, at(1_003, transaction(1, put("a", "1"))))
