@@ -17,7 +17,7 @@ type FakeCluster struct {
 	State management.ClusterStatus
 	Err   error
 	Asked []string
-	// Elected becomes the leader that this node knows once it has caught up.
+	// Elected is the leader that the fake reports after CatchUp was called.
 	Elected *string
 	// Transferred is called by Transfer.
 	Transferred func()

@@ -45,7 +45,7 @@ func (m Fixture) CreateTable(name string) {
 	m.Want(200, "", "POST", NamespaceAt(name[:last])+"/tables", client.Object{"name": name[last+1:], "schema": client.Schema()})
 }
 
-// Grant is Want for a request that creates the grant GrantOf(text).
+// Grant sends a request that creates the grant GrantOf(text), and checks the status as Want does.
 func (m Fixture) Grant(status int, as, text string) string {
 	m.T.Helper()
 	return m.Want(status, as, "POST", GrantsPath, GrantOf(text))

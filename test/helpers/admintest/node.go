@@ -26,13 +26,13 @@ func NewNode(t testing.TB) (*apitest.Site, http.Handler) {
 	return s, Node(s, "n1")
 }
 
-// Node returns one more node of a site.
+// Node adds a node to a site, and returns its HTTP handler.
 func Node(s *apitest.Site, id string) http.Handler {
 	s.T.Helper()
 	return Handler(s, s.Options(id), s.Catalog(), policy.Options{ReadRestrictions: true})
 }
 
-// Handler is Node with the given options and catalog.
+// Handler is like Node, but uses the given options and catalog.
 func Handler(s *apitest.Site, opts serve.Options, c *catalog.Catalog, allowed policy.Options) http.Handler {
 	s.T.Helper()
 	protocol, err := rest.Routes(rest.Options{Catalog: c, History: c.History})

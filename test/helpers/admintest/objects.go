@@ -17,7 +17,8 @@ const (
 	LabelsPath     = "/management/v1/labels"
 )
 
-// Paths in the namespace of MakeTable and MakeView. Those that begin with Client belong to the Iceberg REST API.
+// Paths in the namespace that MakeTable and MakeView use. The constants that begin with Client belong to the Iceberg REST
+// API.
 const (
 	TablesPath   = WarehousesPath + "/default/namespaces/a%1Fb.c/tables"
 	ClientTables = "/v1/default/namespaces/a%1Fb.c/tables"
@@ -40,7 +41,7 @@ const (
 		@id("eu") @row_filter("{\"type\":\"eq\",\"term\":\"region\",\"value\":\"EU\"}") @column_mask("{\"ssn\":\"show-last-4\",\"born\":\"truncate-to-year\"}")
 		permit (principal in Floeberg::Group::"analyst", action in Floeberg::Action::"Read", resource);
 		@id("officer") permit (principal in Floeberg::Group::"officer", action in Floeberg::Action::"Manage", resource);`
-	// ExplainAnalyst asks whether an analyst may load the table a.NAME.
+	// ExplainAnalyst is a request body that asks whether an analyst may load the table a.NAME.
 	ExplainAnalyst = `{"principal":{"id":"x","groups":["analyst"]},"action":"LoadTable",` +
 		`"resource":{"type":"Table","warehouse":"default","namespace":["a"],"name":"NAME"}}`
 )

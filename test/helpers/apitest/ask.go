@@ -12,19 +12,19 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// NoKey as Ask.As sends no API key.
+// NoKey is the value of Ask.As for a request without an API key.
 const NoKey = "-"
 
 // Ask is a request.
 type Ask struct {
 	Method, Path string
-	// As names the API key to send; "" is the admin's.
+	// As is the name of the API key to send. If it is "", the admin's key is sent.
 	As     string
 	Body   string
 	Header http.Header
 }
 
-// Request returns the request as a server gets it.
+// Request builds the *http.Request that a handler would receive.
 func (a Ask) Request() *http.Request {
 	var body io.Reader
 	if a.Body != "" {

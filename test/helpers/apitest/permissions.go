@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// NewAuthorizer returns an authorizer for the policies in the states that view returns.
+// NewAuthorizer returns an authorizer that reads its policies from the state. It calls view to get that state.
 func NewAuthorizer(t testing.TB, view func() (*state.View, error)) *authorizer.Authorizer {
 	t.Helper()
 	states := func(context.Context) (*state.View, error) { return view() }
@@ -25,7 +25,7 @@ func NewAuthorizer(t testing.TB, view func() (*state.View, error)) *authorizer.A
 	return j
 }
 
-// ReadyMade returns an authorizer for a cluster without policies of its own.
+// ReadyMade returns an authorizer for an empty state, in which only the built-in policies apply.
 func ReadyMade(t testing.TB) *authorizer.Authorizer {
 	t.Helper()
 	return NewAuthorizer(t, func() (*state.View, error) { return state.NewView(nothing{}, 1, 1, nil), nil })

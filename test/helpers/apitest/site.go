@@ -32,7 +32,7 @@ import (
 type Site struct {
 	T   testing.TB
 	Log ledgertest.Log
-	// Root is the location above the warehouses.
+	// Root is the location that contains the warehouses.
 	Root  string
 	Store storage.Store
 }
@@ -67,7 +67,7 @@ func NewSiteAt(t testing.TB, version uint32) *Site {
 	return s
 }
 
-// KeyOf returns the API key of a name.
+// KeyOf returns the API key with the given name.
 func KeyOf(name string) string { return "fb_test_key_of_" + name }
 
 // GiveKey creates a key or changes its groups.
@@ -87,22 +87,22 @@ func (s *Site) RevokeKey(name string) {
 // Stores returns the store that all warehouses share.
 func (s *Site) Stores(context.Context, string) (metadata.Store, error) { return s.Store, nil }
 
-// Ledger returns the ledger of one more node.
+// Ledger creates a ledger on the site's shared log. Each call simulates another node.
 func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options{}) }
 
-// Tasks returns the queue of tasks of one more node, which runs none of them.
+// Tasks creates a task queue, as an additional node would. The queued tasks are not run.
 func (s *Site) Tasks() *tasks.Queue {
 	queue := tasks.NewQueue(s.Ledger(), "")
 	queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind(), maintenance.Maintain{}.MeasureKind())
 	return queue
 }
 
-// Maintenance returns the schedule of a node's catalog.
+// Maintenance returns the maintenance schedule of a node's catalog.
 func (s *Site) Maintenance(c *catalog.Catalog) *maintenance.Schedule {
 	return &maintenance.Schedule{Catalog: c, Ledger: s.Ledger(), Tasks: s.Tasks()}
 }
 
-// Catalog returns the catalog of one more node.
+// Catalog creates a catalog on the site's shared state. Each call simulates another node.
 func (s *Site) Catalog(adjust ...func(*catalog.Options)) *catalog.Catalog {
 	s.T.Helper()
 	opts := catalog.Options{Ledger: s.Ledger(), Tasks: s.Tasks(), Stores: s.Stores, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }}

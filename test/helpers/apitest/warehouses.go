@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// Made is the location where warehouses can be created at run time.
+// Made returns the storage location below which tests can create warehouses at run time.
 func (s *Site) Made() string { return s.Root + "/made" }
 
 // WarehouseStores opens the stores of the warehouses in the site's state.
@@ -44,7 +44,7 @@ func (s *Site) OwnStores() func(*catalog.Options) {
 	}
 }
 
-// Warehouses returns the warehouse manager of one more node.
+// Warehouses creates a warehouse manager on the site's shared state. Each call simulates another node.
 func (s *Site) Warehouses() *warehouse.Warehouses {
 	s.T.Helper()
 	w, err := warehouse.New(warehouse.Options{
@@ -59,8 +59,8 @@ func (s *Site) Warehouses() *warehouse.Warehouses {
 	return w
 }
 
-// Seals is a fake for encryption: tests can see whether a secret was encrypted, and it
-// can only be decrypted for the same purpose.
+// Seals is a fake encryption that lets tests see whether a secret was encrypted. A secret can be decrypted only with the
+// purpose that it was encrypted with.
 type Seals struct{}
 
 var errSeal = errors.New("it was not sealed for this")

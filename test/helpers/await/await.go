@@ -1,5 +1,5 @@
-// Package await waits for a condition that has no event to wait for. It works in real time and in the
-// virtual time of testing/synctest.
+// Package await polls for conditions that no channel or other event signals. It works in real time and in the virtual time
+// of testing/synctest.
 package await
 
 import (
@@ -17,8 +17,8 @@ const (
 	longestPause = 50 * time.Millisecond
 )
 
-// Check calls holds until it returns nil or ctx ends. Its error then says what was missing, with the last error
-// of holds. It is for code without a testing.TB, and for waits with a limit of their own.
+// Check polls the function holds until it returns nil. If ctx ends first, the error names the awaited condition and
+// includes the last error of holds. Use Check in code without a testing.TB, or to set your own timeout.
 func Check(ctx context.Context, what string, holds func(context.Context) error) error {
 	began := time.Now()
 	for {
@@ -26,7 +26,7 @@ func Check(ctx context.Context, what string, holds func(context.Context) error) 
 		if err == nil {
 			return nil
 		}
-		// Short waits end soon after their condition holds, and long ones take little CPU time.
+		// The pause grows with the time waited, so short waits end promptly and long waits use little CPU time.
 		time.Sleep(min(max(time.Since(began)/10, time.Millisecond), longestPause))
 		if ctx.Err() != nil {
 			return fmt.Errorf("waited %s for %s: %w", time.Since(began).Round(time.Millisecond), what, err)

@@ -20,8 +20,8 @@ cgroup_manager = "cgroupfs"
 events_logger = "file"
 EOF`
 
-// Docker is a workstation with Docker, Compose and Podman. Its shell runs these and the host's binaries, and reaches published
-// ports on 127.0.0.1. Build contexts and mounted files must be in Box.Dir.
+// Docker is a workstation with Docker, Compose and Podman. Its shell can run these tools and the host's binaries, and can
+// reach published ports on 127.0.0.1. Build contexts and mounted files must be in Box.Dir.
 type Docker struct {
 	Shell
 	machine *Machine
@@ -29,7 +29,8 @@ type Docker struct {
 
 // Image describes a local stand-in for an image of a registry. Each has BusyBox in /bin.
 type Image struct {
-	// Binaries appear in /usr/bin. Each is the name of a binary of test/tools/runtimes.sh, or a path in the tools or in Box.Dir.
+	// Binaries are installed in /usr/bin. Each entry is either the name of a binary that test/tools/runtimes.sh installs,
+	// or a path below the tools directory or Box.Dir.
 	Binaries []string
 	// Setup is a script whose working directory becomes the root of the image.
 	Setup string
@@ -37,7 +38,7 @@ type Image struct {
 	Changes []string
 }
 
-// Docker starts the box's only workstation. Both engines have a stand-in for alpine:3 with the host's CAs.
+// Docker starts the box's only workstation. Docker and Podman each get a stand-in for alpine:3 that trusts the host's CAs.
 func (b *Box) Docker() *Docker {
 	b.t.Helper()
 	m := b.newMachine("workstation", 0)
@@ -84,8 +85,8 @@ func (d *Docker) CopyToPodman(images ...string) {
 	}
 }
 
-// ClientImage returns the options and the image for a "docker run" of the host's clients, such as Python.
-// The container has Box.Dir, and the home and the working directory of the calling script.
+// ClientImage returns the "docker run" options and the image for running the host's clients, such as Python, in a
+// container. The container mounts Box.Dir, and inherits HOME and the working directory from the calling script.
 func (d *Docker) ClientImage() string {
 	b := d.box
 	b.t.Helper()

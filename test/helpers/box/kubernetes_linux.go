@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// Busybox is an image that all machines of Kubernetes have.
+// Busybox is an image that is preloaded on all Kubernetes machines.
 const Busybox = "localhost/busybox:1"
 
 const (
@@ -23,7 +23,7 @@ provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 `
 
-// localVolume is the format of a PersistentVolume. Its arguments are a machine's name and a number.
+// localVolume is the format string for a PersistentVolume manifest. Its arguments are a machine's name and a number.
 const localVolume = `---
 apiVersion: v1
 kind: PersistentVolume
@@ -36,14 +36,14 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%[1]s]}]}]}}
 `
 
-// Kubernetes is a cluster of three machines with DNS and local volumes. No volume is used twice.
-// Its shell is that of the box. It has kubectl and helm, resolves names such as floeberg.lake.svc, and reaches Services and pods.
+// Kubernetes is a cluster of three machines with DNS and local volumes. No volume is used twice. The embedded Shell runs
+// in the box. That shell has kubectl and helm, resolves names such as floeberg.lake.svc, and reaches Services and pods.
 type Kubernetes struct {
 	Shell
 	Machines []*Machine
 
 	docker   *Docker
-	binaries string // a directory
+	binaries string // the directory with the Kubernetes binaries
 	network  network
 	boots    int
 }
@@ -109,7 +109,7 @@ func (k *Kubernetes) startKubelet(m *Machine) {
 	}
 	config := k.box.path("kubernetes", "config")
 	m.Start("kubernetes", k.serverCommand("kubelet.sh", address, k.network.podsOf(m), k.network.pods, k.network.box, pauseImage, config))
-	// The box reaches Services through the machine that has run longest.
+	// Each boot adds a route with a higher metric, so the box reaches Services through the machine that has run longest.
 	k.boots++
 	route := fmt.Sprintf("%s via %s metric %d", k.network.services, address, k.boots)
 	k.Run("ip route add " + route)
@@ -138,7 +138,7 @@ func (k *Kubernetes) Load(images ...string) {
 	}
 }
 
-// Machine returns the machine with a name, such as a pod's spec.nodeName.
+// Machine returns the machine with the given name, such as a pod's spec.nodeName.
 func (k *Kubernetes) Machine(name string) *Machine {
 	k.box.t.Helper()
 	for _, m := range k.Machines {

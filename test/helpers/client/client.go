@@ -22,7 +22,7 @@ import (
 
 // Options are the settings of a client.
 type Options struct {
-	// URLs are the nodes, which the client asks in turn.
+	// URLs are the addresses of the nodes. The client uses them round-robin.
 	URLs []string
 	// Token is sent as a bearer token. If it is "", the client sends none.
 	Token string
@@ -30,7 +30,7 @@ type Options struct {
 	Warehouse string
 	// HTTP sends the requests. If it is nil, the client makes connections of its own.
 	HTTP *http.Client
-	// Dial makes those connections. If it is nil, the address is dialed.
+	// Dial opens the connections if HTTP is nil. By default, the client dials the address directly.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -58,7 +58,7 @@ func New(o Options) *Client {
 	return &Client{options: o}
 }
 
-// With returns a client of the same nodes and connections with changed options.
+// With returns a copy of the client with changed options. The copy uses the same nodes and connections.
 func (c *Client) With(change func(*Options)) *Client {
 	o := c.options
 	change(&o)
@@ -73,9 +73,9 @@ type Request struct {
 	Path string
 	// Body is sent as JSON; []byte and string are sent unchanged.
 	Body any
-	// Header is added to the request's.
+	// Header has additional headers to send.
 	Header http.Header
-	// Key is the Idempotency-Key. If it is "", a change gets a new one.
+	// Key is the Idempotency-Key. If it is "", the client generates a key for each write request.
 	Key string
 }
 

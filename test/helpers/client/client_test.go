@@ -10,9 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// TestUnsure checks that the client remembers a change that a dying node may have made, also if the
-// node refuses the next connection. Otherwise the next node's refusal would look like the final
-// outcome.
+// TestUnsure checks that the client sets Unsure if a node dies after it received a write, even if that node then refuses
+// the next connection. The node may have applied the write, so an error from the next node is not the final outcome.
 func TestUnsure(t *testing.T) {
 	t.Parallel()
 	next := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

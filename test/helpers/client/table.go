@@ -100,7 +100,7 @@ func SetRef(branch string, id int64) Object {
 	return Object{"action": "set-snapshot-ref", "ref-name": branch, "type": "branch", "snapshot-id": id}
 }
 
-// NewSnapshot returns the snapshot of an append, as large as engines write it.
+// NewSnapshot returns the snapshot of an append, about as large as the snapshots that engines write.
 func (t *Table) NewSnapshot(id, parent, sequence int64) Object {
 	s := Object{
 		"snapshot-id":     id,

@@ -36,7 +36,7 @@ func Main(m *testing.M) {
 	if err := os.Setenv("XDG_CONFIG_HOME", os.DevNull); err != nil {
 		panic(err)
 	}
-	// Each command builds a command tree and discards it, so the default would collect garbage very often.
+	// Each command builds a command tree and discards it, so the default GC percentage would collect garbage very often.
 	debug.SetGCPercent(400)
 	os.Exit(m.Run())
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
-// Node is a running node as one caller sees it.
+// Node is a running node, together with the API key that a test uses to call it.
 type Node struct {
 	URL string
 	// Root is the directory of the default warehouse, if this package has chosen it.

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// EditFile replaces the content of a file with the result of to.
+// EditFile passes the content of a file to the function to, and writes the result back.
 func EditFile(t *testing.T, path string, to func(string) string) {
 	t.Helper()
 	text, err := os.ReadFile(path)

@@ -47,7 +47,7 @@ func buildCheckout(name string, flags ...string) (string, error) {
 	return binary, locked(binary, func() error { return build(root, binary, flags...) })
 }
 
-// buildCommit builds the binary of a commit in the directory of the tools, unless it is there.
+// buildCommit builds the binary of a Git commit into the tools directory, unless that binary already exists.
 func buildCommit(commit string) (string, error) {
 	tools, err := process.ToolsDir()
 	if err != nil {
@@ -96,7 +96,7 @@ func export(commit, folder string) error {
 	return os.CopyFS(folder, files)
 }
 
-// locked calls write while no other test process writes the same binary.
+// locked calls write under a lock, so that no other test process writes the same binary at the same time.
 func locked(binary string, write func() error) error {
 	if err := os.MkdirAll(filepath.Dir(binary), 0o755); err != nil {
 		return fmt.Errorf("creating a folder for the program: %w", err)

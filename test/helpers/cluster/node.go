@@ -23,7 +23,7 @@ import (
 
 // Node is one process of a cluster, running or not.
 type Node struct {
-	// ID is the node's --node-id, Dir its --data-dir, URL its HTTP address.
+	// ID is the node's --node-id, Dir is its --data-dir, and URL is its HTTP address.
 	ID, Dir, URL string
 	// Binary is the path of the binary for the next start. If it is "", the node runs the binary under test.
 	Binary string
@@ -31,24 +31,25 @@ type Node struct {
 	Args []string
 	// Env is added to the environment of the next start, and overrides Options.Env.
 	Env []string
-	// User runs the process at the next start, which needs root; nil is the test's own user.
+	// User is the user that the process runs as from its next start. Setting it needs root. If it is nil, the process runs
+	// as the test's user.
 	User *syscall.Credential
 
 	host                  Host
 	http, cluster, gossip string // listening addresses
 	args, env             []string
 	logPath               string
-	probe                 *http.Client // of readiness and metrics
+	probe                 *http.Client // for readiness and metrics requests
 
 	mu   sync.Mutex
 	proc *life
 }
 
-// life is one process of a node.
+// life is one run of a node's process, from its start to its exit.
 type life struct {
 	cmd  *exec.Cmd
 	done chan struct{} // closed once the process was waited for
-	err  error         // valid after done
+	err  error         // valid once done is closed
 }
 
 func newNode(dir string, i int, host Host) (*Node, error) {
@@ -90,10 +91,10 @@ func (n *Node) Move() error {
 	return n.Start()
 }
 
-// SetArgs replaces the arguments of the next start. The id, the directory and the addresses stay.
+// SetArgs replaces the arguments of the next start. The id, the directory and the addresses don't change.
 func (n *Node) SetArgs(args ...string) { n.args = args }
 
-// Start starts the node's process. It returns an error if the process was not ended before.
+// Start starts the node's process. It returns an error if the test has not ended the previous process.
 func (n *Node) Start() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -148,7 +149,7 @@ func (n *Node) Running() bool {
 	}
 }
 
-// ClusterAddress returns the address for other nodes.
+// ClusterAddress returns the address that other nodes connect to.
 func (n *Node) ClusterAddress() string { return n.cluster }
 
 // GossipAddress returns the address for gossip.

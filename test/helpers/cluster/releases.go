@@ -9,11 +9,11 @@ import (
 
 // Release is a released binary, which is built from the checkout's history.
 type Release struct {
-	// Number is its name for users, and Commit the commit of its source.
+	// Number is the release number that users see. Commit is the Git commit that the release is built from.
 	Number, Commit string
-	// Version is its newest command version.
+	// Version is the newest command version that the release supports.
 	Version uint32
-	// Binary returns its path.
+	// Binary returns the path of the release's binary.
 	Binary func() (string, error)
 }
 
@@ -32,7 +32,7 @@ func newRelease(number, commit string, version uint32) Release {
 	return Release{number, commit, version, sync.OnceValues(func() (string, error) { return buildCommit(commit) })}
 }
 
-// FindRelease returns the release with a number.
+// FindRelease returns the release with the given number.
 func FindRelease(number string) (Release, error) {
 	var known []string
 	for _, r := range Releases {

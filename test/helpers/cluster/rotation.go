@@ -12,9 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// Rotation is one address that sends each request to another node, for clients that know one
-// address only. If a connection to a node is refused or breaks, it sends the request with the
-// same Idempotency-Key to the next node.
+// Rotation is a round-robin proxy in front of the nodes, for clients that know one address only. If a connection to a node
+// is refused or breaks, it sends the request with the same Idempotency-Key to the next node.
 type Rotation struct {
 	// URL is the address for clients.
 	URL string
@@ -25,7 +24,7 @@ type Rotation struct {
 	served map[string]int
 }
 
-// Rotate opens such an address until the test ends.
+// Rotate starts a Rotation, which runs until the test ends.
 func (c *Cluster) Rotate(t testing.TB) *Rotation {
 	t.Helper()
 	r := &Rotation{client: c.Client(), served: map[string]int{}}

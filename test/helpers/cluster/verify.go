@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// Verify makes the cluster compare the states of all nodes at one index, and each node check its files. All nodes must
-// respond and have equal states.
+// Verify makes the cluster compare the states of all nodes at the same log index, and makes each node check its files. All
+// nodes must respond and have equal states.
 func (c *Cluster) Verify(ctx context.Context) error {
 	return await.Check(ctx, "all nodes to have the same state", func(ctx context.Context) error {
 		res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/cluster/verify?deep=true"})

@@ -27,17 +27,18 @@ type Options struct {
 	Adjust func(i int, o *cluster.Options)
 	// Machine wraps a node's state machine at each start. Optional.
 	Machine func(i int, m *fsm.Machine) cluster.Machine
-	// NewestCommand returns the newest command version that a node applies, at each start; 0 means
-	// the newest one. Optional.
+	// NewestCommand is called at each start of a node, and returns the newest command version that the node supports. A
+	// result of 0 selects the newest version of this build. Optional.
 	NewestCommand func(i int) uint32
 	// Logger receives the nodes' logs. Default: standard error if FLOEBERG_TEST_LOG is set,
 	// otherwise discarded.
 	Logger *slog.Logger
 	// Stopped makes Start return before any node is started.
 	Stopped bool
-	// Network is that of another cluster, if the two must reach each other. Default: a new one.
+	// Network connects the nodes. Pass another cluster's network if the two clusters must reach each other. Default: a new
+	// network.
 	Network *Network
-	// TCP connects the nodes by real sockets on loopback. They need real time, and can't be cut.
+	// TCP connects the nodes by real sockets on loopback. The test must then run in real time, and can't cut connections.
 	TCP bool
 }
 
@@ -55,7 +56,7 @@ type member struct {
 	dir             string
 	cluster, gossip string
 	disk            delayedDisk
-	crashed         atomic.Bool // from a crash until the next start
+	crashed         atomic.Bool // true from a crash until the next start
 
 	mu      sync.Mutex
 	node    *cluster.Node
@@ -189,8 +190,8 @@ func (c *Cluster) StopNode(i int) {
 	c.stop(i, false)
 }
 
-// Cut keeps one node from reaching another, on the cluster port and by gossip; see Network.Cut.
-// The other node still reaches this one.
+// Cut prevents one node from reaching another, on the cluster port and by gossip; see Network.Cut. The opposite direction
+// still works.
 func (c *Cluster) Cut(from, to int) {
 	c.Network.Cut(c.Address(from), c.Address(to))
 	c.Network.Cut(c.GossipAddress(from), c.GossipAddress(to))
@@ -206,7 +207,7 @@ func (c *Cluster) Isolate(i int) {
 	}
 }
 
-// Heal ends all cuts from and to a node.
+// Heal restores all connections from and to a node.
 func (c *Cluster) Heal(i int) {
 	c.Network.Heal(c.Address(i))
 	c.Network.Heal(c.GossipAddress(i))
@@ -277,8 +278,8 @@ func (c *Cluster) Address(i int) string { return c.nodes[i].cluster }
 // GossipAddress returns a node's gossip address.
 func (c *Cluster) GossipAddress(i int) string { return c.nodes[i].gossip }
 
-// Place gives a stopped node the cluster address and the gossip address of a place. Two nodes must not
-// run at the same one.
+// Place sets the cluster address and the gossip address of a stopped node. Two running nodes must not share these
+// addresses.
 func (c *Cluster) Place(i int, at Place) {
 	c.nodes[i].cluster, c.nodes[i].gossip = at.Cluster, at.Gossip
 }
@@ -286,7 +287,7 @@ func (c *Cluster) Place(i int, at Place) {
 // Place is a pair of addresses that only one node can use at a time.
 type Place struct{ Cluster, Gossip string }
 
-// Places returns the places of all nodes, and after them an unused one.
+// Places returns the address pairs of all nodes, followed by one unused pair.
 func (c *Cluster) Places() []Place {
 	c.t.Helper()
 	var out []Place

@@ -18,7 +18,8 @@ func (c *Cluster) KillNode(i int) {
 // and their files stay as they are: the state is not flushed, and the journal keeps its entries. Stopped nodes are
 // skipped.
 //
-// With Options.TCP the nodes close their files cleanly, because in real time they are never all blocked at once.
+// With Options.TCP the nodes close their files cleanly, because a consistent copy of the files needs all goroutines to be
+// blocked, which only virtual time ensures.
 func (c *Cluster) KillNodes(nodes ...int) {
 	c.t.Helper()
 	if c.opts.TCP {
@@ -37,7 +38,7 @@ func (c *Cluster) KillNodes(nodes ...int) {
 			crashed = append(crashed, i)
 		}
 	}
-	// The nodes must not acknowledge anything that their copies lack.
+	// Disconnect the nodes, so that they can't acknowledge a write that is missing from the copies of their files.
 	for _, i := range crashed {
 		c.Network.disconnect(c.Address(i))
 	}
@@ -59,7 +60,8 @@ func (c *Cluster) EmptyNode(i int) {
 	}
 }
 
-// CopyDir replaces a folder by a copy of a node's, like a snapshot of its machine. A running node needs virtual time.
+// CopyDir replaces a directory with a copy of a node's data directory, like a disk snapshot. If the node is running, the
+// test must use virtual time.
 func (c *Cluster) CopyDir(i int, to string) {
 	c.t.Helper()
 	awaitStillness()

@@ -17,11 +17,12 @@ func (c *Cluster) SlowDisk(i int, takes time.Duration) { c.nodes[i].disk.set(tak
 // HealDisk ends HangDisk and SlowDisk.
 func (c *Cluster) HealDisk(i int) { c.nodes[i].disk.set(0) }
 
-// HangAccess begins an access to another part of a node's files, such as its audit log. It hangs until end is called.
+// HangAccess simulates a disk access outside of a node's Raft log, for example to its audit log. The access hangs until
+// end is called.
 func (c *Cluster) HangAccess(i int, a disk.Access) (end func()) {
 	ended := make(chan struct{})
 	go func() {
-		_ = c.nodes[i].disk.Watch.Do(a, func() error { <-ended; return nil }) // Do returns the callback's nil
+		_ = c.nodes[i].disk.Watch.Do(a, func() error { <-ended; return nil }) // the callback never fails
 	}()
 	end = sync.OnceFunc(func() { close(ended) })
 	c.t.Cleanup(end)
@@ -30,7 +31,7 @@ func (c *Cluster) HangAccess(i int, a disk.Access) (end func()) {
 
 const forever = 1000 * time.Hour
 
-// delayedDisk is a node's watch of its disk, which also delays the accesses.
+// delayedDisk wraps a node's disk.Watch, and can delay the disk accesses.
 type delayedDisk struct {
 	disk.Watch
 
@@ -48,8 +49,8 @@ func (d *delayedDisk) set(takes time.Duration) {
 	d.takes, d.changed = takes, make(chan struct{})
 }
 
-// Do implements cluster.DiskWatch. It leaves out the real sync of a probe, which would cost more than the rest of a
-// second of virtual time.
+// Do implements cluster.DiskWatch. It skips the real sync of a disk probe, because that sync would take longer than
+// simulating everything else in a virtual second.
 func (d *delayedDisk) Do(a disk.Access, do func() error) error {
 	return d.Watch.Do(a, func() error {
 		d.wait()
@@ -60,7 +61,8 @@ func (d *delayedDisk) Do(a disk.Access, do func() error) error {
 	})
 }
 
-// watchState watches an access to the state, as the binary does. It has no delay, because Pebble holds mutexes.
+// watchState reports an access to the state to the disk watch, as the real binary does. It injects no delay, because
+// Pebble holds mutexes during the access, and virtual time stops while a goroutine waits for a mutex.
 func (d *delayedDisk) watchState(bytes int64, timeout time.Duration, do func() error) error {
 	return d.Watch.Do(disk.Access{Part: disk.State, Bytes: bytes, Timeout: timeout}, do)
 }

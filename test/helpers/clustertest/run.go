@@ -21,14 +21,14 @@ func Run(t *testing.T, test func(t *testing.T)) {
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
-		// Time stops with the test, but some goroutines of stopped nodes end only after a timeout.
+		// Virtual time stops when the test ends, but some goroutines of stopped nodes end only after a timeout.
 		t.Cleanup(func() { time.Sleep(time.Minute) })
 		test(t)
 	})
 }
 
-// VerifyTestMain runs a package's tests, and fails if goroutines of stopped nodes remain. It ignores
-// those for which libraries don't wait.
+// VerifyTestMain runs a package's tests, and fails if goroutines of stopped nodes remain. It ignores the goroutines that
+// libraries leave running at shutdown.
 func VerifyTestMain(m *testing.M) {
 	goleak.VerifyTestMain(m,
 		// memberlist does not wait for its current probes, which end after a timeout.

@@ -19,7 +19,7 @@ const (
 	Empty   Kind = "empty"
 	// CutShort keeps the first half of the content.
 	CutShort Kind = "cut_short"
-	// ZeroedHalf keeps the size, and the first half of the content.
+	// ZeroedHalf overwrites the second half of the content with zeros. The file size does not change.
 	ZeroedHalf Kind = "zeroed_half"
 	// ZeroedEnd zeroes the last block of the content, or the last quarter of a smaller file.
 	ZeroedEnd Kind = "zeroed_end"
@@ -84,7 +84,7 @@ func (l Loss) changes(dir, old string) (bool, error) {
 	return !bytes.Equal(data, l.Kind.remaining(data)), err
 }
 
-// differs reports whether an old file or directory exists and is not equal to the present one.
+// differs reports whether the file or directory at old exists and differs from the one at present.
 func differs(old, present string) (bool, error) {
 	was, err := read(old)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -131,7 +131,7 @@ func (l Loss) Apply(dir, old string) error {
 	return os.WriteFile(path, l.Kind.remaining(data), 0o600)
 }
 
-// remaining returns what is left of a file.
+// remaining returns the content that a file has after the damage.
 func (k Kind) remaining(data []byte) []byte {
 	content := contentBytes(data)
 	keep := content / 2
@@ -148,7 +148,7 @@ func (k Kind) remaining(data []byte) []byte {
 	return append(data[:keep:keep], make([]byte, len(data)-keep)...)
 }
 
-// contentBytes returns the size of a file without the equal blocks at its end, which are space for later writes.
+// contentBytes returns the size of a file without the run of identical blocks at its end, which is preallocated space.
 func contentBytes(data []byte) int {
 	end := len(data)
 	if end < 2*blockBytes || end%blockBytes != 0 {

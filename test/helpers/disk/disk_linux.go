@@ -61,7 +61,7 @@ func mount(dir, contents string) (*Disk, error) {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	d.server, err = fs.Mount(dir, &node{root.(*fs.LoopbackNode), &d.state}, &fs.Options{
-		// Only this process changes the contents.
+		// The kernel may cache entries and attributes, because only this process changes the contents.
 		EntryTimeout: &second, AttrTimeout: &second,
 		MountOptions: fuse.MountOptions{
 			Name: name, FsName: name,

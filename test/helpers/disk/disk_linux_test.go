@@ -79,7 +79,7 @@ func TestHangs(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(d.Dir, "a"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	// start starts a process that writes the file, and waits until it hangs.
+	// start starts a process that writes the file, and waits until the write hangs.
 	start := func(file string) *exec.Cmd {
 		before := d.Met()
 		cmd := exec.Command("dd", "if=/dev/zero", "count=1", "of="+filepath.Join(d.Dir, file))
@@ -117,8 +117,8 @@ func TestHangs(t *testing.T) {
 
 const child = "FLOEBERG_TEST_DISK_DATABASE"
 
-// TestMain also runs as the child process of TestMapped: a process that serves a file system would
-// deadlock if it waited for one of its pages.
+// TestMain also runs as the child process of TestMapped. That test needs a second process: the process that serves a FUSE
+// file system would deadlock on a page fault in one of that file system's files.
 func TestMain(m *testing.M) {
 	path := os.Getenv(child)
 	if path == "" {

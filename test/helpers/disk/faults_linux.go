@@ -45,13 +45,13 @@ func (s *state) set(f Faults) {
 type operation int
 
 const (
-	grow      operation = iota // needs room
-	overwrite                  // writes and needs no room
-	change                     // changes something and needs no room
+	grow      operation = iota // needs free space
+	overwrite                  // writes data, but needs no free space
+	change                     // any other change that needs no free space
 	flush                      // syncs written data to the disk
 )
 
-// outcome waits as long as the operation takes and returns its error.
+// outcome applies the current faults to an operation: it waits for any injected delay, and returns the injected error.
 func (s *state) outcome(op operation) syscall.Errno {
 	s.mu.Lock()
 	f := s.faults

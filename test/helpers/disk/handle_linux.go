@@ -9,8 +9,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// handle is an open file. It must not embed the underlying file: FUSE would then let the kernel
-// read and write that directly, past the faults.
+// handle is an open file. It must not embed the underlying file: FUSE would then let the kernel read and write that file
+// directly, bypassing the faults.
 type handle struct {
 	file *fs.LoopbackFile
 	node *node
@@ -32,8 +32,8 @@ func (h *handle) Read(ctx context.Context, to []byte, at int64) (fuse.ReadResult
 	return h.file.Read(ctx, to, at)
 }
 
-// headerBytes is the beginning of a file that can be overwritten on a full disk, as on ext4 and XFS. A database
-// finishes a transaction there.
+// headerBytes is the number of bytes at the start of a file that can still be overwritten on a full disk, as on ext4 and
+// XFS. A database commits a transaction by overwriting this header.
 var headerBytes = int64(2 * os.Getpagesize())
 
 func (h *handle) Write(ctx context.Context, data []byte, at int64) (uint32, syscall.Errno) {

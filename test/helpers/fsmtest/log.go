@@ -27,7 +27,7 @@ type Log struct {
 	index   uint64
 	// Clock returns the steady time in milliseconds. Default: this machine's time.
 	Clock func() uint64
-	// ClocksAhead is how far the nodes' clocks have leaped from replicated time, in milliseconds.
+	// ClocksAhead is how far the nodes' clocks have jumped ahead of replicated time, in milliseconds.
 	ClocksAhead atomic.Int64
 }
 
@@ -114,8 +114,8 @@ func (l *Log) Index() uint64 {
 // State returns a view of the current state. The caller must close it.
 func (l *Log) State() (*state.View, error) { return l.machine.View() }
 
-// Borrow returns a view of the same state as v, with its command version and history. Closing it leaves v open,
-// so a test can return it repeatedly for a node that is behind.
+// Borrow returns a view of the same state as v, with its command version and history. Closing it leaves v open, so a test
+// can return it repeatedly to simulate a lagging node.
 func Borrow(v *state.View) *state.View {
 	borrowed := state.NewView(v.Reader, v.Index, v.TimeMs, nil)
 	borrowed.CommandVersion, borrowed.Calendar = v.CommandVersion, v.Calendar
@@ -134,7 +134,7 @@ func (l *Log) NowMs() uint64 { return l.Calendar().Time(l.SteadyMs()) }
 // Calendar returns the relation of replicated time to steady time.
 func (l *Log) Calendar() calendar.Calendar { return l.machine.Calendar() }
 
-// LeapMs returns the time of the nodes' clocks if they have leaped; otherwise 0.
+// LeapMs returns the replicated time plus ClocksAhead, or 0 if ClocksAhead is 0.
 func (l *Log) LeapMs() uint64 {
 	if by := l.ClocksAhead.Load(); by != 0 {
 		return l.NowMs() + uint64(by)

@@ -9,8 +9,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Check returns an error unless one order of all operations explains every response, and every acknowledged append is an
-// ancestor of the last loaded snapshot of its table. The history of each table must end with a load. If the search takes
+// Check returns an error unless the history is linearizable, and every acknowledged append is an ancestor of the last
+// loaded snapshot of its table. The history of each table must end with a load. If the search for a linearization takes
 // longer than the limit, Check returns an error.
 func (h *History) Check(limit time.Duration) error {
 	operations := h.Operations()
@@ -60,8 +60,8 @@ func draw(info porcupine.LinearizationInfo) string {
 	return "drawn in " + file.Name()
 }
 
-// lost returns an error that names the acknowledged appends missing from the last loaded state of
-// their tables. Check would find them too, but lost needs no search and says what is missing.
+// lost returns an error that names the acknowledged appends missing from the last loaded state of their tables. The
+// linearizability check would also fail for them, but lost needs no search and says what is missing.
 func lost(operations []Operation) error {
 	type table struct {
 		parents map[int64]int64

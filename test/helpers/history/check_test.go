@@ -29,7 +29,7 @@ func TestCheck(t *testing.T) {
 	}
 	for what, c := range map[string]struct {
 		operations []history.Operation
-		want       string // "" is a good history
+		want       string // "" if the history is valid
 	}{
 		"one after the other": {[]history.Operation{
 			at(0, 1, add(0, 7, history.Done)), at(2, 3, load(7)), at(4, 5, add(7, 8, history.Done)), at(6, 7, load(8)),

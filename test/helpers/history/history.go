@@ -6,15 +6,14 @@ import (
 	"time"
 )
 
-// History holds the operations on one cluster. Clients may record concurrently. Operations that
-// were certainly not done, because nothing was proposed, are not recorded: if one takes effect
-// all the same, no order explains the history.
+// History holds the operations on one cluster. Clients may record concurrently. An operation that was rejected before it
+// was proposed to Raft is not recorded. If it takes effect anyway, the linearizability check fails.
 type History struct {
 	mu         sync.Mutex
 	operations []Operation
 }
 
-// Record adds an operation that got a response, or that the client gave up.
+// Record adds an operation that got a response, or that the client stopped waiting for.
 func (h *History) Record(op Operation) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -35,7 +34,7 @@ func (h *History) Len() int {
 	return len(h.operations)
 }
 
-// Written returns the times in a span at which changes were acknowledged, in no order.
+// Written returns the acknowledgment times of the writes that succeeded between from and to. The result is not sorted.
 func (h *History) Written(from, to time.Time) []time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/history"
 )
 
-// TestSucceeded checks that only new and successful operations count: the fault tests conclude from them that a cluster works.
+// TestSucceeded checks that Succeeded counts only successful operations that began after the given time. The fault tests
+// conclude from these counts that a cluster works.
 func TestSucceeded(t *testing.T) {
 	t.Parallel()
 	fault := time.Unix(100, 0)

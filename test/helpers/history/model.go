@@ -6,8 +6,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// model describes one table or one name. An append succeeds if and only if the table is at the
-// expected parent, so a conflict without a cause is a violation too.
+// model describes one table or one name. An append succeeds if and only if its parent is the table's current snapshot, so
+// a spurious conflict is a violation too.
 var model = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		by := map[string][]porcupine.Operation{}
@@ -21,7 +21,8 @@ var model = porcupine.Model{
 		}
 		return parts
 	},
-	// The state is the current snapshot of a table, or 1 if a name exists.
+	// For a table, the state is the id of its current snapshot. For a name, the state is 1 if the name exists, and
+	// otherwise 0.
 	Init: func() any { return int64(0) },
 	Step: func(state, input, _ any) (bool, any) {
 		ok, after := step(state.(int64), input.(Operation))
@@ -31,7 +32,7 @@ var model = porcupine.Model{
 	DescribeState:     func(state any) string { return fmt.Sprint(state) },
 }
 
-// step reports whether an operation can get its response in a state, and returns the next state.
+// step reports whether an operation's recorded response is valid in the given state, and returns the next state.
 func step(now int64, op Operation) (ok bool, after int64) {
 	switch op.Kind {
 	case Load:
@@ -52,8 +53,8 @@ func step(now int64, op Operation) (ok bool, after int64) {
 	case Refused:
 		return now != from, now
 	default:
-		// An operation with an unknown outcome may take effect at any time after its call, or
-		// at the very end.
+		// An operation with an unknown outcome may take effect at any time after its call, even after all other
+		// operations.
 		if now == from {
 			return true, to
 		}

@@ -5,7 +5,7 @@ import "time"
 // Kind is the kind of an operation.
 type Kind string
 
-// The first operations are on tables, the others on names.
+// Appends and loads apply to tables. The other kinds apply to names.
 const (
 	Load   Kind = "load"
 	Append Kind = "append"

@@ -2,15 +2,14 @@ package history
 
 import "time"
 
-// settle finds out which appends with an unknown outcome were done. The id of an append is
-// unique, and only an append with that id as its parent can follow. So if neither the last load
-// nor a parent shows the id, the append was never done; otherwise it was done before the end of
-// the first operation that shows it. Without this the checker would have to try each of these
-// appends at every position.
+// settle resolves the appends with an unknown outcome, so that the checker need not try each of them at every position.
+// Snapshot ids are unique. If an append took effect, its id is therefore the parent of the table's next append, or the
+// result of the final load. If a successful load or append observed the id, settle marks the append as done by the time
+// that the first such operation returned. Otherwise it removes the append from the history.
 //
 // Drops and creates stay unknown, because they have no ids.
 func settle(operations []Operation) []Operation {
-	seen := map[string]map[int64]time.Time{} // by table and snapshot: when it was first seen
+	seen := map[string]map[int64]time.Time{} // when each snapshot was first observed, by table and snapshot id
 	see := func(table string, id int64, at time.Time) {
 		if seen[table] == nil {
 			seen[table] = map[int64]time.Time{}
@@ -24,7 +23,7 @@ func settle(operations []Operation) []Operation {
 		case op.Kind == Load && op.Outcome == Done:
 			see(op.Entity, op.Current, op.Returned)
 		case op.Kind == Append && op.Outcome == Done:
-			// The append was done when the table was at its parent, and moved it to its own id.
+			// A successful append proves that its parent was the table's current snapshot.
 			see(op.Entity, op.Parent, op.Returned)
 		}
 	}

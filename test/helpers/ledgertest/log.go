@@ -1,4 +1,4 @@
-// Package ledgertest is for tests: a log for a ledger over one real state machine.
+// Package ledgertest provides a ledger.Log for tests, backed by one real state machine.
 package ledgertest
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
-// Log implements ledger.Log. All nodes of a test share it, and all are always current.
+// Log implements ledger.Log. All nodes of a test share it, so no node ever lags.
 type Log struct{ *fsmtest.Log }
 
 // NewLog makes a log, which the end of the test closes.
@@ -26,7 +26,7 @@ func NewLogAt(t testing.TB, version uint32) Log {
 	return Log{fsmtest.NewLogAt(t, version)}
 }
 
-// View returns the current state, whatever the consistency.
+// View returns the current state, regardless of the requested consistency level.
 func (l Log) View(context.Context, cluster.Consistency, time.Duration) (*state.View, error) {
 	return l.State()
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// LongestGap returns the longest time in a span without an acknowledged change.
+// LongestGap returns the longest interval within the given period in which no write was acknowledged.
 func (l *Load) LongestGap(from, to time.Time) time.Duration {
 	at := l.History.Written(from, to)
 	at = append(at, from, to)
@@ -17,8 +17,8 @@ func (l *Load) LongestGap(from, to time.Time) time.Duration {
 	return longest.Round(time.Millisecond)
 }
 
-// Gaps returns the longest time without an acknowledged change between each of the given times and the next one, and
-// between the last one and the end.
+// Gaps returns the LongestGap of several periods. Each period begins at one of the given times, and lasts until the next
+// of them. The last period lasts until the given end.
 func (l *Load) Gaps(times []time.Time, end time.Time) Gaps {
 	gaps := make(Gaps, len(times))
 	for i, from := range times {
@@ -31,7 +31,7 @@ func (l *Load) Gaps(times []time.Time, end time.Time) Gaps {
 	return gaps
 }
 
-// Gaps are times without an acknowledged change.
+// Gaps are the lengths of intervals in which no write was acknowledged.
 type Gaps []time.Duration
 
 // P50 returns the median.
@@ -43,7 +43,7 @@ func (g Gaps) P50() time.Duration {
 	return sorted[(len(sorted)-1)/2]
 }
 
-// Worst returns the longest time.
+// Worst returns the longest gap.
 func (g Gaps) Worst() time.Duration {
 	if len(g) == 0 {
 		return 0

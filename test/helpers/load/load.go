@@ -29,7 +29,7 @@ type Options struct {
 	Pause time.Duration
 }
 
-// requestLimit bounds a request. No node lets a request wait that long.
+// requestLimit is the client's timeout for a request. No node lets a request wait that long.
 const requestLimit = time.Minute
 
 // Load runs workers and records their requests.
@@ -86,8 +86,8 @@ func (l *Load) Namespace() string { return l.options.Namespace }
 // Tables returns the names of the shared tables.
 func (l *Load) Tables() []string { return l.tables }
 
-// Go starts workers that send requests through a client until ctx ends. Open requests are
-// finished even then, because the history needs their outcome.
+// Go starts workers that send requests through a client until ctx ends. Requests in flight are finished even then, because
+// the history needs their outcome.
 func (l *Load) Go(ctx context.Context, c *client.Client, workers int) {
 	for range workers {
 		w := l.worker(c)
@@ -95,7 +95,7 @@ func (l *Load) Go(ctx context.Context, c *client.Client, workers int) {
 	}
 }
 
-// LoadAtOnce sends n loads at the same time, each from its own client.
+// LoadAtOnce sends n load-table requests at the same time, each from its own client.
 func (l *Load) LoadAtOnce(ctx context.Context, c *client.Client, n int) {
 	for i := range n {
 		w := l.worker(c)
@@ -110,8 +110,8 @@ func (l *Load) LoadAtOnce(ctx context.Context, c *client.Client, n int) {
 // Wait waits until all workers have ended.
 func (l *Load) Wait() { l.workers.Wait() }
 
-// Last loads and returns every table after the workers have ended, which completes the history
-// of each.
+// Last loads and returns every table. Call it after the workers have ended: the history of each table must end with a
+// load.
 func (l *Load) Last(ctx context.Context, c *client.Client) ([]*client.Table, error) {
 	w := l.worker(c)
 	tables := make([]*client.Table, 0, len(l.tables))

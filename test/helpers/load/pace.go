@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// enough is the number of acknowledged changes, and of reads, that shows that a cluster works.
+// enough is how many writes, and how many reads, must succeed to show that a cluster works.
 const enough = 20
 
 // Burst makes the workers send requests without pauses until end is called. Bursts may overlap.
@@ -18,8 +18,8 @@ func (l *Load) Burst() (end func()) {
 	return sync.OnceFunc(func() { l.bursts.Add(-1) })
 }
 
-// AwaitProgress waits until enough changes and reads that begin from now on have succeeded. The
-// wait is a burst.
+// AwaitProgress waits until enough writes and reads that began after the call have succeeded. Meanwhile, the workers send
+// without pauses.
 func (l *Load) AwaitProgress(ctx context.Context) error {
 	defer l.Burst()()
 	began := time.Now()

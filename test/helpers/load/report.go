@@ -12,10 +12,10 @@ import (
 
 // Report summarizes the requests of a load.
 type Report struct {
-	// Requests is the number of requests, Codes their number by status code.
+	// Requests is the total number of requests. Codes counts them by status code.
 	Requests int
 	Codes    map[string]int
-	// Failed has the errors of a cluster in trouble, Wrong the responses that no cluster may ever give.
+	// Failed lists the errors that a cluster may return during a fault. Wrong lists the responses that are always a bug.
 	Failed, Wrong []error
 	// Repeated is the number of changes that were sent again because their connection broke.
 	Repeated int
@@ -44,7 +44,7 @@ func (r Report) String() string {
 	return strings.TrimSuffix(b.String(), ",")
 }
 
-// responses counts responses concurrently.
+// responses counts responses and is safe for concurrent use.
 type responses struct {
 	mu     sync.Mutex
 	report Report
@@ -71,7 +71,7 @@ func (a *responses) add(got response, said reading) {
 	}
 }
 
-// last returns the latest response that was not good.
+// last returns the latest wrong response or, if there is none, the latest failed one.
 func (a *responses) last() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -18,11 +18,11 @@ type response struct {
 	err      error
 }
 
-// reading is the meaning of a response.
+// reading is the classification of a response.
 type reading struct {
 	code string // the key in Report.Codes
-	// good is true for the responses of a healthy cluster. wrong is set if no node may ever give this response. The other
-	// responses are those of a cluster in trouble.
+	// good is true for the responses of a healthy cluster. wrong is set if no node may ever give this response. All other
+	// responses are errors that are allowed during a fault.
 	good  bool
 	wrong string
 

@@ -20,7 +20,7 @@ type worker struct {
 	of    *Load
 	c     *client.Client
 	id    int
-	known map[string]*client.Table // as the last response showed them
+	known map[string]*client.Table // each table as this worker last saw it
 }
 
 // run sends requests until ctx ends: half of them to the tables, half to the names.
@@ -114,8 +114,8 @@ func (w *worker) dropOrLook(ctx context.Context, name string) bool {
 	return good
 }
 
-// ask sends one request and records its response. The response is nil unless the operation was done; good reports whether
-// it was done, or refused because of the state.
+// ask sends one request and records its response. The returned response is nil unless the operation succeeded. good is
+// true if the operation succeeded, or was refused because of the catalog's state, as in a conflict.
 func (w *worker) ask(ctx context.Context, op history.Operation, r client.Request) (res *client.Response, good bool) {
 	l := w.of
 	if l.options.Keyless {

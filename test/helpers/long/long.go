@@ -1,6 +1,7 @@
 // Package long gives a test a small size for CI and a full size for `make long`. The build tag "long" selects the full size.
 //
-// A file that calls Only, Subtests or Size names both of its targets, as in "//go:build engines || long_hive".
+// A file that calls Only, Subtests or Size needs the build tags of both its CI target and its long target, as in
+// "//go:build engines || long_hive".
 package long
 
 import (
@@ -9,7 +10,8 @@ import (
 	"testing"
 )
 
-// Only skips a subtest, except in `make long`. A whole test that CI leaves out needs only the build tag of its part.
+// Only skips a subtest, except in `make long`. To exclude a whole test from CI, give its file only the build tag of a long
+// target, such as long_hive.
 func Only(t *testing.T) {
 	t.Helper()
 	if !enabled {
@@ -17,7 +19,7 @@ func Only(t *testing.T) {
 	}
 }
 
-// Subtests is like Only, if the running subtest has one of the names.
+// Subtests calls Only if the running subtest has one of the given names.
 func Subtests(t *testing.T, names ...string) {
 	t.Helper()
 	if slices.Contains(names, path.Base(t.Name())) {
@@ -25,7 +27,7 @@ func Subtests(t *testing.T, names ...string) {
 	}
 }
 
-// UnderRace is like Only, if the race detector is on. The test still runs in CI without it.
+// UnderRace calls Only if the race detector is on. CI still runs the test without the race detector.
 func UnderRace(t *testing.T) {
 	t.Helper()
 	if race {

@@ -20,7 +20,7 @@ import (
 type Host struct {
 	address netip.Addr
 	space   *os.File // its network namespace
-	tun     *os.File // where its packets come out and go in
+	tun     *os.File // the device for reading the host's outgoing packets and writing its incoming ones
 }
 
 // Address returns the address at which other hosts reach this one.
@@ -44,7 +44,7 @@ func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, err
 	return conn, err
 }
 
-// Listen accepts connections from all hosts, for a server that runs elsewhere.
+// Listen opens a TCP port at the host's address, so that a server outside of the simulated network can serve all hosts.
 func (h *Host) Listen(port int) (listener net.Listener, err error) {
 	err = inside(h.space, func() error {
 		listener, err = net.Listen("tcp4", net.JoinHostPort(h.Address(), strconv.Itoa(port)))

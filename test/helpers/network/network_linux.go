@@ -16,8 +16,8 @@ type Network struct {
 	later *later
 
 	mu        sync.Mutex
-	links     map[[2]int]Link // from, to
-	stations  map[station]int // the hosts of an Ethernet; nil for other networks
+	links     map[[2]int]Link // keyed by source and destination host
+	stations  map[station]int // the host of each MAC address; nil unless the network is an Ethernet
 	delivered int
 	dropped   int
 }
@@ -28,12 +28,11 @@ type Link struct {
 	Down bool
 	// Loss is the probability that a packet is dropped.
 	Loss float64
-	// Delay is added to each packet, and a random part of Jitter, so that packets overtake each
-	// other.
+	// Each packet is delayed by Delay plus a random duration of up to Jitter. Jitter therefore reorders packets.
 	Delay, Jitter time.Duration
 }
 
-// subnet is that of the manual's examples. It exists only in the hosts' namespaces.
+// subnet is the subnet that the manual's examples use. It exists only in the hosts' namespaces.
 var subnet = netip.MustParsePrefix("10.0.0.0/24")
 
 // New creates a network without faults.
@@ -131,7 +130,7 @@ func (n *Network) carry(from int) {
 	for {
 		size, err := n.hosts[from].tun.Read(buffer)
 		if err != nil {
-			return // closed
+			return // the host was closed
 		}
 		if n.stations != nil {
 			n.switchFrame(from, buffer[:size])

@@ -75,7 +75,7 @@ func TestNetwork(t *testing.T) {
 	}
 	responded := func(what string, conn net.Conn) time.Duration {
 		t.Helper()
-		// TCP doubles the pause after each attempt: ten attempts take more than a minute.
+		// TCP doubles its retransmission timeout after each attempt: ten attempts take more than a minute.
 		took, err := ask(t, conn, 2*time.Minute)
 		if err != nil {
 			t.Errorf("%s: %v", what, err)

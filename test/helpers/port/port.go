@@ -21,7 +21,7 @@ const (
 	loopback = "127.0.0.1"
 
 	first, last = 10_000, 32_000
-	// blockSize is how many ports are claimed at once. Listening on the first port is the claim.
+	// blockSize is how many ports are claimed at once. A process claims a block by listening on its first port.
 	blockSize = 250
 	blocks    = (last - first) / blockSize
 )
@@ -36,7 +36,8 @@ var own struct {
 }
 
 // On Linux, the first use of a process handle makes Go fork once to check for pidfd support. That fork ignores
-// syscall.ForkLock, so its child would hold the socket that bindable has just closed. Trigger it before any is open.
+// syscall.ForkLock, so its child would hold the socket that bindable has just closed. Trigger the fork before any socket
+// is open.
 func init() {
 	if self, err := os.FindProcess(os.Getpid()); err == nil {
 		_ = self.Release()
@@ -99,10 +100,10 @@ func Row(t testing.TB, length int) int {
 	return base + 1
 }
 
-// claimBlock reserves a block of ports until the claim is closed. A process that listens on the
-// first port of a block owns the rest. The system closes the claim however the process ends.
+// claimBlock reserves a block of ports until the returned listener is closed. A process that listens on the first port of
+// a block owns the rest. The system closes the listener no matter how the process ends.
 func claimBlock() (claim net.Listener, base int, err error) {
-	start := rand.IntN(blocks) // what was given back rests
+	start := rand.IntN(blocks) // a random start makes it unlikely that a released block is reused at once
 	for i := range blocks {
 		base := first + (start+i)%blocks*blockSize
 		if claim, err := net.Listen("tcp", at(base)); err == nil {
@@ -113,7 +114,7 @@ func claimBlock() (claim net.Listener, base int, err error) {
 }
 
 // bindable reports whether a port is free: processes other than tests don't know about blocks. No process may be started
-// meanwhile, since the child would inherit the open socket until it executes.
+// meanwhile, since the child would inherit the open socket until it calls exec.
 func bindable(port int) bool {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

@@ -19,7 +19,7 @@ import (
 // them until its input is closed.
 const asOther = "TAKE_PORTS"
 
-// many is more than a block has.
+// many is a number of ports that exceeds one block.
 const many = 400
 
 func TestMain(m *testing.M) {
@@ -98,7 +98,7 @@ func TestAddressesCanBeListenedOn(t *testing.T) {
 			t.Errorf("%s was returned twice", address)
 		}
 		seen[address] = true
-		for range 2 { // it stays this test's own in between
+		for range 2 { // the port remains reserved between the two listeners
 			if err := listen(address); err != nil {
 				t.Fatal(err)
 			}
@@ -107,7 +107,7 @@ func TestAddressesCanBeListenedOn(t *testing.T) {
 }
 
 // listen briefly listens on an address. It holds ForkLock, because another test starts processes, which inherit open
-// sockets until they execute.
+// sockets until they call exec.
 func listen(address string) error {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

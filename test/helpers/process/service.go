@@ -37,7 +37,7 @@ type Service struct {
 }
 
 // Serve runs a service on a loopback port until the test ends. It returns when the URL from health responds with the
-// expected status. No other server must give that response.
+// expected status. Choose a URL and a status that another server on that port would not match.
 func Serve(t testing.TB, name string, command func(port int) *exec.Cmd, health func(port int) (url string, status int)) *Service {
 	t.Helper()
 	number, err := port.Take()
@@ -55,7 +55,7 @@ func Serve(t testing.TB, name string, command func(port int) *exec.Cmd, health f
 // Address returns host:port, which stays the same after a restart.
 func (s *Service) Address() string { return fmt.Sprintf("127.0.0.1:%d", s.port) }
 
-// Stop ends the service if it is running. Restart finds the stored data again.
+// Stop ends the service if it is running. Its data is preserved for Restart.
 func (s *Service) Stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,7 +130,7 @@ func (s *Service) run(t testing.TB) error {
 	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
-		// Only the end matters; errors are in the output.
+		// The exit status does not matter; any errors are in the process's output.
 		_ = cmd.Wait()
 	}()
 	s.cmd, s.exited = cmd, exited
@@ -200,8 +200,8 @@ func awaitWhileRunning(t testing.TB, what string, exited <-chan struct{}, ready 
 	})
 }
 
-// startTimeout returns most of the test's remaining time, because Trino needs minutes to start on a busy machine.
-// The rest lets the test print the service's output.
+// startTimeout returns most of the test's remaining time, because Trino needs minutes to start on a busy machine. The
+// remainder is reserved for printing the service's output.
 func startTimeout(t testing.TB) time.Duration {
 	const withoutDeadline = time.Hour
 	test, isTest := t.(*testing.T)

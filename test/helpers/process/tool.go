@@ -20,8 +20,7 @@ func ToolsDir() (string, error) {
 }
 
 // Tool returns the path of a binary that a script in test/tools has installed. The test fails if the binary is missing.
-// Tool does not run the script: this way, a new machine reveals a make target that does not install a tool which its
-// tests need.
+// Tool deliberately does not run the script, so that a make target that forgets to install a tool fails on a new machine.
 func Tool(t testing.TB, script string, path ...string) string {
 	t.Helper()
 	tools, err := ToolsDir()

@@ -127,7 +127,7 @@ func (c *consumer) next(ctx context.Context, wait string) ([]event, error) {
 	return page.Events, nil
 }
 
-// apply fails for an event that does not follow from those before it.
+// apply updates the consumer's copy with an event. It fails if the event is inconsistent with the earlier events.
 func (c *consumer) apply(events []event) error {
 	for _, e := range events {
 		name := e.Operation.Identifier.Name

@@ -31,7 +31,7 @@ type Trial struct {
 	cluster *cluster.Cluster
 	running context.Context
 	stop    context.CancelFunc
-	faults  []time.Time // when each began
+	faults  []time.Time // the start time of each fault
 	stopped time.Time
 }
 
@@ -44,8 +44,8 @@ func Start(t testing.TB, o cluster.Options) (*cluster.Cluster, *Trial) {
 	return c, tr
 }
 
-// New creates the tables of a load through a client. It starts no workers. A benchmark runs alone,
-// so its load is paced only if the options say so.
+// New creates the tables of a load through a client. It starts no workers. A benchmark does not share the machine, so its
+// load is paced only if the options say so.
 func New(t testing.TB, c *cluster.Cluster, through *client.Client, o load.Options) *Trial {
 	t.Helper()
 	if _, benchmark := t.(*testing.B); !benchmark && o.Pause == 0 {
