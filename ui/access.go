@@ -13,7 +13,7 @@ import (
 
 const (
 	accessTab = "access"
-	// shownHolders is the largest number of rows on a page, and shownOrigins that of the policies or groups in a row.
+	// shownHolders limits the rows on a page. shownOrigins limits the policies or groups that one row lists.
 	shownHolders, shownOrigins = 32, 4
 )
 
@@ -47,7 +47,7 @@ func (r *request) accessQuery(at place, rows int) url.Values {
 	return query
 }
 
-// holdersAt returns as many holders of a place as fit on a page.
+// holdersAt returns the principals and groups with access to a place, as many as fit on a page.
 func (r *request) holdersAt(at place) (*management.AccessList, error) {
 	for rows := shownHolders; ; rows /= 2 {
 		query := r.accessQuery(at, rows)
@@ -76,7 +76,7 @@ func (r *request) grantsAt(at place) (*management.GrantList, error) {
 	}
 }
 
-// grantsSize estimates the bytes of grants with their links and buttons.
+// grantsSize estimates the HTML size of grants in bytes, including their links and buttons.
 func grantsSize(grants []management.Grant) (size int) {
 	for _, g := range grants {
 		size += 250 + 3*len(url.QueryEscape(g.Holder.ID+g.Holder.KeyName+client.Name(g.On.Path).String()))
@@ -120,7 +120,7 @@ func (r *request) mayOpenKind(at place, kind client.Kind) bool {
 
 var levelTones = map[string]string{string(authz.LevelRead): "info", string(authz.LevelWrite): "good", string(authz.LevelOwn): "warn"}
 
-// forbidsFirst orders policies for a row that may not have room for all.
+// forbidsFirst sorts forbid policies first, because a row may not have room for all policies.
 func forbidsFirst(refs []management.PolicyRef) []management.PolicyRef {
 	return slices.SortedStableFunc(slices.Values(refs), func(a, b management.PolicyRef) int { return strings.Compare(a.Effect, b.Effect) })
 }

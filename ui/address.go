@@ -32,7 +32,7 @@ func (c *console) located(next http.Handler) http.Handler {
 			return
 		}
 		r = r.WithContext(context.WithValue(r.Context(), addressKey{}, address))
-		if !isClean(r.URL.Path) { // the router's redirect would leave the proxy's path
+		if !isClean(r.URL.Path) { // the router's own redirect would omit the proxy's path prefix
 			c.noPage(w, r)
 			return
 		}
@@ -40,7 +40,7 @@ func (c *console) located(next http.Handler) http.Handler {
 	})
 }
 
-// isClean reports whether a path of the console has no empty segments, . or ..
+// isClean reports whether a path of the console is free of empty, "." and ".." segments.
 func isClean(p string) bool { return p == homePath || path.Clean(p) == p }
 
 // addressOf returns the address at which the browser reaches the catalog.
@@ -58,7 +58,7 @@ func seeOther(w http.ResponseWriter, r *http.Request, link string) {
 	http.Redirect(w, r, public(r.Context(), link), http.StatusSeeOther)
 }
 
-// newCookie returns a cookie for the pages below a path, which scripts and other sites can't use.
+// newCookie returns a cookie for the pages below a path. Scripts and other sites can't use the cookie.
 func newCookie(r *http.Request, name, value, below string) *http.Cookie {
 	return &http.Cookie{
 		Name: name, Value: value, Path: public(r.Context(), below),
@@ -66,7 +66,7 @@ func newCookie(r *http.Request, name, value, below string) *http.Cookie {
 	}
 }
 
-// proxied reports whether the browser reaches the node at another address than its own.
+// proxied reports whether the browser uses a proxy's address instead of the node's own address.
 func (r *request) proxied() bool {
 	return *addressOf(r.Context()) != middleware.Direct(r.Request)
 }

@@ -18,8 +18,8 @@ import (
 
 const (
 	auditPath = "/ui/audit"
-	// recordsPerPage is how many records a page has, if that many requests find them. The nodes
-	// search a part of their files for each request, so some find nothing.
+	// recordsPerPage is the number of records on a full page. searches limits the API requests that fill a page. Each
+	// request scans only a part of the nodes' audit files, so it may find no record.
 	recordsPerPage, searches = 50, 10
 	// followedAge is the age of the oldest record on a page that refreshes itself. It keeps the search short.
 	followedAge = 15 * time.Minute
@@ -92,7 +92,7 @@ func auditQuery(r *request) (url.Values, error) {
 		query.Set("resource", strings.Join(name, "\x1f"))
 	}
 	if !query.Has("action") && !query.Has("request_id") {
-		query.Set("except_action", string(authz.ActionReadAudit)) // or this page would fill the list
+		query.Set("except_action", string(authz.ActionReadAudit)) // omit this page's own reads
 	}
 	if r.FormValue("changes") != "" {
 		query.Set("changes", "true")
@@ -111,7 +111,7 @@ func principalLink(id string) string {
 	return auditPath + "?" + url.Values{"principal": {id}}.Encode()
 }
 
-// hasRareFilter reports whether the address has one of the filters that the page otherwise folds away.
+// hasRareFilter reports whether the address has one of the filters in the form's section that is collapsed by default.
 func (r *request) hasRareFilter() bool {
 	return slices.ContainsFunc([]string{"until", "decision", "event", "warehouse", "tenant", "node"}, r.Form.Has)
 }
@@ -162,7 +162,8 @@ func (r *request) mayShowPolicy(id string) bool {
 	return r.mayOnPolicies(authz.ActionShowPolicies, warehouse)
 }
 
-// changesGrant reports whether a record belongs to a grant, a mask or a filter. Its field To is then no new name.
+// changesGrant reports whether a record belongs to a grant, a mask or a filter. In such a record, the field To is not
+// the target of a rename.
 func changesGrant(a *management.AuditRecord) bool {
 	return a.Operation == "Grant" || a.Operation == "RevokeGrant" || strings.HasSuffix(a.Operation, "Restriction")
 }
@@ -180,8 +181,8 @@ func toneOfStatus(status int) string {
 	return "warn"
 }
 
-// decidedBy returns the address of a policy, such as cluster/admin or warehouse/lake/readers, in the
-// version that decided. The browser scrolls to its name.
+// decidedBy returns the address of a policy, such as cluster/admin or warehouse/lake/readers, in the version that made
+// the authorization decision. The browser scrolls to the policy's name.
 func decidedBy(a *management.AuditRecord, id string) string {
 	if !strings.Contains(id, "/") { // break-glass is in no set of policies
 		return policiesPath

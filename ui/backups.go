@@ -39,7 +39,7 @@ func (c *console) startBackup(r *request) (templ.Component, error) {
 	return nil, redirect(backupsPath + "?follow=yes")
 }
 
-// latest describes the latest operation of a kind, for a verification that of a backup.
+// latest describes the state of the newest operation of a kind. A non-empty id limits it to operations on that backup.
 func latest(all []management.BackupOperation, kind backup.Kind, id string) string {
 	for _, op := range all {
 		switch {
@@ -60,7 +60,7 @@ func since(t time.Time) string {
 	return ageOf(&seconds)
 }
 
-// abandonedNote follows the id of a backup from before a revert.
+// abandonedNote is shown after the id of a backup that was created before a revert.
 func abandonedNote(b *management.Backup) string {
 	if b.Abandoned {
 		return " abandoned by a revert"

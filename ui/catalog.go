@@ -33,7 +33,7 @@ func (p place) link(path string, name client.Name) string {
 	return path + "?" + url.Values{"warehouse": {p.warehouse}, "in": name}.Encode()
 }
 
-// place returns the subject of a page. Its name must have a number of levels at least.
+// place returns the place that the page's URL names. It returns errNoPage if the name has fewer than the given levels.
 func (r *request) place(levels int) (place, error) {
 	at := place{name: r.URL.Query()["in"]}
 	if len(at.name) < levels {
@@ -44,8 +44,8 @@ func (r *request) place(levels int) (place, error) {
 	return at, err
 }
 
-// part returns the rows of a long list from the offset in a parameter of the page's address. Next is
-// the address of the following rows, or "".
+// part returns one page of a long list, starting at the offset in the given URL parameter. Next is the URL of the
+// following page, or "".
 func part[T any](r *request, parameter string, rows []T, size int) (shown []T, next string) {
 	from, _ := strconv.Atoi(r.FormValue(parameter)) // 0 if it is no number
 	rows = rows[min(max(from, 0), len(rows)):]
@@ -66,7 +66,7 @@ type listing struct {
 // entryColumns returns the columns by which a listing can be sorted.
 func entryColumns(kind client.Kind) sortable[management.Overview] {
 	type entry = management.Overview
-	// A count sorts as 0 without a snapshot, and below that if it is unknown or hidden.
+	// A table without a snapshot sorts as if its count were 0. An unknown or hidden count sorts below 0.
 	count := func(of func(*client.Summary) client.Count) func(*entry) int64 {
 		return func(e *entry) int64 {
 			n := of(client.SummaryOf(e.Counts))
@@ -198,7 +198,7 @@ func (r *request) namespaceTabs(at place, lists []*listing, shown *listing) (all
 	return append(all, tab{"Access", link + accessTab, access})
 }
 
-// child returns the place with a name in this one.
+// child returns the place with the given name directly below this place.
 func (p place) child(name string) place {
 	return place{p.warehouse, append(slices.Clip(p.name), name)}
 }
@@ -206,5 +206,5 @@ func (p place) child(name string) place {
 // parent returns the namespace or warehouse that contains a place.
 func (p place) parent() place { return place{p.warehouse, p.name[:len(p.name)-1]} }
 
-// sorted returns the keys of properties or labels in their order.
+// sorted returns the keys of properties or labels in sorted order.
 func sorted[V any](values map[string]V) []string { return slices.Sorted(maps.Keys(values)) }

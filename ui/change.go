@@ -40,7 +40,7 @@ func (c *change) link(id string) string { return c.path() + "?" + url.Values{"id
 
 func (c *change) prompt(id string) string { return fmt.Sprintf(c.ask, id) }
 
-// changes are all changes of the console.
+// changes lists all changes that use the shared confirmation page.
 var changes = []*change{transferLeadership, promoteNode, removeNode, cancelTask, rotateKey, revokeKey}
 
 // confirm shows the prompt and the consequences of the change. Its form posts to the same address.

@@ -19,7 +19,8 @@ func (c *console) cluster(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Allow connections to the other nodes, because the script probes them when this node stops responding.
+	// Let the Content-Security-Policy allow connections to the other nodes. The page's script probes them when this node
+	// stops responding.
 	var nodes strings.Builder
 	for _, m := range status.Members {
 		if at := r.consoleOf(m.HTTP); at != "" {
@@ -91,7 +92,7 @@ func changesOf(m *management.Member) []*change {
 	return []*change{transferLeadership, removeNode}
 }
 
-// summaryOf returns the state of the cluster in a sentence, and healthOf its class.
+// summaryOf describes the state of the cluster in a sentence. healthOf returns the matching CSS class.
 func summaryOf(s *management.ClusterStatus) string {
 	switch {
 	case s.Leader == nil:
@@ -125,7 +126,7 @@ func hasCriticalProblem(s *management.ClusterStatus) bool {
 	return worst != nil && worst.Severity == management.SeverityCritical
 }
 
-// memberClass returns the class for the health of a member.
+// memberClass returns the CSS class for the health of a member.
 func memberClass(m *management.Member) string {
 	if m.HealthText() != m.Health {
 		return "unhealthy"
@@ -139,7 +140,7 @@ func hasNoHolder(s *management.ClusterStatus) bool {
 	return s.VirtualIP != nil && len(s.VirtualIP.Holders) == 0 && !s.VirtualIP.HeldByUnknown
 }
 
-// proxyHealth has the class for each state of a proxy.
+// proxyHealth has the CSS class for each state of a proxy.
 var proxyHealth = map[string]string{management.ProxyServing: "healthy", management.ProxyFailing: "unhealthy", management.ProxyStopped: "unreachable"}
 
 func clock() string { return time.Now().UTC().Format("15:04:05 UTC") }

@@ -49,7 +49,7 @@ func (c *console) connect(r *request) (templ.Component, error) {
 		settings, problem := e.Snippet(target)
 		examples = append(examples, example{e, settings, problem})
 	}
-	address.Scheme = "https" // Trino's certificate needs it.
+	address.Scheme = "https" // Trino authenticates with a client certificate, which needs HTTPS.
 	shared := trino.Setup(address.String(), trino.Mapping{Warehouses: map[string]string{"floeberg": target.Warehouse}})
 	store, _ := engines.TrinoStore(target) // the example for Trino shows the same error
 	for i := range shared {

@@ -32,7 +32,8 @@ func showControls(html []byte) []byte {
 	return out
 }
 
-// isControl leaves out white space, and the joiners that emoji and some scripts need.
+// isControl reports whether a character must be shown as its code. White space is exempt, and so are the joiners that
+// emoji and some scripts need.
 func isControl(c rune) bool {
 	switch c {
 	case '\t', '\n', '\r':

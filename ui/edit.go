@@ -60,7 +60,7 @@ func (r *request) editLink(at place, name string) string {
 // pageLink returns the address of the page that a form belongs to.
 func (r *request) pageLink(at place) string { return at.link(kinds[r.kind()].path, at.name) }
 
-// editsDone are the messages after changes, by the parameter "done".
+// editsDone maps each value of the URL parameter "done" to a success message.
 var editsDone = map[string]string{
 	"new": "The namespace was created.", "rename": "The name was changed.", "undrop": "It was restored.", "register": "The table was registered.",
 	"drop-namespace": "The namespace was dropped.", "drop-view": "The view was dropped.",
@@ -73,10 +73,10 @@ var editsDone = map[string]string{
 	"hidden-namespace": "The change was saved. You can no longer open the namespace.",
 }
 
-// subject is the place of a form, as it is now.
+// subject is the current state of the place that a form edits.
 type subject struct {
 	place
-	// uuid differs from that of an earlier table or view with the name. The form sends it back.
+	// uuid distinguishes the object from an earlier table or view with the same name. The form sends it back.
 	uuid       string
 	properties map[string]string
 	labels     client.Labels
@@ -88,7 +88,7 @@ type subject struct {
 	warnings []string
 }
 
-// subject loads the place of a form. A namespace's name must have a number of levels at least.
+// subject loads the place that a form edits. A namespace's name must have at least the given number of levels.
 func (r *request) subject(levels int) (s *subject, err error) {
 	if s = new(subject); r.kind() != client.KindNamespace {
 		levels = 2
@@ -112,8 +112,8 @@ func (r *request) subject(levels int) (s *subject, err error) {
 	return s, err
 }
 
-// uuidField is the field of a form that has the subject's UUID. The API gets it with each request of
-// the page, and so also refuses a table that is replaced after the check in editForm.
+// uuidField is the form field with the subject's UUID. The page passes the UUID with each API request, so the API
+// refuses the change even if the table is replaced after the check in editForm.
 const uuidField = "uuid"
 
 // errUnconfirmed shows a form again with the warnings of its subject.
@@ -141,9 +141,10 @@ func (r *request) editForm(levels int, form func(*request, *subject) templ.Compo
 	return form(r, s), nil
 }
 
-// afterEdit returns the address of a form after its change, or of the place above if the change has hidden the subject.
+// afterEdit returns the URL to redirect to after an edit. It is the form's URL, or that of the parent place if the edit
+// has removed the user's access to the subject.
 func (r *request) afterEdit(s *subject, form, done string) string {
-	// Policies can depend on the change. Unlike whoami, a load is sure to see it.
+	// The edit can change which policies apply. Check access with a load, because whoami may read a stale state.
 	if _, err := r.subject(1); statusOf(err) == http.StatusForbidden || statusOf(err) == http.StatusNotFound {
 		return r.linkAbove(s.place) + "&done=hidden-" + string(r.kind())
 	}
@@ -178,7 +179,7 @@ func (c *console) rename(r *request) (templ.Component, error) {
 	})
 }
 
-// renameDigest stands for the new name and its warnings, so that a confirmation applies to no others.
+// renameDigest hashes the new name and its warnings, so that a confirmation is valid only for that name and those warnings.
 func (r *request) renameDigest(s *subject) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.PostFormValue("namespace"), r.PostFormValue("name"), s.warnings)))
 }
@@ -204,7 +205,7 @@ func (c *console) drop(r *request) (templ.Component, error) {
 // purgeKeepsData reports whether a purge of a table deletes only its metadata files.
 func purgeKeepsData(r *request, s *subject) bool {
 	gc, given := s.table.Properties["gc.enabled"]
-	found, _ := effectiveProperties(r, s.place) // Without them, the form warns of the larger deletion.
+	found, _ := effectiveProperties(r, s.place) // On error, an inherited gc.enabled is missed, so the form warns that data is deleted too.
 	for _, p := range found.Properties {
 		if p.Name == "gc.enabled" {
 			gc, given = p.Value, true

@@ -5,7 +5,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// erasureOf returns a table's status of erasure, or nil. The page is also shown if the caller may not read that.
+// erasureOf returns a table's erasure status, or nil. It ignores errors, so that the page opens for callers that may not
+// read the status.
 func erasureOf(r *request, at place) *management.Erasure {
 	found, _ := effectiveProperties(r, at)
 	return found.Erasure

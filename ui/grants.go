@@ -29,7 +29,8 @@ func (r *request) holder() string {
 	return kind + ":" + name
 }
 
-// grantRequest returns the request to the API for a form about this page's place. Grants follow names, so it has no UUID.
+// grantRequest returns the request to the API for a form about this page's place. Grants apply to names, so the request
+// has no UUID.
 func (r *request) grantRequest(at place) management.ChangeGrant {
 	req := management.ChangeGrant{Level: cmp.Or(r.FormValue("level"), string(authz.LevelRead)), Holder: r.holder(), Path: at.name}
 	if len(at.name) > 0 {
@@ -60,7 +61,7 @@ func (c *console) grant(r *request) (templ.Component, error) {
 	return afterChange(r, "grant", back, made.Warnings)
 }
 
-// afterChange redirects to the page back. If the API has warned about the change, it shows the warnings first.
+// afterChange redirects to the URL in the argument back. If the API has warned about the change, it shows the warnings first.
 func afterChange(r *request, done, back string, warnings []string) (templ.Component, error) {
 	if len(warnings) == 0 {
 		return nil, redirect(back + "&done=" + done)
@@ -68,7 +69,8 @@ func afterChange(r *request, done, back string, warnings []string) (templ.Compon
 	return warningsPage(r, editsDone[done], warnings, back), nil
 }
 
-// revokeLink returns the address of the confirmation page for revoking a grant. The link is shown on the page of at.
+// revokeLink returns the address of the confirmation page for revoking a grant. The link is shown on the page of the
+// place "at".
 func revokeLink(at place, g *management.Grant) string {
 	on, kind := placeOf(g.On)
 	// Several keys can have one name, so the link has the id.

@@ -16,7 +16,7 @@ const (
 	manyDeletesShare = 10 // percent of the data files
 )
 
-// fileProblems returns the reasons for slow queries that the summary of a table's current snapshot shows.
+// fileProblems returns likely causes of slow queries, based on the summary of a table's current snapshot.
 func fileProblems(t *client.Table) (out []string) {
 	if t.CurrentSnapshot == nil {
 		return nil
@@ -33,7 +33,7 @@ func fileProblems(t *client.Table) (out []string) {
 	return out
 }
 
-// snapshotProblems returns the reasons for slow commits that the number of a table's snapshots shows.
+// snapshotProblems returns likely causes of slow commits, based on the number of a table's snapshots.
 func snapshotProblems(count int) []string {
 	if count < manySnapshots {
 		return nil

@@ -41,7 +41,7 @@ func keepsFiles(d management.Dropped) bool {
 	return d.Kind == string(client.KindTable) && d.Purge == "none"
 }
 
-// dropped lists the dropped objects of a kind below a place. A POST brings one back.
+// dropped lists the dropped objects of a kind below a place. A POST restores one of them.
 func (c *console) dropped(r *request) (templ.Component, error) {
 	at, err := r.place(0)
 	if err != nil {
@@ -80,7 +80,7 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 	return droppedPage(r, &subject{place: at, refusal: refusal}, links, list), err
 }
 
-// changeRow is a change, and the address of the undo that goes back to before it, or "".
+// changeRow is a change, with the URL of the undo that restores the state before it. The URL is "" if no undo is offered.
 type changeRow struct {
 	management.Change
 	undo string
@@ -94,7 +94,8 @@ type changePage struct {
 	severalTables bool
 }
 
-// The API ends a page early among many hidden changes. These limit the requests that fill a page, and that search for its first change.
+// The API returns a short page if it skips many changes that the user may not see. maxShortPages limits the requests
+// made to fill a page. maxEmptyPages is the limit while no change has been found.
 const maxShortPages, maxEmptyPages = 5, 25
 
 // changesOperation is an operation that lists changes.
@@ -123,7 +124,7 @@ func (r *request) readChanges(op changesOperation, query url.Values, token strin
 func (r *request) changesOf(at place, op changesOperation, query url.Values, mayUndo bool) (*changePage, error) {
 	var older management.ChangeList
 	list, err := r.readWholeBuilds(op, query, r.FormValue("page"), shownChanges)
-	if err == nil && mayUndo && list.NextPageToken != "" { // A swap may begin on the next page.
+	if err == nil && mayUndo && list.NextPageToken != "" { // The first rename of a table swap may be on the next page.
 		older, err = r.readChanges(op, query, list.NextPageToken, shownChanges)
 	}
 	if err != nil {
@@ -152,7 +153,7 @@ func (r *request) historyAt(at place) (*changePage, error) {
 	return r.changesOf(at, management.OpTableHistory.In(at.warehouse).Of(at.name), url.Values{}, r.mayChange(authz.ActionCommitTable, at))
 }
 
-// mayUndoAt reports whether to offer an undo of a name, which may be that of a namespace, or of nothing today.
+// mayUndoAt reports whether to offer an undo for a name. The name may also belong to a namespace, or be unused today.
 func (r *request) mayUndoAt(at place) bool {
 	return len(at.name) > 0 && (r.mayChange(authz.ActionCreateTable, at) || r.mayChange(authz.ActionCommitTable, at))
 }

@@ -37,8 +37,9 @@ func (r *request) newestChanges(at place) ([]management.ChangeGroup, error) {
 	return groups[:min(len(groups), overviewChanges)], err
 }
 
-// firstUndoneStep returns the revision of the oldest step that an undo of the first group removes, or 0 if none is offered.
-// The undo leaves the staging of a dbt build if it would otherwise also remove the next group.
+// firstUndoneStep returns the revision of the oldest step that an undo of the first group reverts, or 0 if no undo is
+// offered. The undo excludes the staging steps of a dbt build if reverting them would also revert a step of the next
+// older group.
 func firstUndoneStep(groups []management.ChangeGroup, offered map[uint64]bool) (revision uint64) {
 	for _, step := range groups[0].Steps {
 		undoesGroup := offered[step.Revision] && step.Revision <= groups[0].Revision

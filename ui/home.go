@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
-// The home page ranks homeTables tables by the last homeChanges changes. If these name too few, it adds tables of the first
-// homeNamespaces namespaces.
+// The home page shows the homeTables tables that occur most often in the last homeChanges changes. If that yields too
+// few tables, it adds tables from the first homeNamespaces namespaces.
 const homeTables, homeChanges, homeNamespaces = 10, shownChanges, 8
 
 // homeRow is a table on the home page.
@@ -26,7 +26,7 @@ type homeRow struct {
 // activeTables returns the tables of a warehouse that changed most often lately.
 func (r *request) activeTables(at place) ([]homeRow, error) {
 	list, err := r.readChanges(management.OpListChanges.In(at.warehouse), url.Values{}, "", homeChanges)
-	if err != nil && statusOf(err) != http.StatusNotAcceptable { // a cluster without history has tables too
+	if err != nil && statusOf(err) != http.StatusNotAcceptable { // without history, fall back to listing tables
 		return nil, err
 	}
 	var tables []place
@@ -56,8 +56,8 @@ func (r *request) activeTables(at place) ([]homeRow, error) {
 	return r.homeRows(at, tables[:min(len(tables), homeTables)])
 }
 
-// homeRows describes those tables of a warehouse that still exist, and that the user may still load.
-// It asks for all at once, because each status may wait for a slow store.
+// homeRows describes those tables of a warehouse that still exist, and that the user may still load. It requests them
+// concurrently, because each status may wait for a slow store.
 func (r *request) homeRows(at place, tables []place) ([]homeRow, error) {
 	tables = slices.DeleteFunc(slices.Clone(tables), func(table place) bool {
 		return table.warehouse != at.warehouse || !r.mayAt(authz.ActionLoadTable, table)

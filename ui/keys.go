@@ -21,8 +21,8 @@ import (
 const (
 	keysPath   = "/ui/keys"
 	newKeyPath = "/ui/keys/new"
-	// keyFormLifetime is how long the form for a key can be sent. It must be shorter than the time for
-	// which the API remembers an Idempotency-Key.
+	// keyFormLifetime is how long the form for a new key remains valid. It must be shorter than the time for which the
+	// API remembers an Idempotency-Key.
 	keyFormLifetime = 25 * time.Minute
 )
 
@@ -63,7 +63,7 @@ func (r *request) mayChangeKey(k *management.Key) bool {
 	return r.may(authz.ActionManageKeys) && (!foreign || slices.Contains(me.Groups, authz.GroupAdmin))
 }
 
-// works reports whether the nodes accept a key. A rotated one works until its overlap ends.
+// works reports whether the nodes accept a key. A rotated key is accepted until its overlap period ends.
 func works(k *management.Key) bool { return k.Status == "active" || k.Status == "rotated" }
 
 var keyTones = map[string]string{"active": "good", "rotated": "warn", "revoked": "bad"}

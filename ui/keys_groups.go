@@ -19,7 +19,8 @@ const (
 	keyGroupsDone = "The key has its new groups on all nodes."
 )
 
-// keyGroupsLink returns the address of the form for a key's groups. It has the groups that the user sees.
+// keyGroupsLink returns the address of the form for a key's groups. The URL carries the key's current groups, so that
+// keyGroups can compute the user's changes.
 func keyGroupsLink(k *management.Key) string {
 	return keyGroupsPath + "?" + url.Values{"id": {k.ID}, "had": k.Groups}.Encode()
 }
@@ -46,7 +47,7 @@ func (c *console) keyGroups(r *request) (templ.Component, error) {
 		return keyGroupsForm(r, id, r.PostFormValue("groups"), messageOf(err), needsForce(err, body.AddGroups, body.RemoveGroups)), nil
 	}
 	next := keysPath
-	if !r.may(authz.ActionListKeys) { // it was the user's own key
+	if !r.may(authz.ActionListKeys) { // the user has removed this permission from their own key
 		next = homePath
 	}
 	return warningsPage(r, keyGroupsDone, updated.Warnings, next), nil

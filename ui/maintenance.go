@@ -54,7 +54,7 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 		return runPage(r, s, task), err
 	}
 	only := r.Form["only"]
-	effective, _ := effectiveProperties(r, at) // Without them, the page offers no confirmation.
+	effective, _ := effectiveProperties(r, at) // On error, the page doesn't offer to confirm a retention rule.
 	parts, unconfirmed := slices.Clone(maintenanceParts), ""
 	if rule := effective.Retention; rule != nil {
 		parts = slices.Insert(parts, 0, maintenancePart{"retain", "Old partitions are removed by the table's row retention: " + rule.Summary()})

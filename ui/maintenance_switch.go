@@ -20,8 +20,8 @@ func switchLink(warehouse string) string {
 	return switchPath + "?" + url.Values{"name": {warehouse}}.Encode()
 }
 
-// switchMaintenance shows and changes the scheduled parts of a warehouse. A dry run measures it, and leads back here with the
-// chosen setting in the parameter "dry".
+// switchMaintenance shows and changes which parts of maintenance are scheduled for a warehouse. A dry run measures the
+// warehouse, and redirects back here with the chosen setting in the parameter "dry".
 func (c *console) switchMaintenance(r *request) (templ.Component, error) {
 	name, refusal := r.FormValue("name"), ""
 	if name == "" {
@@ -40,7 +40,7 @@ func (c *console) switchMaintenance(r *request) (templ.Component, error) {
 	return switchPage(r, w, r.URL.Query().Get("dry"), refusal), err
 }
 
-// submitMaintenance carries out the form, and returns the next page.
+// submitMaintenance applies the submitted form, and returns the URL of the next page.
 func (r *request) submitMaintenance(warehouse string) (next string, err error) {
 	var parts []string
 	for _, p := range maintenanceParts {
@@ -64,7 +64,7 @@ func (r *request) forecast(warehouse, setting string) (*management.Forecast, err
 	return client.Call(r.Context(), r.slowAPI, management.OpShowForecast.In(warehouse).With(url.Values{"maintenance": {setting}}))
 }
 
-// isIn reports whether a setting of maintenance has the part.
+// isIn reports whether a warehouse's maintenance setting enables this part.
 func (p maintenancePart) isIn(setting string) bool {
 	return setting == "all" || slices.Contains(strings.Split(setting, ","), p.name)
 }

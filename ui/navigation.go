@@ -135,7 +135,7 @@ type branch struct {
 	icon, name, link string
 	current          bool
 	children         []branch
-	// more and moreTables link to the full listing if the tree omits some namespaces or tables, respectively.
+	// more links to the full listing if the tree omits some namespaces. moreTables does the same for omitted tables.
 	more, moreTables string
 }
 
@@ -169,8 +169,8 @@ func branches(names []string, open branch, closed func(name string) branch) (all
 	return all
 }
 
-// openBranch returns the expanded branch for the ancestor of a place at the depth levels, where 0 is the warehouse. It
-// lists at most room namespaces below that ancestor.
+// openBranch returns the expanded branch for an ancestor of a place. The argument levels is the ancestor's depth, and 0
+// means the warehouse. The argument room limits the namespaces listed below that ancestor.
 func (r *request) openBranch(to place, levels, room int) branch {
 	at := place{warehouse: to.warehouse, name: to.name[:levels]}
 	b := branch{icon: "namespace", name: titleOf(at), current: levels == len(to.name) && strings.HasPrefix(r.URL.Path, catalogPath) && r.URL.Path != searchPath}

@@ -24,7 +24,7 @@ const (
 	keysToken = "keys:"
 )
 
-// builtInGroups has the permissions that the default policies give.
+// builtInGroups describes the permissions that the default policies give to each built-in group.
 var builtInGroups = map[string]string{
 	authz.GroupAdmin: "may do everything", authz.GroupWriter: "reads and writes all data", authz.GroupReader: "reads all data",
 	authz.GroupAuditor: "reads the audit log", authz.GroupTrustedEngine: "acts for its users",

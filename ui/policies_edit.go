@@ -17,7 +17,7 @@ import (
 // draft is a text that may replace a set of policies.
 type draft struct {
 	warehouse, text, comment string
-	// replaces is the version that the author has seen.
+	// replaces is the version that was current when the author began to edit.
 	replaces uint64
 	result   management.PolicyVerdict
 	// refusal is why the text was not applied, or "".
@@ -26,7 +26,7 @@ type draft struct {
 	newer *management.PolicyVersion
 }
 
-// editPolicies shows the editor with a version of a set. An earlier one can be restored in this way.
+// editPolicies shows the editor with a version of a policy set. Submitting an earlier version restores it.
 func (c *console) editPolicies(r *request) (templ.Component, error) {
 	current, err := r.policyVersion("")
 	if err != nil {

@@ -17,10 +17,10 @@ import (
 type Provider interface {
 	// Name is the provider's name on the button.
 	Name() string
-	// Begin returns the provider's page. It sends the browser to the redirect address, with the
-	// state and a code.
+	// Begin returns the URL of the provider's sign-in page. That page later sends the browser to the redirect address,
+	// with the state and an authorization code.
 	Begin(ctx context.Context, redirect, state, verifier string) (address string, err error)
-	// Finish returns the sign-in for a code, which needs the verifier.
+	// Finish exchanges an authorization code for a sign-in. The verifier must be the one that was passed to Begin.
 	Finish(ctx context.Context, redirect, code, verifier string) (authn.SignIn, error)
 }
 
@@ -31,8 +31,8 @@ const (
 	attemptTime   = 10 * time.Minute
 )
 
-// setAttempt keeps a started sign-in in the browser, so that any node can finish it. The browser
-// comes back from another site, for which the cookie can't be strict. "" removes it.
+// setAttempt stores a pending sign-in in a cookie, so that any node can finish it. The cookie is SameSite=Lax, because
+// the browser returns from the provider's site. A nil attempt deletes the cookie.
 func setAttempt(w http.ResponseWriter, r *http.Request, attempt url.Values) {
 	cookie := newCookie(r, attemptCookie, attempt.Encode(), signInPath)
 	cookie.MaxAge, cookie.SameSite = int(attemptTime.Seconds()), http.SameSiteLaxMode
@@ -52,19 +52,19 @@ func (c *console) beginAtProvider(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	attempt := url.Values{"state": {state}, "verifier": {verifier}, "redirect": {back}, "next": {pageOf(r.FormValue("next"))}}
-	if key := keyOf(r); authn.IsLoginToken(key) { // the browser returns without its strict cookie
+	if key := keyOf(r); authn.IsLoginToken(key) { // the browser won't send the SameSite=Strict key cookie when it returns
 		attempt.Set("replaces", key)
 	}
 	setAttempt(w, r, attempt)
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// finishAtProvider exchanges the code with which the browser returned for a login token, which is then
-// the user's key.
+// finishAtProvider handles the browser's return from the provider. It exchanges the authorization code for a login
+// token, which becomes the user's key.
 func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 	attempt := url.Values{}
 	if cookie, err := r.Cookie(attemptCookie); err == nil {
-		attempt, _ = url.ParseQuery(cookie.Value) // without a state it is refused
+		attempt, _ = url.ParseQuery(cookie.Value) // a malformed cookie fails the check of the state
 	}
 	setAttempt(w, r, nil)
 	next := pageOf(attempt.Get("next"))
@@ -88,10 +88,10 @@ func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 	}
 	switch token, err := c.logIn(w, r, signIn); {
 	case err == nil:
-		_ = c.logOut(w, r, attempt.Get("replaces")) // the browser forgets it, and it expires
+		_ = c.logOut(w, r, attempt.Get("replaces")) // best effort: the browser discards the old token, which expires anyway
 		setKey(w, r, token)
-		// The browser sends the strict cookie only if this site leads to the next page, not the
-		// provider's redirect.
+		// The browser doesn't send a SameSite=Strict cookie in a redirect chain that began at the provider. So this site
+		// serves a page that loads the next one.
 		w.Header().Set("Refresh", "0; url="+public(r.Context(), next))
 		c.render(w, r, http.StatusOK, signedInPage(next))
 	case statusOf(err) == http.StatusUnauthorized:
@@ -101,8 +101,9 @@ func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// logIn returns a login token for a sign-in. That needs a leader, and operators must get in without one. Then it returns the
-// ID token, unless that lacks a part of the person's identity.
+// logIn returns a login token for a sign-in. Creating the token needs a leader, but operators must be able to sign in
+// without one. So logIn falls back to the ID token, unless a part of the person's identity came from the UserInfo
+// endpoint.
 func (c *console) logIn(w http.ResponseWriter, r *http.Request, signIn authn.SignIn) (string, error) {
 	api, err := c.client(w, r, signIn.IDToken, readTimeout)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// shownReaders keeps the page small.
+// shownReaders limits the readers that a page lists.
 const shownReaders = 100
 
 // readers lists the principals that have read the tables of a place.

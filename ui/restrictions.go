@@ -22,7 +22,7 @@ func otherMasks() []string {
 	return slices.DeleteFunc(restriction.ActionNames(), func(name string) bool { return name == string(restriction.ReplaceWithNull) })
 }
 
-// restrictions lists the masks and filters of a place, and takes the form that creates or replaces one.
+// restrictions lists the masks and filters of a place, and handles the form that creates or replaces one.
 func (c *console) restrictions(r *request) (templ.Component, error) {
 	at, err := r.place(1)
 	if err != nil {
@@ -90,7 +90,7 @@ func splitCoverage(c *management.Coverage) (leaks, effects []management.Coverage
 		return nil, nil
 	}
 	leaking := management.Coverage{MissedFields: c.MissedFields, OwnerViews: c.OwnerViews, Revealing: c.Revealing, BypassingViews: c.BypassingViews}
-	leaks = leaking.Lines()[1:] // The first line always has the covered objects.
+	leaks = leaking.Lines()[1:] // The first line only lists the covered objects.
 	rest := *c
 	rest.Uncovered = management.NameSample{}
 	return leaks, slices.DeleteFunc(rest.Lines(), func(line management.CoverageLine) bool { return slices.Contains(leaks, line) })

@@ -56,8 +56,8 @@ func commaJoined[T any](values []T) string {
 	return strings.Join(fields, ", ")
 }
 
-// withKeyIDs replaces the names of keys that the old rule already had by their ids, because another key may have taken
-// such a name since.
+// withKeyIDs replaces key names by key ids for the keys that the old rule already lists, because such a name may now
+// belong to another key.
 func withKeyIDs(entered []string, old []management.GrantHolder) []string {
 	for _, h := range old {
 		if i := slices.Index(entered, h.String()); i >= 0 && h.Kind == "key" {

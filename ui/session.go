@@ -16,13 +16,13 @@ import (
 
 const (
 	cookieName = "floeberg_key"
-	// maxForm limits the forms of the console. Policies are the longest.
+	// maxForm limits the size of a submitted form in bytes. The policy editor has the largest form.
 	maxForm     = 1 << 20
 	maxCookie   = 3800
 	homePath    = "/ui/"
 	signInPath  = "/ui/sign-in"
 	signOutPath = "/ui/sign-out"
-	// loginTimeout limits the wait for a leader at the start and the end of a login. It is enough for an election.
+	// loginTimeout limits the wait for a leader when a login token is created or revoked. It is enough for an election.
 	loginTimeout = 5 * time.Second
 )
 
@@ -38,8 +38,8 @@ func keyOf(r *http.Request) string {
 	}
 }
 
-// cookieOf returns the name of the cookie with a part of the key. Browsers accept 4096 bytes, and
-// tokens of identity providers can be longer.
+// cookieOf returns the name of the cookie that stores the given part of the key. The key is split because browsers limit
+// a cookie to 4096 bytes, and tokens of identity providers can be longer.
 func cookieOf(part int) string {
 	if part == 0 {
 		return cookieName
@@ -50,7 +50,7 @@ func cookieOf(part int) string {
 // hasCertificate reports whether the browser has a certificate, which may identify the user.
 func hasCertificate(r *http.Request) bool { return r.TLS != nil && len(r.TLS.PeerCertificates) > 0 }
 
-// setKey keeps a key in the browser until it is closed. "" removes it.
+// setKey stores a key in session cookies. An empty key deletes them.
 func setKey(w http.ResponseWriter, r *http.Request, key string) {
 	for i := 0; ; i++ {
 		part := key[:min(len(key), maxCookie)]
@@ -66,8 +66,8 @@ func setKey(w http.ResponseWriter, r *http.Request, key string) {
 	}
 }
 
-// toSignIn sends the browser to the sign-in, and from there back to the page. Refused is true if
-// the user's key is no longer valid. A form stays in the browser, to be sent again.
+// toSignIn sends the browser to the sign-in, and from there back to the page. Refused is true if the user's key is no
+// longer valid. For a POST, it instead renders a page from which the user can resubmit the form.
 func (c *console) toSignIn(w http.ResponseWriter, r *http.Request, refused bool) {
 	if r.Method == http.MethodPost {
 		c.render(w, r, http.StatusUnauthorized, unsentFormPage(r.URL.RequestURI(), r.PostForm))
@@ -123,10 +123,10 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 	c.render(w, r, status, signInPage(c.providerName(), next, why))
 }
 
-// check checks a key by a request that every principal may make. It returns the status of the page
-// that shows the error.
+// check validates a key with a request that every principal may make. With an error, it returns the HTTP status for the
+// error page.
 func (c *console) check(w http.ResponseWriter, r *http.Request, key string) (status int, err error) {
-	// Operators must get in when the cluster has no leader.
+	// Operators must be able to sign in when the cluster has no leader.
 	r.Header.Set(serve.ConsistencyHeader, "stale")
 	api, err := c.client(w, r, key, readTimeout)
 	if err == nil {
@@ -151,13 +151,13 @@ func (c *console) logOut(w http.ResponseWriter, r *http.Request, key string) err
 	if err := api.Logout(ctx); statusOf(err) != http.StatusUnauthorized {
 		return err
 	}
-	return nil // it has ended already
+	return nil // the token is already invalid
 }
 
 func (c *console) signOut(w http.ResponseWriter, r *http.Request) {
 	setKey(w, r, "")
 	forgetOpened(w, r)
-	if viewedAs(r) != nil { // the next user begins as usual
+	if viewedAs(r) != nil { // end "view as", so that the browser's next user doesn't inherit it
 		http.SetCookie(w, viewCookie(r, nil))
 	}
 	if err := c.logOut(w, r, keyOf(r)); err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// graphRows limits the snapshots in the graph. The newest ones are always in it.
+	// graphRows limits the snapshots in the graph. The graph always includes the graphNewest newest snapshots.
 	graphRows, graphNewest = 30, 8
 	rowHeight, laneWidth   = 26, 18
 )
@@ -30,13 +30,15 @@ type graphNode struct {
 	x, y int
 }
 
-// graphLine leads to the parent, or to the nearest ancestor in the graph. Then it is dashed.
+// graphLine connects a snapshot to its parent. If the graph omits the parent, the line is dashed and leads to the
+// nearest ancestor that is shown.
 type graphLine struct {
 	path   string
 	dashed bool
 }
 
-// lane has the snapshot that comes next in a lane of the graph, and the row of its child, or -1.
+// lane is a column of the graph. next is the id of the snapshot that it expects next. child is the row of that
+// snapshot's child, or -1.
 type lane struct {
 	next   int64
 	child  int
@@ -115,7 +117,7 @@ func graphOf(t *client.Table, all []client.HistoryEntry) *graph {
 // firstSnapshots is the number of snapshots that the first page of a long, linear history reads.
 const firstSnapshots = 200
 
-// snapshots returns the snapshots that a page needs, the newest first, and the number of all.
+// snapshots returns the snapshots that a page needs, the newest first, and the total number of snapshots.
 func (r *request) snapshots(ctx context.Context, at place, t *client.Table, detailed int64) ([]client.HistoryEntry, int, error) {
 	if len(t.Refs) == 1 && t.CurrentSnapshot != nil && !r.Form.Has("snapshot") && !r.Form.Has("snapshots") {
 		newest, total, err := r.api.NewestSnapshots(ctx, at.name, firstSnapshots)
@@ -129,8 +131,8 @@ func (r *request) snapshots(ctx context.Context, at place, t *client.Table, deta
 
 const dataFilesPlot = "Data files"
 
-// plotsOf returns the plots of the totals in the summaries of the snapshots that led to the current one.
-// There is no plot of a number that fewer than two snapshots have.
+// plotsOf plots the summary totals of the current snapshot and its ancestors. It omits a total that fewer than two
+// snapshots report.
 func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	history := historyOf(t, all)
 	if len(history) < 2 {
@@ -180,7 +182,8 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	return out
 }
 
-// estimatedRows is unknown if there is only an upper bound, whose plot would fall at each compaction.
+// estimatedRows returns a snapshot's row count for a plot. It treats a mere upper bound as unknown, because that bound
+// drops at each compaction.
 func estimatedRows(s *client.Summary) client.Count {
 	rows := s.Rows()
 	if rows == nil || rows.AtMost {

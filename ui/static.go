@@ -26,8 +26,8 @@ var fileVersions = sync.OnceValue(func() map[string]string {
 	return versions
 })
 
-// staticLink returns an address of a file that changes with its content. Browsers keep the file, so
-// they need no further request before they paint a page.
+// staticLink returns a file's URL, which includes a hash of the content. Browsers cache the file, so they need no
+// further request before they paint a page.
 func staticLink(name string) string { return staticPath + name + "?v=" + fileVersions()[name] }
 
 // styleSheets returns the names of all style sheets, the common one first.

@@ -62,12 +62,12 @@ type panel struct {
 	content   templ.Component
 }
 
-// tabbed returns the page of a table or view with the panel that its address selects. The panels of the past share the
-// tab History. It adds the panels that tables and views both have.
+// tabbed returns the page of a table or view with the panel that its address selects. The panels in past are grouped
+// under the History tab. The panels for audit records and access are added here.
 func tabbed(r *request, at place, present, past []panel) (templ.Component, error) {
 	wanted := r.FormValue("tab")
 	for _, p := range slices.Concat(present[1:], past) {
-		if wanted == "" && r.Form.Has(p.key) { // an address of a release without tabs, such as snapshots=25
+		if wanted == "" && r.Form.Has(p.key) { // a link from an older release without tabs, such as snapshots=25
 			wanted = p.key
 		}
 	}
@@ -86,7 +86,7 @@ func tabbed(r *request, at place, present, past []panel) (templ.Component, error
 	return tabbedPage(r, at, links, content), nil
 }
 
-// tabsOf returns the links to panels, and the content of the one with a key, or nil.
+// tabsOf returns a link for each panel, and the content of the panel with the given key. The content is nil if no key matches.
 func (r *request) tabsOf(at place, panels []panel, key string) (links []tab, content templ.Component) {
 	for _, p := range panels {
 		if links = append(links, tab{p.name, r.tabLink(at, p.key), p.key == key}); p.key == key {
@@ -129,7 +129,7 @@ func sorting(t *client.Table) string {
 	return orElse(strings.Join(out, ", "), "not sorted")
 }
 
-// transformed returns a transform of a column: bucket[16] of id is bucket(16, id).
+// transformed formats a column's transform as a function call. For example, bucket[16] of id becomes bucket(16, id).
 func transformed(transform, source string) string {
 	if transform == "identity" {
 		return source

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// roomForRows is how many bytes of a page a list may have. The rest is for the files and the tree.
+	// roomForRows limits the HTML size of a list in bytes. The rest of a page's size budget is for static files and the
+	// navigation tree.
 	roomForRows = 32_000
 	// longestText limits the characters of a name, comment or property.
 	longestText = 1000
@@ -25,7 +26,7 @@ func fitting[T any](r *request, parameter string, rows []T, room int, size func(
 	return part(r, parameter, rows, max(count, 1))
 }
 
-// fittingValues is fitting for properties or a summary.
+// fittingValues applies the function fitting to the entries of a property map or a snapshot summary.
 func fittingValues(r *request, parameter string, all map[string]string, room int) (shown map[string]string, next string) {
 	names, next := fitting(r, parameter, sorted(all), room, func(name *string) int { return 50 + htmlSize(*name, all[*name]) })
 	shown = map[string]string{}
@@ -35,7 +36,7 @@ func fittingValues(r *request, parameter string, all map[string]string, room int
 	return shown, next
 }
 
-// htmlSize returns the bytes of clipped texts in a page.
+// htmlSize returns the total size of the texts in bytes, after clipping and HTML escaping.
 func htmlSize(texts ...string) (size int) {
 	for _, text := range texts {
 		size += len(showControls([]byte(templ.EscapeString(clipped(text)))))

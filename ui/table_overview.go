@@ -15,7 +15,7 @@ const (
 	// overviewColumns and overviewOwners limit the lists of a table's overview. Other tabs have the rest.
 	overviewColumns, overviewOwners = 20, 5
 	grantsPerRequest                = 1000
-	// overviewSnapshots limits the snapshots in its plots.
+	// overviewSnapshots limits the snapshots in the overview's plots.
 	overviewSnapshots = 100
 )
 
@@ -38,7 +38,7 @@ func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.T
 		child := summary
 		summary = client.SummaryOf(s.Summary)
 		switch {
-		case !isMaintenance(child) && child.TotalRecords != summary.TotalRecords: // the child was no empty append
+		case !isMaintenance(child) && child.TotalRecords != summary.TotalRecords: // the child changed the row count
 			return updated, true
 		case s.ParentID == nil, !isMaintenance(summary) && !mayBeEmptyAppend(summary):
 			return time.UnixMilli(s.TimestampMs), !isMaintenance(summary)
@@ -48,7 +48,8 @@ func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.T
 	return updated, false
 }
 
-// mayBeEmptyAppend matches the commits of an idle stream. It also matches those of an engine that writes only totals.
+// mayBeEmptyAppend reports whether a snapshot may have added no rows, like the commits of an idle streaming job. It is
+// also true if the engine writes only totals into the summary.
 func mayBeEmptyAppend(s *client.Summary) bool {
 	return s.Operation == "append" && s.AddedRecords.N == 0 && s.TotalRecords.Known
 }
@@ -62,7 +63,8 @@ func (r *request) growth(at place, t *client.Table) ([]plot, error) {
 // owner is an owner of a table. Its source is "label", "property", a namespace, or the kind of a grant's holder.
 type owner struct{ name, source string }
 
-// ownersOf returns the owner that a table or its namespace names. If the user may see grants, it adds the holders of the level own.
+// ownersOf returns the owner that a table or its namespace names. If the user may see grants, it adds the holders of
+// grants with the level "own".
 func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) {
 	if name := t.Labels.Labels["owner"]; name != "" {
 		owners = append(owners, owner{name, "label"})

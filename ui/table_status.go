@@ -19,7 +19,7 @@ func (r *request) tableStatus(at place) (*management.TableStatus, error) {
 	return found.Status, nil
 }
 
-// completeTotals gives a table's current snapshot the totals that its writer has left out.
+// completeTotals fills in the totals that the writer omitted from the summary of a table's current snapshot.
 func completeTotals(t *client.Table, status *management.TableStatus) {
 	if t.CurrentSnapshot != nil {
 		t.CurrentSnapshot.Summary = t.CurrentSnapshot.CompleteSummary(status)

@@ -32,7 +32,7 @@ func grouped(n uint64) string {
 	return text
 }
 
-// shortened returns the first words of a long text. It cuts only a first word that is longer than usual names.
+// shortened truncates a text of more than 64 characters at a space. It cuts within a word only if the first word is too long.
 func shortened(text string) string {
 	runes := []rune(text)
 	if len(runes) <= 64 {

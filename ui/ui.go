@@ -240,8 +240,8 @@ func (c *console) render(w http.ResponseWriter, r *http.Request, status int, bod
 	}
 }
 
-// pageWriter keeps the text of a page until it is sent. It must not be an http.Flusher: templ would
-// flush half of a page after an error.
+// pageWriter buffers the text of a page until it is sent. It must not be an http.Flusher: templ would flush half of a
+// page after an error.
 type pageWriter struct {
 	bytes.Buffer
 	w      http.ResponseWriter

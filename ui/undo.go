@@ -56,7 +56,7 @@ func undoPrompt(at place, p *management.UndoPreview) string {
 	return fmt.Sprintf("Undo the changes to “%s” since %s?", titleOf(at), timeOf(p.Changes[0].Time))
 }
 
-// undoRemarks returns the remarks of a preview as one sentence. It is "" if there is nothing.
+// undoRemarks returns the remarks of a preview as one sentence. It is "" if there are no remarks.
 func undoRemarks(p *management.UndoPreview) string {
 	return strings.Join(p.Remarks(func(path []string) string { return client.Name(path).String() }), "; ")
 }

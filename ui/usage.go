@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// usagePath shows all warehouses if its address names none.
+	// usagePath is the path of the usage page. The page shows all warehouses unless the URL names one.
 	usagePath = catalogPath + "/usage"
-	// shownUsage is the number of rows in each list of that page.
+	// shownUsage is the number of rows in each list of the usage page.
 	shownUsage = "20"
-	// shownStacks is the number of bars in its chart.
+	// shownStacks is the number of bars in the usage page's chart.
 	shownStacks = 6
 )
 
@@ -56,7 +56,7 @@ func (r *request) usageAt(at place) (*management.Usage, error) {
 
 func (r *request) usageOrder() string { return cmp.Or(r.FormValue("sort"), management.UsageOrders[0]) }
 
-// usageSortLinks returns the heads of the lists. The API has one direction for each order.
+// usageSortLinks returns the sort link for each column header. The API sorts each column in one fixed direction.
 func (r *request) usageSortLinks() map[string]sortLink {
 	links := map[string]sortLink{}
 	for column, order := range map[string]string{
@@ -81,7 +81,7 @@ var usageParts = []struct{ label, class string }{
 // stackSegment is a part of a stacked bar. From and width are percentages.
 type stackSegment struct{ class, text, from, width string }
 
-// stackOf returns the parts that are not empty, for an axis that ends at top.
+// stackOf returns the non-empty segments of a stacked bar, scaled to an axis whose maximum is top.
 func stackOf(f *management.UsageFigures, top int64) (stack []stackSegment) {
 	from := 0.0
 	for i, bytes := range []int64{f.LiveBytes, f.HeldBytes, f.WaitingBytes, f.UnreferencedBytes} {
@@ -94,7 +94,7 @@ func stackOf(f *management.UsageFigures, top int64) (stack []stackSegment) {
 	return stack
 }
 
-// stackText returns a bar in words.
+// stackText describes a stacked bar as text.
 func stackText(f *management.UsageFigures) string {
 	var texts []string
 	for _, s := range stackOf(f, f.TotalBytes) {

@@ -17,7 +17,7 @@ import (
 
 const (
 	reclaimPath = usagePath + "/reclaim"
-	// reclaimDays is the age from which the form selects a table, as floeberg reclaim does.
+	// reclaimDays is the number of days after a drop from which the form preselects a table, as floeberg reclaim does.
 	reclaimDays = 30
 	// reclaimWord must be typed to confirm.
 	reclaimWord = "delete"
@@ -70,7 +70,8 @@ func (r *request) selectsForPurge(t *management.Reclaimable) bool {
 	return t.Exempt == "" && time.Duration(t.AgeSeconds)*time.Second >= reclaimDays*day
 }
 
-// purgeSelected reads the list again, because a table may have been restored or become exempt since the form was shown.
+// purgeSelected purges the selected tables. It reads the list again, because a table may have been restored or become
+// exempt since the form was shown.
 func (r *request) purgeSelected(namespace string) (purged int, problems []string, _ error) {
 	var selected []management.Reclaimable
 	for page, err := range client.List(r.Context(), r.api, management.OpListReclaimable.With(url.Values{"namespace": {namespace}})) {

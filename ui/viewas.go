@@ -28,7 +28,7 @@ func viewedAs(r *http.Request) url.Values {
 	return nil
 }
 
-// principals lists the keys as which the user can see the catalog.
+// principals lists the keys that the user can choose for "view as".
 func (c *console) principals(r *request) (templ.Component, error) {
 	if table := r.here(); len(table.name) > 0 { // older links ask who may read a table
 		return nil, redirect(accessLink(table, client.KindTable))
@@ -45,7 +45,7 @@ func (c *console) principals(r *request) (templ.Component, error) {
 }
 
 // viewAs starts or stops showing the catalog as another principal. The cookie grants no permissions, because the API
-// also checks those of the user's own key.
+// also checks the permissions of the user's own key.
 func (c *console) viewAs(r *request) (templ.Component, error) {
 	principal := url.Values{}
 	for _, name := range []string{"id", "name", "tenant", "type"} {
@@ -60,7 +60,7 @@ func (c *console) viewAs(r *request) (templ.Component, error) {
 	return nil, redirect(catalogPath)
 }
 
-// viewCookie returns the cookie that begins the view as a principal, or ends it if that has no id.
+// viewCookie returns the cookie that starts "view as" for a principal. If the principal has no id, the cookie ends "view as".
 func viewCookie(r *http.Request, principal url.Values) *http.Cookie {
 	cookie := newCookie(r, viewAsCookie, principal.Encode(), homePath)
 	if !principal.Has("id") {

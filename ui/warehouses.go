@@ -48,7 +48,7 @@ func (c *console) warehouses(r *request) (_ templ.Component, err error) {
 	return warehousesPage(r, list), err
 }
 
-// warehouse shows a warehouse, and changes it by the form below.
+// warehouse shows a warehouse's page, and handles the page's form for changing the warehouse.
 func (c *console) warehouse(r *request) (templ.Component, error) {
 	name, refusal := r.FormValue("name"), ""
 	if name == "" {
@@ -76,7 +76,7 @@ func (c *console) warehouse(r *request) (templ.Component, error) {
 
 func isLineEnd(c rune) bool { return c == '\n' || c == '\r' }
 
-// changeWarehouse carries out the form of a warehouse's page.
+// changeWarehouse applies the submitted form of a warehouse's page.
 func (r *request) changeWarehouse(name string) error {
 	allowed, readOnly, planning := strings.FieldsFunc(r.PostFormValue("allowed"), isLineEnd), r.PostFormValue("read_only") != "", r.PostFormValue("planning") != ""
 	delegation := management.Delegation(r.PostFormValue("delegation"))
@@ -104,7 +104,7 @@ func purgeDelayValue(w *management.Warehouse) string {
 	return w.PurgeDelayText()
 }
 
-// purgeDelay returns the seconds in that field.
+// purgeDelay parses the form field for the purge delay, and returns seconds.
 func (r *request) purgeDelay() (jsonbody.Integer, error) {
 	delay, err := timetext.ParseDuration(cmp.Or(strings.TrimSpace(r.PostFormValue("purge_delay")), "0s"))
 	if err != nil {
@@ -113,7 +113,7 @@ func (r *request) purgeDelay() (jsonbody.Integer, error) {
 	return jsonbody.Integer(delay / time.Second), nil
 }
 
-// newPurgeDelay returns the value of that field for a new warehouse.
+// newPurgeDelay returns the value of the purge delay field in the form for a new warehouse.
 func (r *request) newPurgeDelay() string {
 	if r.Method == http.MethodGet {
 		return timetext.FormatDuration(management.RecommendedPurgeDelay)
@@ -153,7 +153,8 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	}
 	if value("sts") != "" {
 		body.STSRole = value("sts_role")
-		// A role implies the address of the STS. Without an access key, the nodes' STS applies.
+		// Derive the STS endpoint only for an access key without a role. A role implies the endpoint, and a warehouse
+		// without an access key uses the nodes' STS.
 		if body.STSRole == "" && body.Credentials != nil {
 			if body.STSEndpoint = body.Endpoint; body.Endpoint == "" {
 				return newWarehousePage(r, "Vended credentials need an STS role on AWS, or the endpoint of another store. Enter one, or clear Vended credentials."), nil

@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// granted names the request's path as a namespace, until the handler has found the object.
+// granted returns the audit target of a grant or revocation. It records the path as a namespace, because only the
+// handler resolves the object's real kind.
 func granted(c *serve.Call) []serve.Target {
 	body, on := route.LenientBody[management.ChangeGrant](c), route.OnWarehouse(c)
 	if len(body.Path) > 0 {
@@ -31,7 +32,7 @@ func granted(c *serve.Call) []serve.Target {
 	return out
 }
 
-// writtenHolder returns the holder of a request for the audit log, before it is found.
+// writtenHolder converts the request's KIND:NAME text to an audit resource, without resolving the holder.
 func writtenHolder(text string) *audit.Resource {
 	kind, id, _ := strings.Cut(text, ":")
 	if kind == grant.KindKey && len(id) >= authn.MinKeyBytes && !authn.IsKeyID(id) {
@@ -97,7 +98,8 @@ func (a *API) changeGrant(
 	})
 }
 
-// readings returns the meanings of a path that have a kind, or all for "". There is at least one.
+// readings returns the objects that a path could name: a namespace, and a table or view. A non-empty kind selects one of
+// them. The result has at least one element.
 func (a *API) readings(ctx context.Context, c *serve.Call, read ledger.Read, path []string, kind, holder string) ([]grant.Reading, error) {
 	of, err := catalog.NamespaceObject, error(nil)
 	if kind != "" {
@@ -113,7 +115,8 @@ func (a *API) readings(ctx context.Context, c *serve.Call, read ledger.Read, pat
 	return slices.DeleteFunc(all, func(r grant.Reading) bool { return kind != "" && (r.Name == "") != (of == catalog.NamespaceObject) }), err
 }
 
-// chooseReading returns the object that a change means. One that the caller may not see counts as missing.
+// chooseReading selects the object that a grant or revocation applies to. It treats an object that the caller may not
+// see as missing.
 func chooseReading(ctx context.Context, c *serve.Call, readings []grant.Reading, revokes bool) (authz.Resource, error) {
 	var held, existing []authz.Resource
 	for _, r := range readings {
@@ -133,7 +136,7 @@ func chooseReading(ctx context.Context, c *serve.Call, readings []grant.Reading,
 			return found[0], serve.BadRequest("Nothing was changed: the name means both %s and %s; choose one with --kind", found[0], found[1])
 		}
 	}
-	// The kind of a hidden table or view must not show.
+	// The result must not reveal whether a hidden object is a table or a view.
 	return authz.GrantedOn(readings[0].GrantName("")), nil
 }
 

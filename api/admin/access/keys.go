@@ -148,7 +148,8 @@ func createdKey(c *serve.Call) []serve.Target {
 	return route.Target(audit.Resource{Kind: audit.KindKey, Name: c.NameInBody()})
 }
 
-// keyInPath records an id, or a name that is too short to be a secret: a client may send the key itself by mistake.
+// keyInPath returns the audit target for the key in the path. A client may send the secret by mistake, so the text is
+// recorded only if it is a key id, or too short to be a secret.
 func keyInPath(c *serve.Call) []serve.Target {
 	key := audit.Resource{Kind: audit.KindKey}
 	if text := c.Param("key"); authn.IsKeyID(text) {

@@ -28,7 +28,7 @@ func (a *API) updateKey(ctx context.Context, c *serve.Call, payload route.Body[m
 	return route.JSON(k.Index, management.UpdatedKey{Key: keyOf(&k.Key), Warnings: k.Warnings})
 }
 
-// auditGroups returns a key with its groups.
+// auditGroups returns the audit resource for a key, including the key's groups.
 func auditGroups(k *identity.Key) *audit.Resource {
 	r := auditKey(k)
 	r.Groups = k.Groups

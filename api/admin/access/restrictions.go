@@ -38,7 +38,8 @@ func isRestrictionType(text string) bool {
 	return text == management.TypeMask || text == management.TypeFilter
 }
 
-// restrictionTarget names the request's path as a namespace, until the handler has found the object.
+// restrictionTarget returns the audit target of a change to a mask or filter. It records the path as a namespace,
+// because only the handler resolves the object's real kind.
 func restrictionTarget(c *serve.Call) []serve.Target {
 	body := route.LenientBody[management.ChangeRestriction](c)
 	if len(body.Path) == 0 || !isRestrictionType(body.Type) {
@@ -102,7 +103,7 @@ func (a *API) changeRestriction(drops bool) route.Handler[management.ChangeRestr
 		if err != nil {
 			return nil, err
 		}
-		// The values of a filter are table data, which the audit log never has.
+		// The values of a filter are table data, which must never be written to the audit log.
 		column := res.Rule.Record.Column
 		c.Target().To = &audit.Resource{Kind: audit.KindColumn, Name: column, Rule: strings.TrimPrefix(res.Rule.Summary(false), column+" ")}
 		return restrictionReply(res)

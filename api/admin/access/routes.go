@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// API has the use cases that the handlers call. admin.Options describes them.
+// API holds the services that the handlers call. They are documented in admin.Options.
 type API struct {
 	Catalog    *catalog.Catalog
 	Keys       *identity.Keys

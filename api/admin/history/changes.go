@@ -31,7 +31,8 @@ func changesOf(changes []*catalog.Change) []management.Change {
 	return out
 }
 
-// dbtStepOf returns nil for a change that dbt would not make, such as the rename of another table to a temporary name.
+// dbtStepOf classifies a change as a step of a dbt build. It returns nil for a change that dbt would not make, such as
+// the rename of another table to a temporary name.
 func dbtStepOf(c *catalog.Change) *management.DbtStep {
 	if c.Kind == catalog.NamespaceObject || !slices.Contains([]string{"create", "commit", "replace", "rename", "drop"}, c.Verb) {
 		return nil
@@ -48,7 +49,7 @@ func dbtStepOf(c *catalog.Change) *management.DbtStep {
 	return nil
 }
 
-// withoutSuffix returns nil if the last name of a path lacks the suffix.
+// withoutSuffix removes a suffix from the last element of a path. It returns nil if that element lacks the suffix.
 func withoutSuffix(path catalog.Path, suffix string) catalog.Path {
 	last := len(path) - 1
 	name, found := strings.CutSuffix(path[last], suffix)

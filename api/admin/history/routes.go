@@ -11,11 +11,11 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// API has the use cases that the handlers call. admin.Options describes them.
+// API holds the services that the handlers call. They are documented in admin.Options.
 type API struct {
 	Catalog *catalog.Catalog
 	History Histories
-	// Lifted warns about the masks and filters that end if a table or view gets another name.
+	// Lifted returns warnings about the masks and filters that would stop applying to a table or view after a rename.
 	Lifted func(ctx context.Context, c *serve.Call, from, to authz.Resource, dropped bool) ([]string, error)
 }
 

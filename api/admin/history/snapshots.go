@@ -36,11 +36,13 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	return route.JSON(t.Index, out)
 }
 
-// newestSnapshots returns them oldest first. The metadata of a registered table may have any order. The clocks of writers
-// differ, so the time decides only between snapshots without a sequence number.
+// newestSnapshots returns a table's newest snapshots, at most limit, oldest first. A registered table may list its
+// snapshots in any order, so they are sorted by sequence number. Writers' clocks differ, so timestamps only order the
+// snapshots without a sequence number.
 func newestSnapshots(t *iceberg.Table, limit int) ([]*iceberg.Snapshot, error) {
 	last, err := newestAmong(t.LastSnapshots(limit), limit)
-	// Sequence numbers are unique. So if these have the highest possible ones, no other snapshot is newer.
+	// Sequence numbers are unique. So if the last listed snapshots have the highest possible numbers, no other snapshot
+	// is newer.
 	if err != nil || t.NumSnapshots() <= limit || last[0].SequenceNumber > max(t.LastSequenceNumber()-int64(limit), 0) {
 		return last, err
 	}

@@ -19,14 +19,13 @@ type Cluster interface {
 	// Status returns the state of the cluster and its members. It works without a
 	// leader.
 	Status(ctx context.Context) (*management.ClusterStatus, error)
-	// CatchUp waits until this node has everything that was acknowledged before the
-	// call.
+	// CatchUp waits until this node has applied every change that was acknowledged before the call.
 	CatchUp(ctx context.Context) error
-	// Join makes this node join the cluster at some gossip addresses.
+	// Join makes this node join the cluster through the given gossip addresses.
 	Join(ctx context.Context, addresses []string) error
 	// Leave removes this node from its cluster permanently.
 	Leave(ctx context.Context) error
-	// Transfer makes a voter the leader, or any voter if id is "".
+	// Transfer transfers leadership to the voter with the id, or to any voter if id is "".
 	Transfer(ctx context.Context, id string) error
 	// Remove removes a node from the cluster permanently.
 	Remove(ctx context.Context, id string) error
@@ -36,7 +35,7 @@ type Cluster interface {
 	Demote(ctx context.Context, id string) error
 	// FinishUpgrade makes an upgrade final, and returns the command version in use.
 	FinishUpgrade(ctx context.Context) (uint32, error)
-	// Keep makes a cluster that has met its successor take changes again.
+	// Keep makes a cluster that has detected a successor cluster accept changes again, and ignore that successor.
 	Keep(ctx context.Context) error
 	// Verify compares the states of all nodes. If deep is true, they also read their
 	// disks.
@@ -55,7 +54,7 @@ func (a *API) clusterStatus(ctx context.Context, _ *serve.Call, _ route.NoBody) 
 	if err != nil {
 		return nil, err
 	}
-	if s, err := a.History.Status(ctx, ledger.Read{Consistency: cluster.Local}); err == nil { // the status matters most if the state is unreadable
+	if s, err := a.History.Status(ctx, ledger.Read{Consistency: cluster.Local}); err == nil { // on error, still return the cluster's status
 		status.History = history.Extent(s)
 	}
 	return route.JSON(0, *status)
@@ -114,7 +113,7 @@ func (a *API) transfer(ctx context.Context, c *serve.Call, payload route.Body[ma
 	}
 	leader := to.To
 	if leader == "" {
-		// This node knows the new leader once it has heard from it.
+		// Wait until this node has heard from the new leader, so that the response names that leader.
 		if err := a.Cluster.CatchUp(ctx); err != nil {
 			return nil, err
 		}
@@ -157,7 +156,7 @@ func (a *API) activateCluster(ctx context.Context, c *serve.Call, _ route.NoBody
 	return route.JSON(index, done)
 }
 
-// onMember returns the handler for a change of the node in the path.
+// onMember returns a handler that applies a membership change to the node named in the URL path.
 func (a *API) onMember(result string, change func(context.Context, string) error) route.Handler[management.None, management.MembershipChange] {
 	return func(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.MembershipChange], error) {
 		id := c.Param("node")

@@ -12,7 +12,7 @@ import (
 type Timekeeping interface {
 	// Time compares the cluster's time with the clocks of the voters.
 	Time(ctx context.Context) (*management.ClusterTime, error)
-	// SetTime sets the cluster's time to these clocks, and repairs times in the future.
+	// SetTime sets the cluster's time from the voters' clocks, and repairs stored timestamps that lie in the future.
 	SetTime(ctx context.Context) (*management.TimeChange, error)
 }
 

@@ -25,8 +25,8 @@ type JoinTokens interface {
 	Revoke(ctx context.Context, change ledger.Change, id string) (uint64, error)
 }
 
-// guardJoinTokens requires the group admin, because a token yields all secrets. An action of its own would not be
-// enough: every existing policy that permits all actions would include it.
+// guardJoinTokens requires the group admin, because a join token gives access to all secrets. A separate policy action
+// would not be enough: every existing policy that permits all actions would include it.
 func guardJoinTokens[Request, Response any](a *API, handle route.Handler[Request, Response]) route.Handler[Request, Response] {
 	return func(ctx context.Context, c *serve.Call, payload route.Body[Request]) (*route.Reply[Response], error) {
 		switch {
@@ -43,7 +43,8 @@ func isClusterAdmin(c *serve.Call) bool {
 	return c.Principal.Tenant == "" && slices.Contains(c.Principal.Groups, authz.GroupAdmin)
 }
 
-// joinTokenInPath records only an id: a client may send the token itself by mistake.
+// joinTokenInPath returns the audit target for the token in the path. It records the text only if it is a token id,
+// because a client may send the secret token by mistake.
 func joinTokenInPath(c *serve.Call) []serve.Target {
 	return route.Target(audit.Resource{Kind: audit.KindJoinToken, ID: management.JoinTokenID.FindString(c.Param("token"))})
 }

@@ -19,9 +19,9 @@ type Keyring interface {
 	ListKeys(ctx context.Context) ([]management.NodeKeys, error)
 	// InstallKey adds a key to every node.
 	InstallKey(ctx context.Context, key string) ([]management.NodeKeys, error)
-	// UseKey makes every node encrypt with a key, given by its ID or in full.
+	// UseKey makes every node encrypt with a key. The argument is the key's ID or the key itself.
 	UseKey(ctx context.Context, key string) ([]management.NodeKeys, error)
-	// RemoveKey removes a key from every node, given by its ID or in full.
+	// RemoveKey removes a key from every node. The argument is the key's ID or the key itself.
 	RemoveKey(ctx context.Context, key string) ([]management.NodeKeys, error)
 }
 
@@ -49,7 +49,7 @@ func keyringReply(nodes []management.NodeKeys, err error) (*route.Reply[manageme
 	return route.JSON(0, management.KeyringState{Nodes: nodes})
 }
 
-// gossipKey records the id of a key, never the key. Other text may be a mistyped key.
+// gossipKey names a gossip key in the audit log by its id only. Unrecognized text is omitted, because it may be a mistyped key.
 func gossipKey(c *serve.Call) []serve.Target {
 	text, id := strings.TrimSpace(route.LenientBody[management.KeyringChange](c).Key), ""
 	if key, err := cluster.ParseGossipKey(text); err == nil {

@@ -12,8 +12,8 @@ import (
 
 // LogLevels shows and changes the log level of running nodes.
 type LogLevels interface {
-	// ApplyLogLevel applies a change and returns the level of each node that it is for. An empty
-	// change returns the levels of all nodes. It works without a leader.
+	// ApplyLogLevel applies a change and returns the level of each node that the change targets. An empty change returns
+	// the levels of all nodes. It works without a leader.
 	ApplyLogLevel(ctx context.Context, change management.LogLevelChange) ([]management.NodeLogLevel, error)
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/ops/restore"
 )
 
-// API has the use cases that the handlers call. admin.Options describes them.
+// API holds the services that the handlers call. They are documented in admin.Options.
 type API struct {
 	Cluster     Cluster
 	Tasks       Tasks

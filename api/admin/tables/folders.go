@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 )
 
-// listFolders may show the directories of partitions, whose names have values.
+// listFolders lists a table's directories. They can include partition directories, whose names reveal column values.
 func (a *API) listFolders(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Folders], error) {
 	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err

@@ -31,7 +31,8 @@ func labelled(ctx context.Context, c *serve.Call, action authz.Action) (authz.Re
 	return on, c.Authorize(ctx, action, on)
 }
 
-// managesName reports whether the caller may manage the labels of a vacant name, which a table or a view may get.
+// managesName reports whether the caller may manage the labels of an unused name. Either a table or a view could be
+// created under that name, so the caller needs the permission for both kinds.
 func managesName(ctx context.Context, c *serve.Call, name authz.Resource) bool {
 	table, view := name, name
 	table.Kind, view.Kind = authz.KindTable, authz.KindView

@@ -49,7 +49,7 @@ func (a *API) listOverviews(kind authz.Kind) route.Handler[management.None, mana
 				table := catalog.Identifier{Namespace: in.Namespace, Name: found.Name}
 				summaries = append(summaries, maintenance.SnapshotSummary{Table: table, ManifestList: found.ManifestList, Summary: entry.Counts})
 			}
-			if updated := time.UnixMilli(found.UpdatedMs).UTC(); updated.Year() >= 0 && updated.Year() <= 9999 { // JSON has no other years
+			if updated := time.UnixMilli(found.UpdatedMs).UTC(); updated.Year() >= 0 && updated.Year() <= 9999 { // JSON can't encode other years
 				entry.UpdatedAt = &updated
 			}
 			out.Entries = append(out.Entries, entry)

@@ -27,7 +27,7 @@ func registeredTable(c *serve.Call) []serve.Target {
 	return []serve.Target{{Object: c.AuditResource(tableNamed(c, c.NameInBody()))}}
 }
 
-// authorizedRegister returns the request for a register if the caller has all permissions for it.
+// authorizedRegister returns the request to register a table, if the caller has all required permissions.
 func authorizedRegister(ctx context.Context, c *serve.Call, name, file string, overwrite bool) (catalog.RegisterTable, error) {
 	if name == "" || file == "" {
 		return catalog.RegisterTable{}, serve.BadRequest("Invalid request: name and metadata_location are required")

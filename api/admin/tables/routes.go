@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
-// API has the use cases that the handlers call. admin.Options describes them.
+// API holds the services that the handlers call. They are documented in admin.Options.
 type API struct {
 	Catalog     *catalog.Catalog
 	Maintenance *maintenance.Schedule
@@ -25,7 +25,7 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpVerifyTable, a.verifyTable, serve.Route{Resource: route.OnTable, Store: true, Timeout: route.VerifyTimeout}),
 		route.Bind(management.OpRebuildTable, a.rebuildTable, serve.Route{Resource: route.OnTable}),
 		route.Bind(management.OpListFolders, a.listFolders, serve.Route{Resource: route.OnTable}),
-		// A commit can give the table the same directories, by a property.
+		// A commit can add the same directories by setting a table property, so this needs no stronger permission.
 		route.Bind(management.OpAddFolders, a.addFolders, serve.Route{Resource: route.OnTable, Needs: authz.OpUpdate}),
 		route.Bind(management.OpShowTableOrigin, a.showTableOrigin, serve.Route{Resource: route.OnTable, Store: true}),
 		route.Bind(management.OpShowViewOrigin, a.showViewOrigin, serve.Route{Resource: onView, Store: true}),

@@ -46,7 +46,7 @@ func (a *API) showWarehouse(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	return a.warehouseReply(ctx, wh, c.Sees(ctx, authz.ActionManageWarehouse, route.OnWarehouseNamed(wh.Name)))
 }
 
-// warehouseReply returns one warehouse, with what its clients get.
+// warehouseReply returns a reply that describes a warehouse, including how its clients get access to the store.
 func (a *API) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*route.Reply[management.Warehouse], error) {
 	out := warehouseOf(wh, manages)
 	access, note := a.Warehouses.ClientAccess(ctx, wh)

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// synonyms has the words that people try for each verb of the commands. Only status, remove,
-// revoke, apply and cancel also name commands, with meanings of their own.
+// synonyms maps each standard verb to the words that users may type instead. Of these words, only status, remove,
+// revoke, apply and cancel are also real commands, with different meanings.
 var synonyms = map[string][]string{
 	"list":   {"ls", "ll"},
 	"show":   {"get", "describe", "desc", "info", "inspect", "cat", "status"},
@@ -21,7 +21,7 @@ var synonyms = map[string][]string{
 	"drop":   {"delete", "del", "rm", "destroy", "remove", "revoke", "cancel"},
 }
 
-// otherNouns has the words for a group that are not its name or its regular plural.
+// otherNouns lists alternative words for command groups, besides a group's name and its regular plural.
 var otherNouns = map[string]string{
 	"policies": "policy", "node": "cluster", "member": "cluster", "ns": "namespace", "schema": "namespace", "database": "namespace", "catalog": "warehouse",
 }
@@ -36,7 +36,7 @@ var irregularCommands = map[string]string{
 	"namespace properties": "floeberg namespace show NAMESPACE, or floeberg namespace update NAMESPACE --property KEY=VALUE",
 }
 
-// misplacedCommands has the commands for words that are in another group, with NAME for their argument.
+// misplacedCommands maps commands that users try in the wrong group to the right ones. NAME stands for the argument.
 var misplacedCommands = map[string]string{
 	"undrop": "floeberg table undrop NAME; views and namespaces have the same command", "table undo": "floeberg undo NAME",
 	"view undo": "floeberg undo NAME", "namespace undo": "floeberg undo NAME", "history undo": "floeberg undo NAME",
@@ -67,7 +67,7 @@ func withRightCommand(cmd *cobra.Command, err error) error {
 	return cli.Usagef("there is no such command; use: %s", right)
 }
 
-// rightCommand returns the command for words of which the first ones were tried as a command, or "".
+// rightCommand returns the command to suggest, or "". The user typed words[:tried] as the command, and the rest as arguments.
 func rightCommand(group *cobra.Command, words []string, tried int) string {
 	right, known := misplacedCommands[strings.Join(words[:tried], " ")]
 	if !known {
