@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestAppendsAtOnce appends to one table with many writers of Spark and PyIceberg at once, and compacts
-// it meanwhile. The writers ask for rebases, so none of them needs a retry.
+// TestAppendsAtOnce appends to one table with many writers of Spark and PyIceberg at once, and compacts it meanwhile. The
+// writers ask the catalog to rebase their appends, so none of them needs a retry.
 func TestAppendsAtOnce(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)
@@ -22,7 +22,8 @@ func TestAppendsAtOnce(t *testing.T) {
 	c.AllServed(t, rotation)
 }
 
-// TestLateInsertsOfDuckDB commits inserts after those of another connection, with and without the header.
+// TestLateInsertsOfDuckDB commits inserts after another connection has committed to the same table, with and without the
+// Floeberg-Rebase-Appends header.
 func TestLateInsertsOfDuckDB(t *testing.T) {
 	t.Parallel()
 	python := tool(t, "python.sh", "duckdb/requirements.txt")

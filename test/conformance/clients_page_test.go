@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestClientsPage pastes the examples of docs/clients.md with a writer's key, for a node with its own CA and MinIO.
+// TestClientsPage runs the examples of docs/clients.md with a writer's key, against a node with its own CA and MinIO.
 func TestClientsPage(t *testing.T) {
 	t.Parallel()
 	pyiceberg, duckdb := environment(t, "pyiceberg"), environment(t, "duckdb")
@@ -94,7 +94,7 @@ type shell struct {
 	env []string
 }
 
-// newShell returns a shell with floeberg, an address and the admin's key.
+// newShell returns a shell that can run floeberg against the given address, with the admin's key.
 func newShell(t *testing.T, url string) shell {
 	t.Helper()
 	binary, err := cluster.Binary()

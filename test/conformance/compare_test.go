@@ -21,7 +21,7 @@ type step struct {
 	got  any
 }
 
-// UnmarshalJSON parses a list of the name and the result.
+// UnmarshalJSON parses a JSON array with the step's name and its result.
 func (s *step) UnmarshalJSON(raw []byte) error {
 	pair := []any{&s.name, &s.got}
 	if err := json.Unmarshal(raw, &pair); err != nil {
@@ -78,8 +78,8 @@ func readSteps(t *testing.T, file string) map[string][]step {
 	return steps
 }
 
-// compare fails the test for each step that differs and is not listed, and for each listed step
-// that does not differ any more.
+// compare fails the test if a step's result differs from the reference server's, unless that difference is listed as
+// expected. It also fails for a listed difference that no longer occurs.
 func compare(t *testing.T, reference, floeberg []step, listed map[string]difference) {
 	t.Helper()
 	expected := byName(t, reference)

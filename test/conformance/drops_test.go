@@ -79,7 +79,7 @@ func (s dropSite) awaitPurges(t *testing.T, ns string) {
 			}
 		}
 		for _, task := range tasks {
-			// A purge that has kept files for another table leaves a second task, which waits.
+			// If a purge skips files that another table uses, it leaves a second task, which remains pending.
 			if !done[task.Namespace[0]+"."+task.Name] {
 				return fmt.Errorf("a task is not done: %+v", task)
 			}
@@ -180,7 +180,7 @@ func TestSparkTakesFiles(t *testing.T) {
 					do("CREATE TABLE floeberg.~" + table + " (v string) USING iceberg")
 					do("CALL floeberg.system.add_files('~" + table + "', '" + parquet + "')")
 				}
-				// rows has the value that each source or remaining table must still have.
+				// rows maps each source table and each remaining table to the value that it must still contain.
 				rows := map[string]string{}
 
 				rows[source("migrated")] = "source"
@@ -205,7 +205,7 @@ func TestSparkTakesFiles(t *testing.T) {
 					switch {
 					case how == "plain":
 						do("DROP TABLE floeberg.~" + table)
-					case table == "snapshot": // Spark refuses to purge it, but other clients don't.
+					case table == "snapshot": // Spark refuses to purge this table, but other clients would purge it.
 						s.run(t, "table drop --purge --yes "+ns+"."+prefix+table)
 					default:
 						do("DROP TABLE floeberg.~" + table + " PURGE")

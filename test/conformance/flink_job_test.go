@@ -22,12 +22,12 @@ type flink struct {
 	catalogs []string
 
 	random *rand.Rand
-	// events has all events, and latest the last one of each id that is not deleted.
+	// events lists all events. latest holds the last event of each id that is not deleted.
 	events []string
 	latest map[int]string
 }
 
-// flinkCatalog returns the statement of floeberg connect, as Flink's SQL client sends it.
+// flinkCatalog returns the statement that floeberg connect prints for Flink, as Flink's SQL client sends it.
 func flinkCatalog(t *testing.T, url string) string {
 	t.Helper()
 	return strings.TrimSuffix(snippet(t, "Flink", url, cluster.Key), ";\n")
@@ -52,13 +52,13 @@ func startFlink(t *testing.T, c *cluster.Cluster, catalogs ...string) *flink {
 	return f
 }
 
-// batch runs statements, and returns the first column of the last one.
+// batch runs statements, and returns the first column of the last statement's result.
 func (f *flink) batch(t *testing.T, statements ...string) []string {
 	t.Helper()
 	return f.ask(t, slices.Concat([]string{"batch"}, f.catalogs, statements))
 }
 
-// start starts the job, from a checkpoint unless that is "".
+// start starts the job. If a checkpoint is given, the job resumes from it.
 func (f *flink) start(t *testing.T, checkpoint string, inserts ...string) {
 	t.Helper()
 	f.ask(t, slices.Concat([]string{"start", checkpoint}, f.catalogs, inserts))
@@ -84,14 +84,15 @@ func (u upsertTable) insert() string {
 	return "INSERT INTO floeberg.streams." + u.name + " SELECT id, MOD(id, 2), v FROM changes"
 }
 
-// load emits an event for each of the first ids.
+// load emits one event for each id from 0 to ids-1.
 func (f *flink) load(t *testing.T, ids int) {
 	t.Helper()
 	f.emit(t, ids, func(i int) (int, bool) { return i, false })
 }
 
-// change emits drawn events for the first ids. A tenth of them are deletes. A fifth are for ten ids, which so change
-// twice in a checkpoint: Flink then writes position deletes or deletion vectors beside its equality deletes.
+// change emits random events for ids below the given limit. A tenth of them are deletes. A fifth target the same ten ids,
+// so that these ids change repeatedly within a checkpoint: Flink then writes position deletes or deletion vectors beside
+// its equality deletes.
 func (f *flink) change(t *testing.T, events, ids int) {
 	t.Helper()
 	f.emit(t, events, func(i int) (int, bool) {

@@ -13,7 +13,7 @@ import (
 )
 
 // TestFlink runs a job that appends, upserts, and copies a table by a streaming read, while the catalog maintains the
-// tables. The job must not fail, and Flink and DuckDB must read the rows of the model.
+// tables. The job must not fail, and Flink and DuckDB must read the rows that the model predicts.
 func TestFlink(t *testing.T) {
 	t.Parallel()
 	c := withGzip(t, cluster.Start(t, onMinIO(t, 1)))

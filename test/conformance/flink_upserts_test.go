@@ -14,10 +14,11 @@ import (
 
 const (
 	checkpointsPerMinute = 30
-	// backlog limits a table's files and snapshots: at least once a minute, it must have no more than this many
-	// checkpoints produce.
+	// backlog limits a table's files and snapshots: at least once a minute, their counts must drop to at most the amount
+	// that this many checkpoints produce.
 	backlog = 20
-	// killPause is the time before a leader is killed, and before it returns. Another node can so take over its tasks between two kills.
+	// killPause is the time before a leader is killed, and before it is restarted. It lets another node take over the
+	// leader's tasks between two kills.
 	killPause = 25 * time.Second
 )
 
@@ -31,7 +32,7 @@ func TestFlinkUpserts(t *testing.T) {
 	url := balance(t, c).URL
 	f := startFlink(t, c, flinkCatalog(t, url))
 
-	// The first load fills files of the target size, which a few changes don't make worth rewriting.
+	// The initial load writes files of the target size. A few changes are not enough to make compaction rewrite them.
 	const properties, ids = "'history.expire.max-snapshot-age-ms' = '10000', 'write.target-file-size-bytes' = '65536'", 100_000
 	tables := []upsertTable{{"v2", 2, false}, {"v2_partitioned", 2, true}, {"v3", 3, false}, {"v3_partitioned", 3, true}}
 	var names, creates, inserts []string
@@ -84,8 +85,8 @@ func TestFlinkUpserts(t *testing.T) {
 	}
 }
 
-// restoreCatalog ends a cluster after a backup, and returns a new one that is restored from it. The writers must have
-// stopped: a restored catalog lacks later commits, and Flink does not write their rows again.
+// restoreCatalog backs up a cluster, stops it, and returns a new cluster that is restored from the backup. The writers
+// must have stopped: a restored catalog lacks later commits, and Flink does not write their rows again.
 func restoreCatalog(t *testing.T, old *cluster.Cluster, options cluster.Options) *cluster.Cluster {
 	t.Helper()
 	mustCommand(t, old, "maintenance", "pause")
@@ -106,7 +107,7 @@ func restoreCatalog(t *testing.T, old *cluster.Cluster, options cluster.Options)
 	return c
 }
 
-// levels has the counts of a table after each checkpoint.
+// levels records the file and snapshot counts of a table after each checkpoint.
 type levels struct{ dataFiles, deleteFiles, snapshots []int }
 
 func (l *levels) add(s streamTable) {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/authz/cedar"
 )
 
-// The levels of grantsModel.
+// The access levels of grantsModel.
 const (
 	mayRead = iota + 1
 	mayWrite
@@ -19,7 +19,8 @@ const (
 
 var grantLevels = []string{"", "read", "write", "own"}
 
-// heldGrant is a level on a name with dots; "" is the warehouse. The names of namespaces and of tables differ.
+// heldGrant gives a holder an access level on a dotted name; "" is the warehouse. In this test, a namespace and a table
+// never share a name.
 type heldGrant struct {
 	holder, name string
 	level        int
@@ -34,18 +35,19 @@ type groupRule struct {
 // heldRestriction is a mask or a filter. All tables and views have the column data, and none has the column absent.
 type heldRestriction struct {
 	id, kind, name, column string
-	// holder is the only restricted one, or with except the only exempt one.
+	// The restriction applies only to holder. If except is set, it applies to everyone but holder.
 	holder string
 	except bool
 }
 
-// grantsModel says what principals may do. A principal is the list of its holders.
+// grantsModel predicts the permissions of principals. It represents a principal as the list of grant holders that apply to
+// it.
 type grantsModel struct {
 	grants []heldGrant
 	rules  []groupRule
-	// restrictions have no part in level and finds: they never give access.
+	// restrictions never give access, so the methods level and finds ignore them.
 	restrictions []heldRestriction
-	// entries has "tables" or "views" for each name.
+	// entries maps each name to its kind, "tables" or "views".
 	entries map[string]string
 }
 
@@ -79,14 +81,15 @@ func (m *grantsModel) level(holders []string, name string) (level int) {
 	return level
 }
 
-// restricting returns the restrictions that a principal has on a table or view.
+// restricting returns the restrictions that apply to a principal for a table or view.
 func (m *grantsModel) restricting(holders []string, name string) []heldRestriction {
 	return slices.DeleteFunc(slices.Clone(m.restrictions), func(r heldRestriction) bool {
 		return r.column == "absent" || !isWithin(name, r.name) || slices.Contains(holders, r.holder) == r.except
 	})
 }
 
-// lifts reports whether a rename takes a table or view away from a restriction or a forbid. Equal restrictions have the same id.
+// lifts reports whether a rename moves a table or view out of the scope of a restriction or a forbid policy. Equal
+// restrictions have the same id.
 func (m *grantsModel) lifts(from, to string) bool {
 	unforbids := func(r groupRule) bool {
 		return r.forbid && isWithin(from, r.namespace) && !m.hasRule([]string{r.group}, to, true)

@@ -26,8 +26,9 @@ import (
 
 var grantedNamespaces = []string{"a", "a.b", "a.b.c", "a.bb", "d"}
 
-// TestRandomGrants makes random grants, revocations, policies, masks, filters, renames and drops, on random nodes and by random principals.
-// Right after each, every principal must list, load and get credentials for exactly what the model says, on every node.
+// TestRandomGrants makes random grants, revocations, policies, masks, filters, renames and drops, on random nodes and by
+// random principals. After each change, every node must let every principal list, load and get credentials exactly as the
+// model predicts.
 func TestRandomGrants(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("GRANTS_SEED"), "1"), 10, 64)
@@ -76,9 +77,10 @@ type grantsRun struct {
 	store      *minioserver.Server
 	model      grantsModel
 	principals []grantee
-	// steps is the log for a failure.
+	// steps logs the steps so far, for the failure message.
 	steps []string
-	// writes says for the id of temporary credentials and a table's folder whether the store accepts a write.
+	// writes records whether the store accepts a write, keyed by the id of the temporary credentials and the table's
+	// folder.
 	writes map[string]bool
 	counts map[string]int
 }
@@ -144,7 +146,7 @@ func (r *grantsRun) may(p grantee, level int, name string) bool {
 	return p.holders == nil || r.model.level(p.holders, name) >= level
 }
 
-// operates reports whether a principal may drop all restrictions that it has on an entry.
+// operates reports whether a principal may drop all restrictions that apply to it for a table or view.
 func (r *grantsRun) operates(p grantee, name string) bool {
 	return !slices.ContainsFunc(r.model.restricting(p.holders, name), func(one heldRestriction) bool { return !r.may(p, mayOwn, one.name) })
 }
@@ -187,7 +189,7 @@ func viewVersion(schemaID int) client.Object {
 	}
 }
 
-// addRows gives a table a snapshot with a count and a partition value, if the admin has no restriction on it.
+// addRows gives a table a snapshot with a row count and a partition value, unless the admin is restricted on that table.
 func (r *grantsRun) addRows(name string) {
 	snapshot := client.Object{
 		"snapshot-id": 1, "sequence-number": 1, "timestamp-ms": time.Now().UnixMilli(),
@@ -204,7 +206,8 @@ func (r *grantsRun) addRows(name string) {
 
 const rowCount = "987654321987"
 
-// checkOutline checks that a restricted reader learns of a table, but gets no value, file or credential, and under a filter no count.
+// checkOutline checks that a restricted reader can see that a table exists, but receives no data value, file or
+// credential. Under a row filter, the reader must not receive counts either.
 func (r *grantsRun) checkOutline(p grantee, node int, name string) {
 	hidden := []string{"SECRET", ".avro", "metadata.json", "s3.access-key-id"}
 	if slices.ContainsFunc(r.model.restricting(p.holders, name), func(one heldRestriction) bool { return one.kind == "filter" }) {
@@ -313,7 +316,7 @@ func (r *grantsRun) rename(p grantee, from, to string) {
 	}
 }
 
-// check compares all that a principal gets from a node with the model, in a random order.
+// check compares a node's responses to a principal with the model's predictions, in a random order.
 func (r *grantsRun) check(p grantee, node int) {
 	checks := []func(){func() { r.ask(p, node, r.model.finds(p.holders, ""), "GET", "/v1/config?warehouse=default", nil, nil) }}
 	for _, place := range append([]string{""}, grantedNamespaces...) {
@@ -392,7 +395,8 @@ func (r *grantsRun) checkLoad(p grantee, node int, name string) {
 	r.counts[map[bool]string{false: "credentials to read", true: "credentials to write"}[writes]]++
 }
 
-// tryCredentials reports whether temporary credentials can write to a table's folder. They must read there, and list nothing else.
+// tryCredentials reports whether temporary credentials can write to a table's folder. It also checks that they can read
+// that folder, and can't list any other.
 func (r *grantsRun) tryCredentials(config map[string]string, folder, file string) bool {
 	id, ctx := config["s3.access-key-id"], r.t.Context()
 	if writes, tried := r.writes[id+folder]; tried {

@@ -25,7 +25,7 @@ type textColumn struct {
 
 func (c textColumn) firstName() string { return strings.TrimRight(c.Name, renamedSuffix) }
 
-// observation is a table or view as the analyst gets it.
+// observation is a table or view as the analyst sees it.
 type observation struct {
 	uuid    string
 	columns []textColumn
@@ -33,14 +33,15 @@ type observation struct {
 	hidden map[string]bool
 }
 
-// columnID identifies a column across the renames of its table and of itself.
+// columnID identifies a column, even after the column or its table is renamed.
 type columnID struct{ uuid, firstName string }
 
-// checkAccess reads all tables and views. The guest may load only the names that the admin has shared. The analyst may not read
-// a column that was hidden under the same name, in the same table, or in the model of a temporary name.
+// checkAccess reads all tables and views. The guest may load only the names that the admin has shared. The analyst may not
+// read a column that was hidden earlier, either under the same table name or in the same table. For a temporary name of
+// dbt, the columns that are hidden in its dbt model must be hidden too.
 func (w *writerRound) checkAccess() {
 	w.listEntries()
-	for _, name := range slices.Sorted(maps.Keys(w.model.entries)) { // A model comes before its temporary names.
+	for _, name := range slices.Sorted(maps.Keys(w.model.entries)) { // A dbt model sorts before its temporary names.
 		model := state.DbtModel(name)
 		isShared := name == w.public || model == w.public || isWithin(name, w.guestGrant)
 		if !isShared && w.send(w.guest, client.Get(w.pathOfEntry(name))).Status == http.StatusOK {
@@ -57,7 +58,7 @@ func (w *writerRound) checkAccess() {
 				w.fatalf("the analyst reads %s of %s; hidden by the name: %t, in the table: %t", column.Name, name, before.hidden[column.Name], w.hidden[id])
 			}
 			w.hidden[id] = wasHidden
-			if model == "" { // A temporary name may hide all columns because of one.
+			if model == "" { // Under a temporary name, one hidden column may cause all columns to be hidden.
 				w.hidden[id] = now.hidden[column.Name]
 			}
 		}
@@ -138,7 +139,7 @@ type readRestrictions struct {
 	Masks []fieldMask `json:"required-column-projections"`
 }
 
-// masksOf returns the analyst's masks. Loading a view returns none, so those of a view are from policy explain.
+// masksOf returns the analyst's masks. Loading a view returns no masks, so a view's masks are taken from "policy explain".
 func (w *writerRound) masksOf(name string) (masks []fieldMask, allowed bool) {
 	load := client.Request{Method: "GET", Path: w.pathOfEntry(name), Header: http.Header{serve.CapabilitiesHeader: {"read-restrictions"}}}
 	res := w.send(w.analyst, load)

@@ -48,17 +48,18 @@ const managedWarehouse = "/management/v1/warehouses/default"
 
 var analystGroups = []string{"reader", "analysts"}
 
-// writerRound has two namespaces below top.
+// writerRound is one round of the test. It uses two namespaces below the namespace top.
 type writerRound struct {
 	*grantsRun
 	writer, analyst, guest grantee
 	top                    string
-	// The guest has a grant on one name, and may read another one if a policy permits its label public.
+	// guestGrant is the name on which the guest has a grant. public is the name with the label "public", which the guest
+	// may read if a policy permits that label.
 	guestGrant, public string
-	// byName has the last table or view of each name, also of a vacant one.
+	// byName holds the last table or view observed under each name, even if the name is now unused.
 	byName map[string]observation
 	hidden map[columnID]bool
-	// protected has the names to which the admin gave that label.
+	// protected is the set of names that the admin has labelled "protected".
 	protected map[string]bool
 	dropped   []management.Undrop
 	revisions []uint64
@@ -75,7 +76,7 @@ func (w *writerRound) asAdmin(method, path string, body any) {
 	w.change(grantsAdmin, true, "admin's change", method, path, body)
 }
 
-// prepare gives all the access that the round has. Later, the admin only restricts it.
+// prepare grants all access for the round. Afterwards, the admin only adds restrictions.
 func (w *writerRound) prepare() {
 	for _, name := range append([]string{w.top}, w.namespaces()...) {
 		w.asAdmin("POST", "/v1/default/namespaces", client.Object{"namespace": levelsOf(name)})
@@ -228,7 +229,8 @@ func (w *writerRound) rename(from, to string) bool {
 	return w.try("rename", "POST", "/v1/default/"+w.model.entries[from]+"/rename", renameBody(from, to))
 }
 
-// swap rebuilds a name through two others, and stops at the first refusal.
+// swap replaces a table or view: it creates staging, renames name to backup and staging to name, and drops backup. It
+// stops at the first refusal.
 func (w *writerRound) swap(name, kind, staging, backup string) {
 	done := w.create(staging, kind, w.byName[name].columns) && w.rename(name, backup) && w.rename(staging, name) && w.drop(backup)
 	if done {
@@ -236,7 +238,7 @@ func (w *writerRound) swap(name, kind, staging, backup string) {
 	}
 }
 
-// alter reorders the columns of a view, or renames one of a table.
+// alter reorders the columns of a view, or renames a column of a table.
 func (w *writerRound) alter(name string) {
 	columns := slices.Clone(w.byName[name].columns)
 	updates := []client.Object{{"action": "set-current-schema", "schema-id": -1}}

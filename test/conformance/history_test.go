@@ -13,7 +13,7 @@ import (
 // DuckDB, PyIceberg and Spark. Then Spark changes tables with random statements. A read at each point in time, and an
 // undo to it, must yield the rows that the table had then.
 //
-// HISTORY_ROUNDS=30 makes more statements and undos. HISTORY_SEED draws others.
+// HISTORY_ROUNDS=30 makes more statements and undos. HISTORY_SEED selects another random sequence.
 func TestHistory(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)

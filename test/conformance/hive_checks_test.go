@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// These are in the errors of metastores for the drop of a fenced table.
+// These are substrings of the errors that metastores return for dropping a fenced table.
 const (
 	guardedByKey  = "Exception thrown flushing changes"
 	guardedByView = "materialized views [moved_to_floeberg."
@@ -62,7 +62,7 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 	}
 	guard(c, names...)
 	s.keepsFiles(t, func() {
-		if version == "2" { // It drops the entry, but not its directory.
+		if version == "2" { // Hive 2 drops the entry, but not its directory.
 			s.do(t, "call", "drop_table", "kinds", "managed", true)
 			names, before = names[1:], before[1:]
 			return
@@ -74,7 +74,7 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 			s.keepsDatabase(t, "kinds", deleteData)
 		}
 	})
-	if version == "3" { // It opens the store of each new location.
+	if version == "3" { // Hive 3 opens the store of each new location.
 		err := c.SetReturn(t.Context(), "kinds", "plain", "unknown://lake/plain/metadata/1.metadata.json", "unknown://lake/plain")
 		if err == nil || !strings.Contains(err.Error(), "configure the metastore") {
 			t.Errorf("a return into an unknown store: %v", err)

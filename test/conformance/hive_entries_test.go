@@ -22,7 +22,8 @@ func TestHiveWithoutLocks(t *testing.T) {
 	}
 }
 
-// TestHiveWithoutDirectSQL fences tables in a metastore that fails each change with an expected pointer.
+// TestHiveWithoutDirectSQL fences tables in a metastore that fails every update that is conditional on the table's
+// metadata location.
 func TestHiveWithoutDirectSQL(t *testing.T) {
 	t.Parallel()
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "4"), JavaFlags: append(javaFlags(), "-Dmetastore.try.direct.sql=false")}, 1)

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// TestHiveWithListeners moves the tables of metastores with a plugin that checks requests.
+// TestHiveWithListeners migrates tables from metastores with a plugin that checks requests.
 func TestHiveWithListeners(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2", "3", "4"} {

@@ -34,7 +34,7 @@ func TestHiveWithManyTables(t *testing.T) {
 		peaks[tables] = s.measure(t, fmt.Sprintf("%d registered", tables), "--namespace", database)
 	}
 	s.measure(t, "1000 fenced", "--namespace", "d1000", "--fence")
-	// The report has a line for each table.
+	// Memory may grow a little with each table, because the report has a line for each table.
 	if perTable := (peaks[10000] - peaks[1000]) / 9000; perTable > 4<<10 {
 		t.Errorf("each table adds %d bytes to the memory of the command", perTable)
 	}

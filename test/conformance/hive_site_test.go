@@ -169,7 +169,7 @@ func (s *hiveSite) bucket(t testing.TB) *minio.Client {
 	return client
 }
 
-// keepsFiles runs f, which must delete no file and no directory.
+// keepsFiles runs f, and checks that it deletes no file and no directory.
 func (s *hiveSite) keepsFiles(t *testing.T, f func()) {
 	t.Helper()
 	list := func() map[string]bool {

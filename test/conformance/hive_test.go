@@ -11,10 +11,10 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// movedAway is in the errors of clients for a fenced table.
+// movedAway is a substring of the error that clients get for a fenced table.
 const movedAway = "moved to floeberg at http://"
 
-// TestHive moves the tables of a real metastore while their writers go on.
+// TestHive migrates the tables of a real metastore while their writers continue to write.
 func TestHive(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2", "3", "4"} {
@@ -44,7 +44,7 @@ func (s *hiveSite) checkMove(t *testing.T, version string) {
 		s.do(t, "sql", "SELECT * FROM old.sales.cached")
 		s.do(t, "prepare_commit", "old.sales.quiet")
 	}
-	if version == "2" { // Hive 3.1.3 can't compare the pointer for a writer without locks
+	if version == "2" { // Hive 3.1.3 lacks the conditional update that a writer without locks needs
 		writers["sales.unlocked"] = "Spark"
 		s.do(t, "sql", "CREATE TABLE old.sales.unlocked (id bigint) TBLPROPERTIES ('engine.hive.lock-enabled' = 'false')")
 	}
@@ -98,7 +98,8 @@ func (s *hiveSite) checkMove(t *testing.T, version string) {
 	s.do(t, "drop", "sales.added")
 }
 
-// checkWriter stops a writer, and returns the rows of its table in a catalog. They must have each acknowledged commit.
+// checkWriter stops a writer, and returns the rows of its table in a catalog. The rows must include every acknowledged
+// commit.
 func (s *hiveSite) checkWriter(t *testing.T, catalog, name string) []string {
 	t.Helper()
 	result := s.do(t, "stop_writer", name)

@@ -30,7 +30,8 @@ func TestHiveWithTrino(t *testing.T) {
 	run("old", "CREATE SCHEMA sales")
 	run("old", "CREATE TABLE orders AS SELECT 1 AS id, 'Fram' AS ship, DECIMAL '1.50' AS price, TIMESTAMP '2024-01-02 03:04:05.678901' AS seen")
 	run("old", "INSERT INTO orders SELECT 2, 'Maud', price, seen FROM orders")
-	// A view keeps the name of its session's catalog. Users give that name to the new catalog; here, both exist at once.
+	// A view stores the catalog name of the session that created it. Users give that name to the new catalog; here, both
+	// catalogs exist at once.
 	s.runImport(t, 0)
 	run("lake", "CREATE VIEW old.sales.first COMMENT 'The first one' AS SELECT id, ship, price, seen, 'x' AS mark, ARRAY[id] AS ids FROM sales.orders WHERE id = 1")
 	run("old", "CREATE MATERIALIZED VIEW totals AS SELECT sum(price) AS total FROM orders")
@@ -52,7 +53,7 @@ func TestHiveWithTrino(t *testing.T) {
 			}
 		}
 	})
-	if _, err := trino.query("ann", "DROP SCHEMA old.sales CASCADE"); err == nil { // it may drop the materialized view, with its files
+	if _, err := trino.query("ann", "DROP SCHEMA old.sales CASCADE"); err == nil { // this may drop the materialized view and its files
 		t.Error("DROP SCHEMA CASCADE has succeeded")
 	}
 	expectRows(t, "the folders that the metastore has deleted", s.metastore.Deleted(t), nil)

@@ -87,7 +87,7 @@ func TestImport(t *testing.T) {
 	}
 
 	for range 2 {
-		address, closed := newGate(t, ref.URL, count+count/3) // the first pass loads each table too
+		address, closed := newGate(t, ref.URL, count+count/3) // the import's first pass also loads each table
 		cmd, _ := command(address)
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)

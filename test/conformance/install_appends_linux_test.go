@@ -46,7 +46,7 @@ type appendResult struct {
 	err  error
 }
 
-// newAppendJobs takes writers whose tables have some rows already.
+// newAppendJobs creates a job for each writer. rows lists the rows that each writer's table already contains.
 func newAppendJobs(t *testing.T, writers map[string]appender, rows []string) *appendJobs {
 	all := &appendJobs{t: t, report: "| fault | client | appends | failures | slowest append |\n| --- | --- | --- | --- | --- |\n"}
 	for _, engine := range slices.Sorted(maps.Keys(writers)) {

@@ -16,7 +16,7 @@ import (
 
 var siteDir = flag.String("site", "", "TestInstall only starts empty machines, and creates this directory with scripts that enter them")
 
-// serveByHand leaves the site to a person, as test/README.md describes.
+// serveByHand leaves the installation running for manual testing, as test/README.md describes.
 func (s *installation) serveByHand(dir string) {
 	s.t.Helper()
 	s.check(os.Mkdir(dir, 0o700))
@@ -32,7 +32,7 @@ func (s *installation) serveByHand(dir string) {
 		s.uploadInput(s.machines[host])
 		script(s.machines[host].Name, s.machines[host].Shell().Args)
 	}
-	// The script goes with the machine, because another process may get its id.
+	// Delete a machine's script at power-off: it contains a process id, which another process may reuse.
 	powerOff := func(host int) {
 		if m := s.machines[host]; m != nil {
 			s.check(os.RemoveAll(filepath.Join(dir, m.Name)))

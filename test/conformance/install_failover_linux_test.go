@@ -97,8 +97,8 @@ func (s *installation) restartNodesDuringQueries(trino trinoClient) {
 	}
 }
 
-// checkKeptConnections cuts off a node to which HAProxy has an open connection. A request on it gets no response and no
-// reset, and must go to another node.
+// checkKeptConnections cuts off a node to which HAProxy has an open connection. A request on that connection gets no
+// response and no reset, and must be retried on another node.
 func (s *installation) checkKeptConnections() {
 	s.t.Helper()
 	c, other := s.client(), (s.awaitHolder(nobody)+1)%len(s.machines)
@@ -115,8 +115,8 @@ func (s *installation) checkKeptConnections() {
 	s.awaitNodes()
 }
 
-// commitMeanwhile keeps requests without an Idempotency-Key in progress. The returned function stops them, and checks
-// that no commit was lost or made twice.
+// commitMeanwhile continuously sends commits without an Idempotency-Key. The returned function stops them, and checks that
+// no commit was lost or made twice.
 func (s *installation) commitMeanwhile() (check func()) {
 	s.t.Helper()
 	c := s.client()

@@ -72,8 +72,8 @@ func javaCannotRetry(err error) bool {
 	})
 }
 
-// keepOff cuts the power of a machine until all jobs append again. The network goes first, because the kernel would close
-// the connections of killed processes.
+// keepOff cuts the power of a machine until all jobs append again. It disconnects the network first, because the kernel
+// would otherwise close the connections of killed processes.
 func (s *installation) keepOff(host int, jobs *appendJobs) {
 	s.t.Helper()
 	s.network.Isolate(host)
@@ -117,7 +117,7 @@ func (s *installation) role(host int) string {
 	return role
 }
 
-// awaitReadyStatus waits until a node responds to HAProxy's check with a status.
+// awaitReadyStatus waits until a node responds to HAProxy's check with the given status.
 func (s *installation) awaitReadyStatus(host int, want string) {
 	s.t.Helper()
 	s.poll("/ready to return "+want, func() error {

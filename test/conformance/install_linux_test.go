@@ -24,8 +24,8 @@ const (
 
 var apiKey = regexp.MustCompile(`fb_[\w-]{16,}`)
 
-// TestInstall follows the manual from three empty machines to a cluster, replaces one machine, and then loses all.
-// One PyIceberg process with one key and one CA writes and reads throughout.
+// TestInstall follows the manual from three empty machines to a cluster, replaces one machine, and then loses all
+// machines. One PyIceberg process with one key and one CA writes and reads throughout.
 func TestInstall(t *testing.T) {
 	t.Parallel()
 	s := newInstallation(t)
@@ -90,7 +90,8 @@ func (s *installation) joinCommand(printed string) string {
 	return strings.Replace(s.step("install.md", "floeberg join").Text, "TOKEN", found[1], 1)
 }
 
-// install follows docs/install.md, makes the workstation an admin's, and starts PyIceberg. It returns the join command.
+// install follows docs/install.md, configures the workstation for an admin, and starts PyIceberg. It returns the join
+// command.
 func (s *installation) install(flags ...string) (join string) {
 	s.t.Helper()
 	first := s.machines[0]
@@ -201,7 +202,7 @@ func (s *installation) awaitLeader() {
 	s.poll("a read through the virtual IP", func() error { _, err := s.try("floeberg table show first.floes"); return err })
 }
 
-// awaitArchive waits until the backup store has all commits. It creates no backup, as the manual asks for none.
+// awaitArchive waits until the backup store has all commits. It creates no backup, because the manual has no such step.
 func (s *installation) awaitArchive() {
 	s.t.Helper()
 	s.poll("the log archive", func() error {
@@ -217,7 +218,7 @@ func (s *installation) awaitArchive() {
 	})
 }
 
-// restoreOn loses all machines, and follows docs/backup.md on new ones. The last two join at the same time.
+// restoreOn destroys all machines, and follows docs/backup.md on new ones. The last two join at the same time.
 func (s *installation) restoreOn(hosts ...int) {
 	s.t.Helper()
 	s.awaitArchive()

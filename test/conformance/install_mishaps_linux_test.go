@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// TestInstallAfterMishaps interrupts init, loses and removes nodes, and runs the fixes that the refusals name.
+// TestInstallAfterMishaps interrupts init, loses and removes nodes, and runs the fixes that the error messages suggest.
 func TestInstallAfterMishaps(t *testing.T) {
 	t.Parallel()
 	s := newInstallation(t)
@@ -65,7 +65,7 @@ kill -9 $!`)
 	applyFix(third, join)
 	run(third, join)
 
-	// The machines are reused for a restore, with a recovery file whose admin key has ended.
+	// The machines are reused for a restore, with a recovery file whose admin key is no longer valid.
 	key := apiKey.FindString(first.Run(admin + "key rotate bootstrap --overlap 0s"))
 	first.Run(admin + "backup create --key " + key)
 	for _, m := range s.machines {

@@ -106,7 +106,7 @@ for unit in floeberg floeberg-proxy.path haproxy keepalived; do systemctl is-ena
 	s.awaitHolder(2)
 }
 
-// joinWithOneID joins two machines at once with the same node id. One is refused, and joins with its own.
+// joinWithOneID joins two machines at once with the same node id. One is refused, and joins again with its own id.
 func (s *installation) joinWithOneID(join string, machines ...*machine.Machine) {
 	s.t.Helper()
 	var joins sync.WaitGroup
@@ -122,7 +122,7 @@ func (s *installation) joinWithOneID(join string, machines ...*machine.Machine) 
 		if s.t.Log(err); !strings.Contains(err.Error(), "choose another with --node-id") {
 			s.t.Fatal("the error does not name the id")
 		}
-		reset := regexp.MustCompile(`systemctl stop floeberg .*--yes`).FindString(err.Error()) // empty if the checks came too late
+		reset := regexp.MustCompile(`systemctl stop floeberg .*--yes`).FindString(err.Error()) // empty if the error suggests no reset
 		s.follow(machines[i].Run, manual.Block{Text: reset + "\n" + join, Prints: "failure tolerance 1\n"})
 	}
 }
@@ -132,7 +132,7 @@ func (s *installation) awaitStatus(wanted, unwanted string) {
 	s.t.Helper()
 	var printed string
 	s.poll("a status with "+wanted, func() error {
-		printed, _ = s.try("floeberg cluster status") // it also prints if a node is down
+		printed, _ = s.try("floeberg cluster status") // prints the status even if a node is down
 		if !regexp.MustCompile(wanted).MatchString(printed) || regexp.MustCompile("(?s)"+unwanted).MatchString(printed) {
 			return fmt.Errorf("got:\n%s", printed)
 		}
@@ -141,7 +141,8 @@ func (s *installation) awaitStatus(wanted, unwanted string) {
 	s.t.Log(printed)
 }
 
-// requestMeanwhile sends requests to the virtual IP without retries. The result ends them, and checks that none has failed.
+// requestMeanwhile sends requests to the virtual IP without retries. The returned function stops them, and checks that
+// none has failed.
 func (s *installation) requestMeanwhile() (check func()) {
 	const request = `cat ca.crt "$SITE/company-ca.crt" | curl -sS --fail-with-body --cacert /dev/stdin -H "Authorization: Bearer $FLOEBERG_KEY" https://` + catalogName + "/v1/default/namespaces"
 	var requests sync.WaitGroup

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// asAdmin begins a script on the first machine.
+// asAdmin is a script prefix that loads the admin's environment on the first machine.
 const asAdmin = ". /etc/floeberg/admin.env; "
 
 // TestInstallRestoresAfterAbandonedAttempts tries two points in time, and then the latest state, each on a new machine.
@@ -26,7 +26,7 @@ func TestInstallRestoresAfterAbandonedAttempts(t *testing.T) {
 	s.uploadInput(m)
 	m.Run(s.initCommand(storeCAFlag))
 	production := regexp.MustCompile(`(?m)^cluster +(\S+)`).FindStringSubmatch(m.Run(asAdmin + "floeberg cluster status"))[1]
-	// Each restore waits for three intervals.
+	// Shorten the archive interval, because each restore waits for three intervals.
 	m.Run(asAdmin + "floeberg config set log-archive-interval=1s; floeberg cluster recovery-file --out " + recoveryFile)
 	s.write(recoveryFile, s.read(m.Path("/root/"+recoveryFile)))
 	m.Run(asAdmin + `floeberg namespace create a
@@ -91,7 +91,7 @@ curl -sS --fail --cacert /etc/floeberg/ca.crt -H "Authorization: Bearer $FLOEBER
 	s.checkJournalInBundle(m)
 }
 
-// checkJournalInBundle kills the only node. The debug bundle must have the logs, with the node and without it.
+// checkJournalInBundle kills the only node. The debug bundle must contain the logs, whether or not the node is running.
 func (s *installation) checkJournalInBundle(m *machine.Machine) {
 	s.t.Helper()
 	const read = "; tar -xzOf bundle.tgz --wildcards '*/journal-*'; rm bundle.tgz"

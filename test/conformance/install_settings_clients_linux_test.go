@@ -25,7 +25,7 @@ openssl pkcs12 -export -in renewed.crt -inkey renewed.key -passout pass: -out re
 const fetchToken = `export TOKEN=$(curl -sS --fail --cacert "$SITE/company-ca.crt" -u floeberg:change-me ` + issuer + `/token \
 	-d grant_type=password -d username=ann@example.com -d password=fram -d 'scope=openid email groups' | jq -r .access_token)`
 
-// expectFailure checks that a command on the workstation fails with all of some texts.
+// expectFailure checks that a command on the workstation fails, and that its output contains all the given texts.
 func (s *installation) expectFailure(command string, texts ...string) {
 	s.t.Helper()
 	printed := s.paste("if " + command + " 2>&1; then exit 1; fi")
@@ -76,8 +76,8 @@ func (s *installation) changeStoreAccess() {
 	s.follow(s.paste, manual.Block{Text: "floeberg config show", Prints: "s3-sts-endpoint all cluster " + endpoint + "\n"})
 }
 
-// changeCAAndProvider gives up the company's CA and identity provider with one command, and returns to them with another.
-// The admin trusts both CAs.
+// changeCAAndProvider switches away from the company's CA and identity provider with one command, and switches back with
+// another. The admin trusts both CAs.
 func (s *installation) changeCAAndProvider() {
 	const trustingBoth = `cat ~/ca.crt "$SITE/company-ca.crt" >both.crt; SSL_CERT_FILE=both.crt floeberg config `
 	s.follow(s.paste, manual.Block{

@@ -118,8 +118,8 @@ func TestInstallChangesSettings(t *testing.T) {
 	s.writeRow("all machines were lost")
 }
 
-// TestInstallMovesSettings restores a point in time with a recovery file as 0.5 wrote it, which puts the settings into the
-// files. It moves them into the cluster, and adds a replica.
+// TestInstallMovesSettings restores a point in time with a recovery file in the format of release 0.5, so the restored
+// settings end up in local files. The test then moves the settings into the cluster, and adds a replica.
 func TestInstallMovesSettings(t *testing.T) {
 	t.Parallel()
 	s := newInstallation(t)

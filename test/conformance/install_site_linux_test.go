@@ -33,14 +33,14 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// The hosts of an installation. Those before the workstation are for machines.
+// The hosts of an installation. The hosts that are listed before the workstation run the cluster's machines.
 const (
 	workstation = 7
 	storeHost   = 8
 	nobody      = -1
 )
 
-// The examples of docs/install.md.
+// The example values of docs/install.md.
 const catalogName, virtualIP, recoveryFile = "catalog.example.com", "10.0.0.10", "floeberg-recovery.json"
 
 // companyCertificates creates a company's CA, and certificates for its store and its catalog.
@@ -52,7 +52,7 @@ for name in s3 catalog; do
 done
 cat company-ca.crt >system.crt`
 
-// enterWorkstation gives a shell the company's names and CA, and the variables that earlier scripts have exported.
+// enterWorkstation gives a shell the company's host names and CA, and the variables that earlier scripts have exported.
 const enterWorkstation = `mount --bind "$SITE/hosts" /etc/hosts
 mount --bind "$SITE/system.crt" /etc/ssl/certs/ca-certificates.crt
 [ ! -e .exported ] || . ./.exported
@@ -67,9 +67,9 @@ type installation struct {
 	store    *minioserver.Server
 	// machines has the machines that are not lost, by host.
 	machines map[int]*machine.Machine
-	// key is the one that the page creates for a client. It is no admin key.
+	// key is the client's API key, created as the manual describes. It is not an admin key.
 	key string
-	// Each writer has its own table, which must have exactly the rows.
+	// Each writer has its own table, which must have exactly the values in rows.
 	writers map[string]appender
 	rows    []string
 }
@@ -86,7 +86,7 @@ func newInstallation(t *testing.T) *installation {
 	return s
 }
 
-// newInstallationOn returns a site without machines. The store must have the buckets of the page.
+// newInstallationOn returns a site without machines. The store must have the buckets that the manual names.
 func newInstallationOn(t *testing.T, endpoint, accessKey, secretKey string) *installation {
 	t.Helper()
 	s := &installation{t: t, dir: t.TempDir(), machines: map[int]*machine.Machine{}, writers: map[string]appender{}}
@@ -126,7 +126,7 @@ func (s *installation) read(path string) string {
 	return string(text)
 }
 
-// publish serves a server of the test on a port of s3.example.com, behind the company's certificate.
+// publish exposes one of the test's servers on a port of s3.example.com, behind the company's certificate.
 func (s *installation) publish(port int, address string) {
 	s.t.Helper()
 	listener, errListen := s.network.Host(storeHost).Listen(port)
@@ -150,7 +150,7 @@ func (s *installation) startMachine(host int) *machine.Machine {
 	return m
 }
 
-// uploadInput gives a machine the files that the flags of init name.
+// uploadInput copies to a machine the files that init's flags refer to.
 func (s *installation) uploadInput(m *machine.Machine) {
 	s.t.Helper()
 	m.Upload(s.at("key.json"), s.at("company-ca.crt"), s.at("catalog.crt"), s.at("catalog.key"))
@@ -222,7 +222,8 @@ func (s *installation) paste(script string) string {
 	return out
 }
 
-// poll is like await.Success for checks that start processes. It leaves the CPU to other tests between them.
+// poll is like await.Success for checks that start processes. It pauses between the checks, to leave CPU time for other
+// tests.
 func (s *installation) poll(what string, holds func() error) {
 	s.t.Helper()
 	pace := time.Tick(500 * time.Millisecond)
@@ -235,7 +236,8 @@ func (s *installation) poll(what string, holds func() error) {
 	})
 }
 
-// awaitNodes waits until the cluster can lose a node, or until the node of a site with one machine is healthy.
+// awaitNodes waits until the cluster can tolerate the loss of a node, or until the node of a site with one machine is
+// healthy.
 func (s *installation) awaitNodes() {
 	s.t.Helper()
 	nodes := min(len(s.machines), 3)
@@ -248,7 +250,8 @@ func (s *installation) awaitNodes() {
 	})
 }
 
-// awaitHolder returns the host with the virtual IP, once there is exactly one and it is not the excluded one.
+// awaitHolder waits until exactly one host holds the virtual IP, and returns that host. It keeps waiting while the
+// excluded host is the holder.
 func (s *installation) awaitHolder(excluded int) (holder int) {
 	s.t.Helper()
 	await.Success(s.t, "one machine to hold the virtual IP", func() error {

@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
 
-// TestStores checks the table of stores in docs/storage.md, each with init on one machine and the settings of connect.
+// TestStores tests the object stores that docs/storage.md lists. For each store, it runs init on one machine, and uses the
+// client settings that floeberg connect prints.
 func TestStores(t *testing.T) {
 	onCeph := func(t *testing.T) storage.S3Config {
 		t.Helper()
@@ -44,8 +45,9 @@ func TestStores(t *testing.T) {
 	})
 }
 
-// checkStore installs a machine on a store, and lets the engines write and read before and after a compaction.
-// Without a role in the flags of init, clients must get remote signing. warnings has the subjects of config check's warnings.
+// checkStore installs one machine that uses the given store, and lets the engines write and read before and after a
+// compaction. Without a role in the flags of init, clients must get remote signing. warnings lists the subjects that
+// "config check" is expected to warn about.
 func checkStore(t *testing.T, store storage.S3Config, flags string, warnings ...string) {
 	t.Helper()
 	s := newInstallationOn(t, store.Endpoint, store.AccessKeyID, store.SecretAccessKey)

@@ -85,8 +85,8 @@ func (j *jobs) duckdb(t *testing.T, python string) {
 	j.run(t, python, "duckdb/access.py", map[string]any{"attach": snippet(t, "DuckDB", j.proxy.URL, cluster.Key)})
 }
 
-// clickhouse runs ClickHouse on a table that the manual's example for PyIceberg creates, because it can't
-// create one with the catalog's credentials.
+// clickhouse runs ClickHouse on a table that the manual's example for PyIceberg creates, because ClickHouse can't create a
+// table with the catalog's credentials.
 func (j *jobs) clickhouse(t *testing.T, python, pyiceberg string) {
 	t.Helper()
 	newShell(t, j.proxy.URL).paste(t, "## PyIceberg", pyiceberg)
@@ -110,7 +110,7 @@ func (j *jobs) trino(t *testing.T, tools trinoTools, python string) string {
 	t.Helper()
 	printed := snippet(t, "Trino", j.proxy.URL, cluster.Key)
 	provided := withProvider(t, "Trino", printed, j.proxy.URL+"/v1/oauth/tokens")
-	provided = strings.Replace(provided, "iceberg.rest-catalog.oauth2.token-exchange-enabled=false\n", "", 1) // Trino supports it since version 479
+	provided = strings.Replace(provided, "iceberg.rest-catalog.oauth2.token-exchange-enabled=false\n", "", 1) // needs Trino 479 or later
 	url := tools.start(t, map[string]string{"floeberg": printed, "keyed": withCredential(t, printed), "provided": provided})
 	j.run(t, python, "trino/job.py", map[string]any{"url": url})
 	return url

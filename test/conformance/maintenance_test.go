@@ -12,11 +12,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestMaintenance has Spark, PyIceberg and DuckDB write random tables, and the catalog expire, merge and compact them.
-// The engines must then read the same rows and row ids as before in each snapshot that is kept. maintenance/rule.py
+// TestMaintenance has Spark, PyIceberg and DuckDB write random tables, and the catalog expire, merge and compact them. The
+// engines must then read the same rows and row ids as before in each snapshot that was not expired. maintenance/rule.py
 // checks filters.
 //
-// MAINTENANCE_TABLES=100 makes more tables. MAINTENANCE_SEED selects the first one.
+// MAINTENANCE_TABLES=100 makes more tables. MAINTENANCE_SEED selects the seed of the first table.
 func TestMaintenance(t *testing.T) {
 	t.Parallel()
 	spark, duckdb := newSparkTools(t), tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt")

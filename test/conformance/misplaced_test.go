@@ -104,7 +104,8 @@ var sparkPartitions = []string{
 	"INSERT INTO floeberg.edges.spark SELECT * FROM floeberg.edges.spark",
 }
 
-// checkTrinoPartitions checks that Trino's Parquet and ORC files are not reported, and that Trino repairs DuckDB's table.
+// checkTrinoPartitions checks that table verify reports no misplaced rows in Trino's Parquet and ORC files, and that Trino
+// repairs DuckDB's table.
 func checkTrinoPartitions(t *testing.T, c *cluster.Cluster, trinoURL, catalogURL string) {
 	t.Helper()
 	trino := trinoClient{t: t, http: http.DefaultClient, url: trinoURL}
@@ -123,7 +124,8 @@ func checkTrinoPartitions(t *testing.T, c *cluster.Cluster, trinoURL, catalogURL
 	eventTable{"logs.days", "day", 2}.misplaceAndRepair(t, c, startDuckDB(t, catalogURL), "Europe/Berlin", "trino", run)
 }
 
-// checkFlinkPartitions checks that Flink's files are not reported. Its SQL can't create a table with transforms, so DuckDB does.
+// checkFlinkPartitions checks that table verify reports no misplaced rows in Flink's files. Flink's SQL can't create a
+// table with transforms, so DuckDB creates it.
 func checkFlinkPartitions(t *testing.T, f *flink, duckdb *coprocess) {
 	t.Helper()
 	duckdb.ask(t, "CREATE TABLE floeberg.streams.edges (n BIGINT, ts TIMESTAMP) PARTITIONED BY (bucket(4, n), day(ts)); SELECT 'done'")

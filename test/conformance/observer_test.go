@@ -19,12 +19,12 @@ type observer struct {
 
 	mu     sync.Mutex
 	counts observed
-	// before has a function for the next commit to a table, by its name.
+	// before maps a table's name to a function that runs before the next commit to that table.
 	before map[string]func()
 }
 
 type observed struct {
-	// conflicts counts commits that got 409, and rebasing those that asked to be rebased.
+	// conflicts counts the commits that got status 409. rebasing counts the commits that asked to be rebased.
 	conflicts, rebasing, signatures int
 }
 

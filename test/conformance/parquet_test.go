@@ -10,10 +10,10 @@ import (
 )
 
 // TestParquetFiles has PyArrow, DuckDB, Polars, Spark and ClickHouse write random values with each of their encodings,
-// page versions and codecs. After a compaction, other readers must find the same values, also by the page index and the
-// Bloom filters.
+// page versions and codecs. After a compaction, other readers must find the same values, including when they filter by the
+// page index and the Bloom filters.
 //
-// PARQUET_TABLES=100 makes more tables. PARQUET_SEED selects the first one.
+// PARQUET_TABLES=100 makes more tables. PARQUET_SEED selects the seed of the first table.
 func TestParquetFiles(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)

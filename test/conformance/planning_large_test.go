@@ -63,7 +63,7 @@ func TestLargePlan(t *testing.T) {
 	runJob(t, python, "planning/large.py", config)
 }
 
-// planAll returns the number of different files in a plan and of the requests for them.
+// planAll fetches a whole plan. It returns the number of distinct files, and the number of requests that it needed.
 func planAll(t *testing.T, c *cluster.Cluster, filter string) (files, requests int) {
 	t.Helper()
 	found := map[string]bool{}

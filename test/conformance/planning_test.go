@@ -17,7 +17,7 @@ import (
 // with its own planner, for random statements on random tables. The plans must also have the files that Iceberg's Java
 // library and PyIceberg find by themselves.
 //
-// PLANNING_STATEMENTS=2000 runs only the statements, and more of them. PLANNING_SEED selects the first table.
+// PLANNING_STATEMENTS=2000 runs only the statements, and more of them. PLANNING_SEED selects the seed of the first table.
 func TestPlanning(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)

@@ -45,9 +45,9 @@ func TestRCK(t *testing.T) {
 	}
 }
 
-// The number of tests in the kit's version that rck/pom.xml names. Ten of them are skipped for every catalog: the kit has
-// no switch for five about the empty namespace, two about names with slashes and two about nested namespaces, and one is
-// disabled.
+// The number of tests in the kit's version that rck/pom.xml names. Ten of them are skipped for every catalog: one is
+// disabled, and the kit has no option to enable the other nine (five about the empty namespace, two about names with
+// slashes, and two about nested namespaces).
 const (
 	kitTests  = 157
 	kitNotRun = 10

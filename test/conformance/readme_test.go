@@ -116,8 +116,8 @@ func readmeSteps(t *testing.T) []paste {
 	return steps
 }
 
-// followReadme pastes the steps into a shell. While Python runs in that shell, it uses a second one. The packages that
-// the steps install are already present.
+// followReadme pastes the steps into a shell. While Python runs in that shell, the steps go to a second shell. The
+// packages that the steps install are already present.
 func followReadme(t *testing.T, steps []paste, python, binary string, dev *output.Buffer) {
 	t.Helper()
 	folder, home := t.TempDir(), t.TempDir()

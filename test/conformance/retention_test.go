@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestRetention removes old rows by a rule from one copy of a table, and by Spark's DELETE from another. The engines must
-// read the rows of a model in both. maintenance/retention.py has the cases.
+// TestRetention removes old rows with a retention rule from one copy of a table, and by Spark's DELETE from another. The
+// engines must read the rows that a model predicts from both copies. maintenance/retention.py has the cases.
 func TestRetention(t *testing.T) {
 	t.Parallel()
 	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{Nodes: 1})

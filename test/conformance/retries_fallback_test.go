@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestPyIcebergWithoutPrivateMethod imitates a version that does not have the method which the printed code overrides.
-// That code must also keep the user's own configuration.
+// TestPyIcebergWithoutPrivateMethod imitates a PyIceberg version that lacks the private method which the snippet of
+// floeberg connect overrides. The snippet must also preserve the user's own configuration.
 func TestPyIcebergWithoutPrivateMethod(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")

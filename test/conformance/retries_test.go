@@ -59,7 +59,7 @@ type retryingJob struct {
 	admin shell
 	key   management.NewKey
 	proxy *faultyProxy
-	// Both use the same table. The direct one bypasses the proxy.
+	// Both writers use the same table. direct bypasses the proxy.
 	proxied, direct appender
 	rows            []string
 }

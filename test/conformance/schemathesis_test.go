@@ -31,7 +31,7 @@ func TestSchemathesis(t *testing.T) {
 	if res, err := c.Client().CreateTable(ctx, "sales", "orders"); err != nil || res.Status != http.StatusOK {
 		t.Fatalf("%s, %v", res, err)
 	}
-	// It would revoke its own key, and then test nothing but refusals.
+	// Give Schemathesis a spare key to revoke. If it revoked its own key, all later requests would be refused.
 	var spare management.NewKey
 	body := client.Object{"name": "spare", "groups": []string{"reader"}}
 	res, err := c.Client().Do(ctx, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: body})
@@ -48,7 +48,7 @@ func TestSchemathesis(t *testing.T) {
 		cmd := exec.CommandContext(ctx, python, "-m", "schemathesis.cli", "--config-file", config, "run", c.Nodes[0].URL+"/openapi.json",
 			"--header", "Authorization: Bearer "+cluster.Key, selection, "^(putPolicies|rollbackPolicies)$",
 			"--checks", "all", "--phases", phases, "--max-examples", "30", "--seed", "1", "--request-timeout", "20", "--no-color")
-		cmd.Dir = t.TempDir() // it keeps what it found there
+		cmd.Dir = t.TempDir() // Schemathesis stores its findings in this directory
 		cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "SPARE_KEY="+spare.ID)
 		if printed, err := cmd.CombinedOutput(); err != nil {
 			_, failures, _ := strings.Cut(string(printed), "= FAILURES =")

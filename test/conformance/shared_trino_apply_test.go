@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestApplyThroughTrino cuts each apply off after one change, and queries as a masked analyst before the next.
+// TestApplyThroughTrino interrupts each apply after one change, and queries as a masked analyst before the next change.
 func TestApplyThroughTrino(t *testing.T) {
 	t.Parallel()
 	s := newTrinoSiteOnS3(t, nil)

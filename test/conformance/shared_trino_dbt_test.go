@@ -23,7 +23,7 @@ import (
 )
 
 // TestDbt follows docs/clients.md, and builds the project in dbt three times. The analyst ann queries all the time, and
-// also while dbt is paused before each change, so that she meets each temporary object.
+// also while dbt is paused before each change, so that she queries each temporary object.
 func TestDbt(t *testing.T) {
 	t.Parallel()
 	dbt := dbtCommand(t)
@@ -95,7 +95,8 @@ func dbtCommand(t *testing.T) string {
 
 const dbtBuilds = 3
 
-// dbtRows returns the rows that the builds from first to last add to the source, or the analyst's view of them.
+// dbtRows returns the rows that the builds from first to last add to the source, or the same rows as the analyst sees
+// them.
 func dbtRows(first, last int, restricted bool) string {
 	var rows []string
 	for build := first; build <= last; build++ {
@@ -119,7 +120,8 @@ func dbtMasked(model string, build int) string {
 	return dbtRows(1, build, true)
 }
 
-// maskedTwice returns masked rows as an invoker view shows them that has the same mask. That hides the letters for digits too.
+// maskedTwice applies the mask a second time, as an invoker view with the same mask does. The first pass has replaced
+// digits with "n", and the second replaces these letters with "x".
 func maskedTwice(rows string) string { return strings.ReplaceAll(rows, "n", "x") }
 
 // dbtResults returns the results that the analyst may get from an object at some time.
@@ -133,7 +135,7 @@ func dbtResults(name string) (results []string) {
 	return results
 }
 
-// dbtAnalyst compares all that ann can list in sales with the model.
+// dbtAnalyst compares every object that ann can list in sales with the model.
 type dbtAnalyst struct {
 	trino trinoClient
 
@@ -182,7 +184,7 @@ func pauseBeforeChanges(s *trinoSite, c trinoClient, fn func(statement string)) 
 		if r.In.Method != http.MethodPost {
 			return
 		}
-		sql, _ := io.ReadAll(r.In.Body) // The proxy refuses a body that is cut.
+		sql, _ := io.ReadAll(r.In.Body) // The proxy refuses a truncated body.
 		r.Out.Body = io.NopCloser(bytes.NewReader(sql))
 		if change.Match(sql) {
 			fn(string(sql))

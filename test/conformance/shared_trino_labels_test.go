@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// fromPeople selects the source's columns in another order in each second build.
+// fromPeople selects the source's columns in a different order in every other build.
 const fromPeople = ` select {{ 'email, id' if var('build') is odd else 'id, email' }} from lake.raw.people `
 
 // labelledModel is a seed, a model or a snapshot in the schema sales.
@@ -40,7 +40,7 @@ var labelledModels = []labelledModel{
 }
 
 // TestDbtLabels labels each kind of model after its first build, and rebuilds it three times under the manual's policies.
-// The label pii on a column masks it for ann, and the same label on the table hides that from bob.
+// The label pii on a column masks that column for ann, and the same label on the table hides the table from bob.
 func TestDbtLabels(t *testing.T) {
 	t.Parallel()
 	dbt, page := dbtCommand(t), dbtManual(t)
@@ -116,7 +116,7 @@ type labelAnalysts struct {
 	trino trinoClient
 
 	mu sync.Mutex
-	// checked counts the queries of each name while it had clear values.
+	// checked counts, for each name, the queries that ran while the object contained unmasked values.
 	checked map[string]int
 }
 
@@ -129,7 +129,7 @@ func (a *labelAnalysts) readNamesIn(statement string) {
 		name := match[1]
 		query := "SELECT * FROM sales." + name
 		readsClear := func(user string) bool {
-			rows, _ := a.trino.query(user, query) // The name may be vacant or denied.
+			rows, _ := a.trino.query(user, query) // The object may not exist, or access may be denied.
 			return strings.Contains(strings.Join(rows, " "), "@shop.test")
 		}
 		if !readsClear("dbt") {

@@ -43,10 +43,11 @@ type trinoModel struct {
 	random *rand.Rand
 	// grants is the set of grants, keyed by level, name and holder.
 	grants map[[3]string]bool
-	// filters has the filter of each holder and table, and masks the mask of each user and table. Their policies permit loading.
+	// filters holds the row filters, keyed by holder and table. masks holds the masks, keyed by user and table. The
+	// policies that define them also permit loading the table.
 	filters, masks map[[2]string]string
 	rows           map[string][]trinoRow
-	// firstSnapshots has the snapshot with firstRows of each table.
+	// firstSnapshots maps each table to its snapshot that contains firstRows.
 	firstSnapshots map[string]string
 	lastID         int
 	outcomes       map[bool]int

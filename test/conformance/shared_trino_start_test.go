@@ -44,7 +44,8 @@ type trinoSite struct {
 	config string
 }
 
-// newTrinoSite starts the nodes. Store has the lines for Trino's catalog. If recorder is not nil, all requests pass through it.
+// newTrinoSite starts the nodes. store has the storage settings for Trino's catalog file. If recorder is not nil, all
+// requests pass through it.
 func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *trinoRecorder) *trinoSite {
 	t.Helper()
 	s := &trinoSite{t: t, folder: t.TempDir()}
@@ -153,7 +154,7 @@ func (s *trinoSite) send(method, path string, body any) error {
 	return err
 }
 
-// grant gives a level on a dotted name, or revokes it if the suffix is "/revoke".
+// grant gives an access level on a dotted name, or revokes it if the suffix is "/revoke".
 func (s *trinoSite) grant(suffix, level, name, holder string) error {
 	return s.send(http.MethodPost, "/management/v1/warehouses/default/grants"+suffix, client.Object{"level": level, "holder": holder, "path": strings.Split(name, ".")})
 }
@@ -225,7 +226,8 @@ const (
 	trinoAccepts = "accepted"
 )
 
-// want checks the result of a statement: its rows with a space between them, one of the constants, or "error: " and a part of the message.
+// want checks the result of a statement. The expected value is either the rows separated by spaces, one of the constants
+// above, or "error: " followed by a part of the error message.
 func (c trinoClient) want(user, sql, want string, header ...string) {
 	c.t.Helper()
 	rows, err := c.query(user, sql, header...)
@@ -266,7 +268,8 @@ func restricting(principal, table, filter, masks string) (text string) {
 		principal, strings.ReplaceAll(table, ".", "/"))
 }
 
-// labelPolicies returns the manual's three policies by label. The mask applies to the group analysts in some namespaces.
+// labelPolicies returns the manual's three label-based policies. The mask applies to the group analysts in some
+// namespaces.
 func labelPolicies(t testing.TB, maskedNamespaces ...string) string {
 	t.Helper()
 	find := func(page, pattern string) string {
@@ -285,7 +288,8 @@ func labelPolicies(t testing.TB, maskedNamespaces ...string) string {
 	return text
 }
 
-// newTrinoSiteOnS3 also gives Trino the catalog crm, which floeberg takes for another system's.
+// newTrinoSiteOnS3 is like newTrinoSite, with a warehouse in S3. Trino also gets the catalog crm, which floeberg treats as
+// a catalog of another system.
 func newTrinoSiteOnS3(t *testing.T, recorder *trinoRecorder) *trinoSite {
 	t.Helper()
 	store := s3server.Start(t)

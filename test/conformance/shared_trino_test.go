@@ -14,8 +14,8 @@ import (
 
 var recordTrino = flag.Bool("record-trino", false, "TestSharedTrino renews the requests that CI replays")
 
-// TestSharedTrino runs Trino with its plugin for Open Policy Agent and the files of floeberg trino config. First come
-// fixed statements, then drawn ones. TRINO_SEED and TRINO_ROUNDS select these.
+// TestSharedTrino runs Trino with its plugin for Open Policy Agent and the files of floeberg trino config. It runs fixed
+// statements, and then random ones. TRINO_SEED and TRINO_ROUNDS control the random statements.
 func TestSharedTrino(t *testing.T) {
 	t.Parallel()
 	var recorder *trinoRecorder
@@ -37,7 +37,8 @@ func TestSharedTrino(t *testing.T) {
 	newTrinoModel(s, c, uint64(numberOf(t, "TRINO_SEED", 1))).run(numberOf(t, "TRINO_ROUNDS", 12))
 }
 
-// trinoOtherCatalogs checks that the file rules decide about crm, and take nothing away that floeberg allows.
+// trinoOtherCatalogs checks that Trino's file-based rules control access to the catalog crm, and deny nothing that
+// floeberg allows.
 func trinoOtherCatalogs(c trinoClient) {
 	c.want("root", "INSERT INTO crm.hr.pay VALUES 2", trinoAccepts)
 	c.want("bob", "SELECT count(*) FROM crm.hr.pay", "[2]")
@@ -50,7 +51,8 @@ func trinoOtherCatalogs(c trinoClient) {
 
 const ordersPolicy = `{"Salary":"replace-with-null","card":"show-last-4","orders.ssn":"mask-alphanum"}`
 
-// trinoRestrictions tries each way around a filter and a mask. The analysts ann and bob read sales, and cy has no permissions.
+// trinoRestrictions tries each way to bypass a filter and a mask. The analysts ann and bob read sales, and cy has no
+// permissions.
 func trinoRestrictions(s *trinoSite, c trinoClient) {
 	for _, sql := range []string{"CREATE SCHEMA sales", "CREATE SCHEMA hr", "CREATE TABLE hr.pay AS SELECT 1 id"} {
 		c.want("root", sql, trinoAccepts)
@@ -106,7 +108,7 @@ func trinoRestrictions(s *trinoSite, c trinoClient) {
 	} {
 		c.want(step[0], step[1], step[2])
 	}
-	// Statistics are on, and don't have the bounds of a masked column.
+	// Statistics are enabled, but omit the bounds of a masked column.
 	for user, want := range map[string]bool{"root": true, "ann": false} {
 		rows, err := c.query(user, "SHOW STATS FOR sales.orders")
 		if err != nil || strings.Contains(fmt.Sprint(rows), `"10"`) != want {
@@ -160,7 +162,8 @@ func trinoTypes(s *trinoSite, c trinoClient) {
 	}
 }
 
-// trinoWrites has the statements of dbt, and those by which a writer could reach other tables. The user bob writes in marts.
+// trinoWrites runs the statements that dbt sends, and statements with which a writer could reach other tables. The user
+// bob writes in marts.
 func trinoWrites(s *trinoSite, c trinoClient) {
 	c.want("root", "CREATE SCHEMA marts", trinoAccepts)
 	s.check(s.grant("", "write", "marts", "group:etl"), s.grant("", "read", "marts", "user:trino:cy"), s.grant("", "write", "sales.orders", "group:etl"))
@@ -195,14 +198,15 @@ func trinoWrites(s *trinoSite, c trinoClient) {
 	c.want("cy", "SELECT id FROM marts.m ORDER BY 1", "[1] [3]")
 	c.want("cy", "SELECT * FROM marts.definer", "[1]")
 	c.want("cy", "SELECT * FROM marts.invoker", trinoDenies)
-	// A view of the admin must not lend its permissions to a query of bob.
+	// bob's query must not gain the admin's permissions through a view that the admin created.
 	c.want("root", "CREATE VIEW marts.of_root AS SELECT id FROM marts.invoker", trinoAccepts)
 	c.want("bob", "SELECT * FROM marts.of_root", trinoDenies)
 	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root SECURITY INVOKER AS SELECT id FROM sales.orders", trinoAccepts)
 	c.want("cy", "SELECT * FROM marts.of_root", trinoDenies)
 	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root AS SELECT id FROM sales.orders", trinoAccepts)
 	c.want("cy", "SELECT * FROM marts.of_root", "[1]")
-	// Comments keep the owner. A replacement that changes only the security removes it.
+	// COMMENT ON preserves a view's owner. Replacing the view with SECURITY INVOKER removes the owner, even if nothing
+	// else changes.
 	c.want("bob", "COMMENT ON VIEW marts.definer IS 'a'", trinoAccepts)
 	c.want("bob", "COMMENT ON COLUMN marts.definer.id IS 'b'", trinoAccepts)
 	c.want("cy", "SELECT * FROM marts.definer", "[1]")

@@ -60,7 +60,7 @@ func TestDbtViews(t *testing.T) {
 		{"sales.bounds", fails, trinoDenies},
 		{"sales.raw_whole", whole, whole},
 		{"sales.raw_ids", "[1] [2]", "[1] [2]"},
-		{"sales.raw_renamed", leaked, leaked}, // It reads no restricted table.
+		{"sales.raw_renamed", leaked, leaked}, // This view reads no restricted table.
 		{"sales.on_raw_whole", fails, renamed},
 	}
 	s.write("shop/dbt_project.yml", string(project))

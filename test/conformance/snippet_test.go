@@ -39,7 +39,7 @@ func withCredential(t *testing.T, text string) string {
 	return before + "credential=" + credential + after
 }
 
-// withProvider replaces the line with the key by the manual's lines for an engine with an identity provider.
+// withProvider replaces the API key in an engine's settings with the manual's settings for an identity provider.
 func withProvider(t *testing.T, engine, text, tokenURL string) string {
 	t.Helper()
 	for _, block := range manual.Blocks(t, "clients.md", "## Identity providers") {

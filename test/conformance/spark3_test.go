@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// spark3Job uses the printed settings, with the jars of $ICEBERG if that is set. A second catalog has those for remote signing.
+// spark3Job uses the settings that floeberg connect prints, with the jars of $ICEBERG if that is set. A second catalog
+// uses the settings for remote signing.
 const spark3Job = `
 floeberg warehouse update default --purge-delay 1d
 floeberg connect spark --version 3.5 > lake.conf
@@ -37,7 +38,7 @@ func TestSpark3(t *testing.T) {
 	python := tool(t, "python.sh", "spark/spark3.txt")
 	for _, c := range []struct {
 		name, iceberg string
-		files         int // Iceberg 1.5 deletes that of the purged table, despite the purge delay.
+		files         int // Iceberg 1.5 deletes the purged table's data file, despite the purge delay.
 	}{{"Iceberg 1.5", "1.5.2", 2}, {"printed jars", "", 3}} {
 		t.Run(c.name, func(t *testing.T) {
 			options := onMinIO(t, 1, "--s3-encryption", "aws:kms", "--s3-kms-key-id", "lake")

@@ -104,8 +104,9 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 	return map[string]string{
 		"spark.sql.extensions":        sparkExtensions,
 		"spark.driver.extraClassPath": filepath.Join(s.jars, "*"),
-		// The JVM begins with its whole memory: a full garbage collection could delay the renewal of a token.
-		// So could a session whose renewal is refused: it retries for 3 s, and by default all sessions share one thread.
+		// The JVM starts with its maximum heap, because a full garbage collection could delay the renewal of a token. A
+		// session whose renewal is refused could also delay other renewals: it retries for 3 s, and by default all
+		// sessions share one thread.
 		"spark.driver.extraJavaOptions": strings.Join(javaFlags("-Xms2g", "-XX:MetaspaceSize=1g", "-Diceberg.rest.auth.refresh.num-threads=4"), " "),
 		"spark.driver.memory":           "2g",
 		"spark.driver.host":             "127.0.0.1",

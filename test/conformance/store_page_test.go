@@ -19,7 +19,8 @@ import (
 
 const storePage = "second-site.md"
 
-// twoStores is a reader of docs/second-site.md. The cluster has the warehouses default and team in MinIO, and SeaweedFS is empty.
+// twoStores simulates a user who follows docs/second-site.md. The cluster has the warehouses default and team in MinIO,
+// and SeaweedFS is empty.
 type twoStores struct {
 	*reader
 	nodes *cluster.Cluster
@@ -109,7 +110,8 @@ func (s *twoStores) switchCatalog() {
 	s.follow(blocks...)
 }
 
-// awaitReport waits until a metric has a value. The status must have a text if, and only if, that is not 0.
+// awaitReport waits until a metric has the given value. The output of "cluster status" must contain text if, and only if,
+// that value is not 0.
 func (s *twoStores) awaitReport(metric string, value int, text string) {
 	s.t.Helper()
 	begun := time.Now()

@@ -139,7 +139,7 @@ func (s streamTable) total(key string) (n int) {
 	return n
 }
 
-// highest returns the highest number that the summaries have for a key, or 0 if there is none.
+// highest returns the maximum value of a key across all snapshot summaries, or 0 if there is none.
 func (s streamTable) highest(key string) (highest int) {
 	for _, snapshot := range s.Snapshots {
 		n, _ := strconv.Atoi(snapshot.Summary[key])

@@ -27,7 +27,7 @@ import (
 // killed leaders and restores. After each step, the tables and their history must have the rows of a model.
 // together/kinds.py lists the steps.
 //
-// TOGETHER_STEPS=20000 makes more steps. TOGETHER_SEED selects the first round.
+// TOGETHER_STEPS=20000 makes more steps. TOGETHER_SEED selects the seed of the first round.
 func TestTogether(t *testing.T) {
 	t.Parallel()
 	spark, backups := newSparkTools(t), t.TempDir()
@@ -69,7 +69,8 @@ func TestTogether(t *testing.T) {
 	}
 }
 
-// untilDefinite repeats a request with one Idempotency-Key while its outcome is unknown, so that a model can follow each response.
+// untilDefinite repeats a request with one Idempotency-Key while its outcome is unknown, so that the model always knows
+// whether the request took effect.
 func untilDefinite(next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)

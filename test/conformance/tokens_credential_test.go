@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestPyIcebergWithACredential runs PyIceberg with the id and secret of a key against three
-// nodes, another one for each request, until its token has been renewed several times.
+// TestPyIcebergWithACredential runs PyIceberg with the id and secret of a key against three nodes, a different node for
+// each request, until its token has been renewed several times.
 func TestPyIcebergWithACredential(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")

@@ -30,9 +30,9 @@ const providedSeconds = 38
 // renews a token only in the last tenth of its lifetime, so that tenth must be longer than any pause of the JVM.
 const issuedSeconds = 60
 
-// TestTokensOfAnIdentityProvider runs PyIceberg and Spark against three nodes, another one for
-// each request, with tokens that expire after a few seconds, while the provider rotates its
-// signing key. Spark also has a client with the credential of a key.
+// TestTokensOfAnIdentityProvider runs PyIceberg and Spark against three nodes, a different node for each request, with
+// tokens that expire after a few seconds, while the provider rotates its signing key. Spark also has a client with the
+// credential of a key.
 func TestTokensOfAnIdentityProvider(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)

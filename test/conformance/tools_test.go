@@ -25,13 +25,15 @@ func tool(t testing.TB, script string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// javaFlags returns the flags for a JVM that runs for minutes at most and shares two processors, and more arguments.
+// javaFlags returns the flags for a JVM that runs for minutes at most and shares two processors, followed by the given
+// arguments.
 func javaFlags(more ...string) []string {
 	return append([]string{
-		// The second compiler takes more time than its code saves. Without it, the JVM would choose a cache that Spark's code overflows.
+		// The optimizing JIT compiler costs more time than it saves. With that compiler off, the default code cache is too
+		// small for Spark.
 		"-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=256m",
 		"-XX:+UseSerialGC",
-		// The classes come from released jars.
+		// Skip bytecode verification: the classes come from released jars.
 		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
 		// Hadoop runs chmod for each local file. This flag makes Java start it without a helper process.
 		"-Djdk.lang.Process.launchMechanism=VFORK",

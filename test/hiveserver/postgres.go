@@ -19,7 +19,7 @@ import (
 
 // Postgres describes a PostgreSQL database with Hive's official schema.
 type Postgres struct {
-	// Binaries is the directory that postgres.sh prints, and Jars the one of postgres.xml.
+	// Binaries is the directory that postgres.sh prints. Jars is the directory with the jars that postgres.xml lists.
 	Binaries, Jars string
 	// Schema is the version of the schema, such as 4.0.0.
 	Schema string

@@ -73,7 +73,7 @@ func (s *Server) Location(container string) string {
 	return "abfss://" + container + "@" + s.Account + ".dfs.core.windows.net"
 }
 
-// createContainer signs the only request that the catalog itself never makes.
+// createContainer creates a container. It signs the request itself, because the catalog has no code for this request.
 func (s *Server) createContainer(t testing.TB, name string) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, s.Endpoint+"/"+name+"?restype=container", http.NoBody)

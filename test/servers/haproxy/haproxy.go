@@ -45,7 +45,7 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 	return StartOn(t, loopback{}, nodes, frontend...)
 }
 
-// Host runs HAProxy. A *network.Host is one.
+// Host is a machine that can run HAProxy. *network.Host implements it.
 type Host interface {
 	Start(cmd *exec.Cmd) error
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
@@ -84,7 +84,7 @@ func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Prox
 	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
-		// Only the end matters; errors are in the output.
+		// The exit status does not matter; any errors are in the process's output.
 		_ = cmd.Wait()
 	}()
 	t.Cleanup(func() {

@@ -22,14 +22,14 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// lostNodes are three nodes. The first one that gets a request dies before it responds. All stay ready, so that only the
-// broken connection shows the loss. The parameter "status" chooses the response.
+// lostNodes are three fake nodes. The first one that gets a request dies before it responds. All continue to report ready,
+// so that only the broken connection shows the loss. The parameter "status" chooses the response.
 type lostNodes struct {
 	addresses [3]string
 	listeners [3]net.Listener
 
 	mu   sync.Mutex
-	seen map[string][]int    // which nodes got a request, by the path that names it
+	seen map[string][]int    // the nodes that received each request, keyed by its path
 	keys map[string][]string // the Idempotency-Keys of these requests
 }
 
@@ -196,8 +196,8 @@ func TestLossOnAKeptConnection(t *testing.T) {
 	}
 }
 
-// TestRefusalAfterALoss loses the node that may have made a change, and lets the next node refuse the
-// repeat. The refusal must not reach the client, which would delete the files of its commit.
+// TestRefusalAfterALoss kills a node that may have applied a write, and lets the next node refuse HAProxy's retry. The
+// refusal must not reach the client, which would delete the files of its commit.
 func TestRefusalAfterALoss(t *testing.T) {
 	t.Parallel()
 	proxy := haproxy.Start(t, startLostNodes(t, reset).addresses)

@@ -60,7 +60,7 @@ func (m *Metastore) result(method string, args thrift.Struct) thrift.Struct {
 		return exception(2, args[2].Text()+" table not found")
 	case "get_table_objects_by_name":
 		var tables []thrift.Value
-		for _, name := range slices.Backward(args[2].Texts()) { // Hive keeps no order
+		for _, name := range slices.Backward(args[2].Texts()) { // Hive guarantees no order
 			if table := m.tables[strings.ToLower(args[1].Text())][strings.ToLower(name)]; table != nil {
 				tables = append(tables, table.Value())
 			}

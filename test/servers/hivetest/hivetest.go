@@ -58,7 +58,7 @@ type Metastore struct {
 
 // Settings are the differences between metastores.
 type Settings struct {
-	// Compares makes it honor expected_parameter_key, as Hive 2.3.10 and 4 do.
+	// Compares makes the metastore honor expected_parameter_key, as Hive 2.3.10 and 4 do.
 	Compares bool
 	// ComparisonError is the error that the metastore returns for each change with that key. Optional.
 	ComparisonError string

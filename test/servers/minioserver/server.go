@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// Version is the version of MinIO that test/tools/minio.sh builds if conda-forge's is not there.
+// Version is the version of MinIO that test/tools/minio.sh builds if conda-forge's build is not available.
 const Version = "v0.0.0-20260212201848-7aac2a2c5b7c"
 
 // Server is a running MinIO.

@@ -52,7 +52,8 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestDashboard checks what Grafana does not: panels that overlap are moved, and those with equal ids break silently.
+// TestDashboard checks for mistakes that Grafana does not report: it silently moves overlapping panels, and panels with
+// equal ids break.
 func TestDashboard(t *testing.T) {
 	t.Parallel()
 	panels := prometheus.Dashboard(t)

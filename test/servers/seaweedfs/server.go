@@ -1,5 +1,5 @@
-// Package seaweedfs runs SeaweedFS, an S3 server with a Security Token Service whose policies have
-// actions that AWS's lack.
+// Package seaweedfs runs SeaweedFS, an S3 server with a Security Token Service. Its policies support some actions that AWS
+// does not have.
 package seaweedfs
 
 import (
@@ -26,7 +26,7 @@ const Version = "4.18"
 const (
 	// Role may read, write, delete and list in all buckets.
 	Role = "arn:aws:iam::role/clients"
-	// RoleWithoutParts may start a multipart upload, but neither continue nor abort it.
+	// RoleWithoutParts may start a multipart upload, but can neither upload parts nor abort the upload.
 	RoleWithoutParts = "arn:aws:iam::role/without-parts"
 )
 
@@ -37,8 +37,8 @@ var iam []byte
 type Server struct {
 	// Endpoint is http://127.0.0.1:port, for objects and for temporary credentials.
 	Endpoint string
-	// AccessKey and SecretKey may read, write, list and assume the roles. The policies of roles
-	// would not limit an administrator.
+	// AccessKey and SecretKey may read, write, list and assume the roles. They are not an administrator's keys, because
+	// role policies don't restrict an administrator.
 	AccessKey, SecretKey string
 
 	client *minio.Client

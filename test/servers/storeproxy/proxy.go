@@ -58,10 +58,10 @@ type Proxy struct {
 	mu     sync.Mutex
 	server *httptest.Server // nil while it is down
 	faults []Fault
-	seen   []int // by fault, the requests that it was about
+	seen   []int // for each fault, the number of requests that matched it
 	met    int
 	late   sync.WaitGroup
-	over   context.Context // of the whole proxy
+	over   context.Context // ends when the proxy is shut down
 }
 
 // Start runs a proxy in front of a store until the test ends.
@@ -151,7 +151,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// connection is only noticed after the body.
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		return // Its client has gone in the middle of it.
+		return // The client disconnected while it sent the body.
 	}
 	f := p.fault(r)
 	switch {
@@ -180,7 +180,7 @@ func (p *Proxy) land(r *http.Request, body []byte, after time.Duration) {
 	}
 	response, err := p.forward(p.over, r, body)
 	if err != nil {
-		return // As a store that breaks down: nobody is there to be told.
+		return // No client is waiting for this error.
 	}
 	_, _ = io.Copy(io.Discard, response.Body)
 	_ = response.Body.Close()
@@ -226,7 +226,7 @@ func (p *Proxy) forward(ctx context.Context, r *http.Request, body []byte) (*htt
 func reset(w http.ResponseWriter) {
 	conn, _, err := w.(http.Hijacker).Hijack()
 	if err != nil {
-		return // It is broken already.
+		return // The connection is already broken.
 	}
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)

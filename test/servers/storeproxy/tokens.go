@@ -25,7 +25,7 @@ func (p *Proxy) Expire(life time.Duration) {
 	p.tokens.life, p.tokens.ends = life, map[string]time.Time{}
 }
 
-// Expired returns how many credentials have ended.
+// Expired returns how many credentials have expired.
 func (p *Proxy) Expired() int {
 	p.tokens.mu.Lock()
 	defer p.tokens.mu.Unlock()

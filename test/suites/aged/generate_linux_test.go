@@ -21,12 +21,12 @@ import (
 
 const (
 	teamTables, firstSnapshot = 10, 1
-	// The user's team is the oldest, so its changes are behind all others.
+	// The user's team is the oldest, so its changes are older than those of all other teams.
 	userTeam = "team0"
 
 	dbtModels, dbtRuns       = 20, 7 * 24
 	streams, streamSnapshots = 5, 7200
-	// historyEntryBytes is the history of an append that also expires a snapshot.
+	// historyEntryBytes is the size of the history entry for an append that also expires a snapshot.
 	historyEntryBytes = 2300
 )
 
@@ -151,7 +151,7 @@ func (s *site) writeFiles(loaded *client.Response, snapshot object) error {
 	return errors.Join(err, s.put(r.Path, data), s.put(listed.Path, entries), s.put(snapshot["manifest-list"].(string), list))
 }
 
-// addStreams creates tables with five days of a commit each minute.
+// addStreams creates tables with the snapshots of one commit per minute for five days.
 func (s *site) addStreams() {
 	const perCommit = 900
 	check(s.b, s.send(client.NamespaceRequest(s.admin, nil, "streams"), grant("read", userTeam, "streams"), createTables("streams", "table%d", streams)))
@@ -160,7 +160,8 @@ func (s *site) addStreams() {
 	}
 }
 
-// fillHistory changes properties of namespaces: commits to tables would each write a file, and take much longer.
+// fillHistory fills the history by changing namespace properties. Commits to tables would each write a file, and take much
+// longer.
 func (s *site) fillHistory() {
 	const writers, overheadBytes = 64, 200
 	s.each(writers, func(i int) error {

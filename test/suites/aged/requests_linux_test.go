@@ -19,7 +19,8 @@ import (
 
 const (
 	userGroups = 30
-	// A request with {new} is repeated changeRepeats times, and each other one for about sampleTime.
+	// A request that contains the placeholder {new} is repeated changeRepeats times. Any other request is repeated for
+	// about sampleTime.
 	changeRepeats, sampleTime = 20, 200 * time.Millisecond
 )
 
@@ -71,7 +72,7 @@ func (s *site) measureRequests(selected *regexp.Regexp) {
 	fmt.Printf("\nRoutes that are left out: %s\n", strings.Join(s.routesMissingIn(string(text)), ", "))
 }
 
-// measure returns five cells of the table.
+// measure sends the request in line repeatedly, and returns its measurements as five cells of a Markdown table.
 func (s *site) measure(c *caller, line string) string {
 	send := func(i int) (*client.Response, time.Duration) {
 		parts := strings.SplitN(strings.NewReplacer("{new}", fmt.Sprint(c.prefix, i), "{now}", fmt.Sprint(time.Now().UnixMilli())).Replace(line)+" ", " ", 3)

@@ -17,7 +17,8 @@ const idleRows = 100
 
 type scheduleStatus struct{ Scheduled, Backlog, Running int }
 
-// awaitSchedule is patient, because a node's first run searches all tables for shared files.
+// awaitSchedule waits for the maintenance schedule. Its timeout is long, because a node's first run searches all tables
+// for shared files.
 func (s *site) awaitSchedule(reached func(scheduleStatus) bool) {
 	for began := time.Now(); ; time.Sleep(500 * time.Millisecond) {
 		var status scheduleStatus
@@ -69,7 +70,7 @@ func (s *site) measureSchedule() {
 			return s.addSnapshots(namespace, fmt.Sprint("table", i), snapshots, true, client.SetProperty("floeberg.maintenance", "all"),
 				client.SetProperty("history.expire.max-snapshot-age-ms", "1"), client.SetProperty("history.expire.min-snapshots-to-keep", fmt.Sprint(hourlySnapshots)))
 		})
-		set(object{"interval_seconds": 1}) // This makes the tables due. The runs get the usual interval, on which their work depends.
+		set(object{"interval_seconds": 1}) // Make the tables due. The usual interval is restored below, because it affects the work of a run.
 		s.awaitSchedule(func(status scheduleStatus) bool { return status.Backlog >= hourlyTables })
 		before := results(`part="expire"`, `outcome="done"`)
 		set(object{"paused": false, "interval_seconds": 3600})
@@ -78,7 +79,8 @@ func (s *site) measureSchedule() {
 		s.awaitSchedule(drained)
 		took := time.Since(began)
 		set(object{"paused": true})
-		// A table can get a second run that finds nothing to expire, so the snapshots decide.
+		// A table can get a second run that finds nothing to expire, so check the number of snapshots instead of the
+		// number of runs.
 		runs, undone := results(`part="expire"`, `outcome="done"`)-before, results()-results(`outcome="done"`)
 		for i := range hourlyTables {
 			var list struct{ Total int }

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// Other teams add namespaces, tables, grants, masks and history. A quiet team's requests and an admin's totals must not read them.
+// TestReadsDoNotGrow lets other teams add namespaces, tables, grants, masks and history. Neither an inactive team's
+// requests nor an admin's requests for totals may read the added records.
 func TestReadsDoNotGrow(t *testing.T) {
 	const warehouse = "/management/v1/warehouses/default"
 	n := startNode(t, nil)

@@ -65,7 +65,7 @@ func (n *node) measure(t *testing.T, user *client.Client, op operation) (least c
 			}
 		}
 	}
-	// These may follow the response, and background work seldom causes them: take the rounded mean.
+	// This work may happen after the response, and background tasks seldom add to it, so use the rounded mean.
 	last := n.scrape(t)
 	for _, column := range []int{auditRecords, storeCalls} {
 		least[column] = (last[column] - first[column] + samples/2) / samples
@@ -73,7 +73,7 @@ func (n *node) measure(t *testing.T, user *client.Client, op operation) (least c
 	return least
 }
 
-// readCounters returns the totals that a scrape would change.
+// readCounters reads counters directly in this process, because a metrics scrape would itself increase them.
 func readCounters() cost {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
@@ -84,7 +84,7 @@ func readCounters() cost {
 	}
 }
 
-// scrape returns the other totals.
+// scrape returns the remaining counters, from the node's metrics.
 func (n *node) scrape(t *testing.T) (total cost) {
 	t.Helper()
 	series := map[string]int{"floeberg_audit_records_total": auditRecords, "floeberg_object_store_duration_seconds_count": storeCalls}

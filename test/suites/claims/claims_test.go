@@ -1,7 +1,7 @@
 //go:build integration || long_random
 
-// Package claims draws random steps on tables that share directories and files, and checks against a model that no table loses
-// a file, that purges leave no file behind, and that no restricted principal gets a table's files.
+// Package claims runs random steps on tables that share directories and files, and checks against a model that no table
+// loses a file, that purges leave no file behind, and that no restricted principal gets a table's files.
 package claims
 
 import (
@@ -21,7 +21,8 @@ import (
 
 const stepsPerRound = 125
 
-// kind is a kind of step. do gets a random table that matches, unless on is nil, and reports whether the step has succeeded.
+// kind is a kind of step. Unless on is nil, do receives a random table for which on returns true. do reports whether the
+// step succeeded.
 type kind struct {
 	name   string
 	weight int
@@ -32,7 +33,8 @@ type kind struct {
 func isLive(_ *world, t *table) bool   { return t.status == live }
 func isImport(_ *world, t *table) bool { return t.status == live && t.imported && !t.adopted }
 
-// hasLeft selects tables to register. After a rollback, the abandoned metadata file would look like another catalog's commit.
+// hasLeft selects the tables that have left the catalog and can be registered again. It excludes rolled-back tables, whose
+// abandoned metadata file would look like another catalog's commit.
 func hasLeft(w *world, t *table) bool {
 	return t.status != live && !t.rolledBack && len(w.missing(&t.Table)) == 0
 }
@@ -146,7 +148,7 @@ func round(t *testing.T, seed uint64, succeeded map[string]int) {
 		w.checkKept()
 	}
 
-	// Once the tables that used them are purged too, the kept files must go.
+	// Files that a purge skipped must be deleted once the tables that used them are purged too.
 	w.logf("wait for all delays")
 	w.drain()
 	for _, t := range w.live() {

@@ -90,7 +90,7 @@ func parent(location string) string { return "file://" + path.Dir(local(location
 
 func within(directory, location string) bool { return strings.HasPrefix(location+"/", directory+"/") }
 
-// overlaps reports whether one of the directories is at, above or below one of the others.
+// overlaps reports whether one of the directories equals, contains or lies inside one of the other directories.
 func overlaps(directories []string, others ...string) bool {
 	return slices.ContainsFunc(directories, func(a string) bool {
 		return slices.ContainsFunc(others, func(b string) bool { return within(a, b) || within(b, a) })
@@ -134,7 +134,7 @@ func (w *world) update(t *table, response *httptest.ResponseRecorder) {
 	}
 }
 
-// stamp gives a new file the virtual time. The file system gave it the real one.
+// stamp sets a new file's modification time to the virtual time, because the file system uses the real clock.
 func (w *world) stamp(file string) {
 	if !w.exists[file] {
 		w.check(os.Chtimes(local(file), w.now(), w.now()))
@@ -144,7 +144,7 @@ func (w *world) stamp(file string) {
 
 func (w *world) canUndrop(t *table) bool { return t.status != live && w.now().Before(t.until) }
 
-// keepsFiles reports whether a table must have all files of its snapshots.
+// keepsFiles reports whether all files of a table's snapshots must still exist.
 func (w *world) keepsFiles(t *table) bool { return t.status != purged || w.canUndrop(t) }
 
 // checkKept lets the node finish its work, and then checks that no file is lost.
@@ -183,7 +183,8 @@ func (w *world) checkKept() {
 	w.skipped.Add(int64(time.Minute))
 }
 
-// touches reports whether a table has ever had a directory or a file at, above or below some directories.
+// touches reports whether a table has ever had a directory or a file that equals, contains or lies inside one of the given
+// directories.
 func (t *table) touches(directories ...string) bool {
 	return overlaps(t.directories(), directories...) || overlaps(keys(t.used), directories...)
 }
@@ -194,20 +195,22 @@ func (w *world) blocked(t *table) bool {
 		slices.ContainsFunc(w.tables, func(o *table) bool { return o.status == external && o.touches(t.Metadata.Location) })
 }
 
-// checkPurged checks that each file of a purged table is gone or used. All delays must have ended.
+// checkPurged checks that each file of a purged table is deleted, or still used by another table. All delays must have
+// ended.
 func (w *world) checkPurged() {
 	for _, t := range filter(w.tables, func(t *table) bool { return t.status == purged && !w.blocked(t) }) {
 		neighbors := filter(w.tables, func(o *table) bool { return o != t && o.touches(t.Metadata.Location) })
 		isUsed := func(file string) bool {
 			return slices.ContainsFunc(neighbors, func(o *table) bool { return o.status != purged && o.used[file] })
 		}
-		// A later purge needs the metadata and the manifests to find a file that was kept.
+		// A later purge needs the metadata and the manifests to find a file that an earlier purge skipped.
 		keptOne := slices.ContainsFunc(keys(t.used), func(file string) bool { return within(t.Metadata.Location, file) && isUsed(file) })
 		listed := t.generated && !slices.ContainsFunc(neighbors, func(o *table) bool { return overlaps(o.directories(), t.Metadata.Location) })
 		needed := w.needs(&t.Table)
 		for _, file := range keys(t.written) {
-			// Only a listing finds orphans: failed writes, and the files that an expiry has kept for another table. With
-			// a name mapping, a purge keeps all files while a neighbor is external.
+			// Only a directory listing finds orphans: the files of failed writes, and files that snapshot expiry skipped
+			// because another table used them. With a name mapping, a purge deletes no file while a neighboring table is
+			// external.
 			orphan := !t.used[file] || slices.ContainsFunc(neighbors, func(o *table) bool { return o.used[file] || t.mapped() })
 			known := slices.Contains(needed, file) || !t.registered && (listed || !orphan)
 			if known && w.exists[file] && !isUsed(file) && (!keptOne || path.Ext(file) == ".parquet") {
@@ -233,7 +236,7 @@ func (w *world) evaluate(as string, directories []string, replaced ...*table) (v
 	for _, t := range w.tables {
 		v.may = v.may || t.status == live && !slices.Contains(replaced, t) && overlaps(t.directories(), directories...)
 		if slices.ContainsFunc(t.earlierNames, func(name string) bool { return w.restricts(as, name) }) {
-			// An earlier drop keeps its claims on the directories of others.
+			// An earlier drop of this table still claims the directories that the table used outside of its own location.
 			borrowed := filter(keys(t.used), func(file string) bool { return !within(t.Metadata.Location, file) })
 			v.may = v.may || overlaps(append(borrowed, t.added...), directories...)
 		}

@@ -45,7 +45,7 @@ type node struct {
 	*apitest.Site
 	handler http.Handler
 	stop    func()
-	// skipped is added to the virtual time, so that the node does not poll through weeks.
+	// skipped is added to the virtual time, so that the node need not run weeks of polling.
 	skipped atomic.Int64
 	// resume, if set, pauses the next purge after its first batch until the channel is closed.
 	resume atomic.Pointer[chan struct{}]

@@ -189,7 +189,7 @@ func (w *world) addFiles(t *table, from []string) bool {
 	return w.commit(t, w.snapshot(t, "append", w.manifests(t), file), client.SetProperty(nameMapping, `[{"field-id":1,"names":["id"]}]`))
 }
 
-// share lets another table take one of a table's files.
+// share adds one of a table's files to another table.
 func (w *world) share(t *table) bool {
 	other := pick(w, filter(w.live(), func(o *table) bool { return o != t })...)
 	w.logf("    add_files to %v", other)
@@ -259,7 +259,8 @@ func (w *world) purgeNow(t *table) bool {
 	return true
 }
 
-// interruptPurge lets another table take a file between two batches of a purge. The node may restart then.
+// interruptPurge lets another table add one of the purged table's files between two batches of a purge. The node may
+// restart then.
 func (w *world) interruptPurge(t *table) bool {
 	resume := make(chan struct{})
 	defer close(resume)
@@ -382,7 +383,7 @@ func (w *world) adopt(t *table) bool {
 
 func (w *world) maintain(t *table) bool {
 	path := managedPath + "/tables/" + t.name + "/maintain"
-	// Force ignores all guards but the one for other tables' files.
+	// Force ignores all guards but the one that protects other tables' files.
 	body := management.MaintainTable{Only: []string{"expire", "orphans"}, Force: w.oneIn(2)}
 	task := apitest.Decode[management.Task](w.T, w.must(admin, "POST", path, body))
 	w.checkKept()

@@ -18,8 +18,8 @@ import (
 
 const streamedSnapshots, bodyLimit = 100_000, 64 << 20
 
-// registerStreamed registers the table "streamed". The returned commit removes all its snapshots but one, and inserts the
-// updates in each after every removal.
+// registerStreamed registers the table "streamed". The returned function builds a commit that removes all its snapshots
+// but one. The argument each holds updates to insert after every removal.
 func registerStreamed(t testing.TB, c *cluster.Cluster, ns string) (commit func(each string) client.Request) {
 	t.Helper()
 	at := c.At(0)

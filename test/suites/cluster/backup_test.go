@@ -25,7 +25,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// backupWarnings are parts of all warnings about backups, Raft snapshots, the archive and restores, and of a node that fails.
+// backupWarnings are substrings that match all warnings about backups, Raft snapshots, the archive, restores, and failing
+// nodes.
 var backupWarnings = []string{"backup", "snapshot", "archiv", "log segments", "restore", "fatal error", "panic"}
 
 // backups runs "backup list" with further arguments.
@@ -64,7 +65,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 
 	must.Table(t, c, ns)
 	var made listed
-	for i := range s.Nodes { // Whichever is asked, the leader does it.
+	for i := range s.Nodes { // The leader writes the backup, whichever node is asked.
 		asJSON(t, &made, s.Nodes[i].URL, "backup", "create")
 	}
 	list := backups(t, addr)
@@ -104,10 +105,9 @@ func TestSnapshotsToAFolder(t *testing.T) {
 	}
 }
 
-// TestSnapshotStoreAway stops the S3 store to which snapshots are written. The catalog goes on,
-// metrics and readiness report the failures, and snapshots continue with the store. A leader
-// that is killed during an upload leaves no partial snapshot in the list, and the next leader
-// continues.
+// TestSnapshotStoreAway stops the S3 store to which snapshots are written. The catalog continues to serve, metrics and
+// readiness report the failures, and snapshots resume when the store is back. A leader that is killed during an upload
+// leaves no partial snapshot in the list, and the next leader continues.
 func TestSnapshotStoreAway(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -124,7 +124,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 		t.Helper()
 		var newest listed
 		await.Success(t, fmt.Sprintf("a snapshot after index %d", after), func() error {
-			must.Table(t, c, ns) // There is only something to do where something changes.
+			must.Table(t, c, ns) // A new snapshot is written only after a change.
 			list := backups(t, addr)
 			if len(list) == 0 || list[0].Index <= after {
 				return fmt.Errorf("got %+v", list)
@@ -229,7 +229,7 @@ func withoutRanges(t *testing.T, endpoint string) (address string, whole *atomic
 		Transport: &http.Transport{DisableCompression: true},
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
-			r.Out.Host = r.In.Host // it is signed
+			r.Out.Host = r.In.Host // the signature covers the Host header
 		},
 		ModifyResponse: func(r *http.Response) error {
 			if r.Request.Method != http.MethodGet || r.StatusCode >= http.StatusMultipleChoices {

@@ -207,8 +207,7 @@ func TestCertificates(t *testing.T) {
 	renew("ca2")
 	trust("ca2")
 
-	// A node keeps its old certificate if the others would refuse the new one, and logs the
-	// reason.
+	// A node keeps its old certificate if the other nodes would refuse the new one, and logs the reason.
 	first := c.Nodes[0]
 	before := serial(first)
 	p.cert("node", "--ca", p.at("ca"), "--id", "n1", "--host", "127.0.0.1", "--out", p.at("n1"), "--renew")

@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestUpgradeKeepsEachKindOfDrop follows each kind of drop from release 0.5, which had no index of claims, into this version.
+// TestUpgradeKeepsEachKindOfDrop makes each kind of drop with release 0.5, which had no index of claims, and checks the
+// dropped tables after an upgrade to this version.
 func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -235,7 +236,8 @@ func checkConverted(d *oldDrops) {
 
 	d.run("table drop " + d.ns + ".replaced --purge --now --yes")
 	d.awaitPurge("replaced")
-	// Release 0.5 did not record whether a plain drop was Trino's unregister_table, so reclaim only lists these.
+	// Release 0.5 did not record whether a plain drop was Trino's unregister_table, so reclaim lists these tables, but
+	// does not purge them.
 	d.run(reclaim + " --yes")
 	d.wantKept()
 	for _, name := range []string{"plain", "masked"} {

@@ -13,12 +13,12 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestCountersBeginWithZero checks that no counter appears with its first event, which a rate would miss. Only those of
-// single warehouses do, because their number has no limit.
+// TestCountersBeginWithZero checks that counters are exported as 0 before their first event, because rate() would
+// otherwise miss that event. Per-warehouse counters are exempt, because their number is unbounded.
 func TestCountersBeginWithZero(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Nodes: 1})
-	scrape(t, s.Nodes[0]) // the first one finds the sinks of the audit log
+	scrape(t, s.Nodes[0]) // the first scrape discovers the sinks of the audit log
 	before := scrape(t, s.Nodes[0])
 	c := s.Client()
 	ns := must.Namespace(t, c)

@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// modifications returns the size and modification time of everything in a directory. The times of directories reveal
-// files that came and went.
+// modifications returns the size and modification time of everything in a directory. The times of directories reveal files
+// that were created and deleted again.
 func modifications(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	found := map[string]string{}
@@ -35,7 +35,8 @@ func modifications(t *testing.T, dir string) map[string]string {
 	return found
 }
 
-// TestDrillChangesNothing uses a drill that has production's backup store: after the restore, a restart and a recovery.
+// TestDrillChangesNothing checks that a drill cluster changes nothing in production's backup store: not after its restore,
+// a restart or a recovery.
 func TestDrillChangesNothing(t *testing.T) {
 	t.Parallel()
 	backups := t.TempDir()
@@ -89,7 +90,7 @@ func TestDrillChangesNothing(t *testing.T) {
 		if !strings.Contains(status, "restore-drill") || strings.Contains(status, "activate") || strings.Contains(status, "can't use the store") {
 			t.Errorf("after the %s, the status is:\n%s", after, status)
 		}
-		// Any other leader would archive this change when it stops.
+		// Outside of a drill, the leader would archive this change when it stops.
 		outputOf(t, node, "key create reader-after-"+after+" --group reader")
 		if err := node.Term(await.Timeout); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestFeedPage follows docs/feed.md. Its consumer reports a write and a swap, but neither a property nor the new table's own write.
+// TestFeedPage follows docs/feed.md. Its consumer reports a write and a swap, but neither a property change nor the write
+// that filled the swapped-in table.
 func TestFeedPage(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})

@@ -62,8 +62,8 @@ func (l *lake) s3(id, secret, token string) *minio.Client {
 	return c
 }
 
-// change sends a change and returns false if it is refused. Otherwise the table writes a file into
-// each folder that it names, with the store's own keys.
+// change sends a change and returns false if it is refused. Otherwise the table writes a file into each folder that its
+// metadata names, with the store's own keys.
 func (l *lake) change(name string, r client.Request) bool {
 	l.t.Helper()
 	res, err := l.c.Do(patient(l.t), r)
@@ -151,8 +151,8 @@ func (l *lake) check() {
 	}
 }
 
-// TestRandomFolders changes the folders of tables at random. After each change, the credentials and
-// signatures of a table reach its files, except in shared folders, and no file of another table.
+// TestRandomFolders changes the folders of tables at random. After each change, the credentials and signatures of a table
+// must give access to its own files, except those in shared folders, and to no file of another table.
 func TestRandomFolders(t *testing.T) {
 	t.Parallel()
 	s, store := startLake(t, cluster.Options{Nodes: 1})

@@ -71,12 +71,12 @@ func (f *freshness) writeThenRead(n int) error {
 	}
 	value := strconv.Itoa(n)
 	switch n % 4 {
-	case 0: // something new must not be a 404
+	case 0: // a newly created object must not return 404
 		if err := f.expect(w, http.StatusOK, client.NamespaceRequest(w, nil, "n"+value)); err != nil {
 			return err
 		}
 		return f.expect(r, http.StatusOK, client.Get(r.NamespacePath("n"+value)))
-	case 1: // something changed must not be old
+	case 1: // a changed object must not return its old state
 		request := client.Request{Method: http.MethodPost, Path: w.NamespacePath(f.ns) + "/properties", Body: client.Object{"updates": client.Object{mine: value}}}
 		if err := f.expect(w, http.StatusOK, request); err != nil {
 			return err

@@ -44,7 +44,7 @@ func undoDamage(t testing.TB, count int) time.Duration {
 		location := must.TableOf(t, must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, ns, name))).Metadata.Location
 		before[name] = must.Append(t, c, ns, name).Metadata
 		store, err := nodes.Store()
-		if err == nil { // An undrop looks for the manifest list.
+		if err == nil { // An undrop checks that the manifest list exists.
 			err = store.Put(t.Context(), before[name].Snapshots[0].ManifestList, []byte(location))
 		}
 		if err != nil {
@@ -90,7 +90,8 @@ func undoDamage(t testing.TB, count int) time.Duration {
 	return took
 }
 
-// BenchmarkLimitFeed measures the time from the sending of a commit to the leader until a follower's waiting consumer has it.
+// BenchmarkLimitFeed measures the time from the sending of a commit to the leader until a follower's change feed delivers
+// it to a waiting consumer.
 func BenchmarkLimitFeed(b *testing.B) {
 	c := start(b, cluster.Options{})
 	reader, writer := c.At(c.Follower(b)), c.At(c.MustLeader(b))

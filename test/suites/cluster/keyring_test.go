@@ -108,7 +108,7 @@ func TestGossipKey(t *testing.T) {
 		if log := n.Log(1 << 20); strings.Contains(log, first) || strings.Contains(log, second) {
 			t.Errorf("%s: a key is in the log", n.ID)
 		}
-		// A node that could not decrypt a message would miss the others.
+		// A node that could not decrypt a message would consider the other nodes failed.
 		for line := range strings.Lines(n.Log(1 << 20)) {
 			if strings.Contains(line, "node not seen any more") && !strings.Contains(line, "seen="+down.ID) || strings.Contains(line, "could decrypt") {
 				t.Errorf("%s: %s", n.ID, line)

@@ -14,7 +14,7 @@ import (
 )
 
 // TestLabelsHoldAtOnce sets and removes a label through one node after the other. Policies hide a table with the label,
-// and mask a column with it. No node may decide by the old labels after a change was acknowledged.
+// and mask a column with it. No node may authorize a request with the old labels after a change was acknowledged.
 func TestLabelsHoldAtOnce(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Args: []string{"--read-restrictions"}})

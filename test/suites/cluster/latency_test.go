@@ -136,7 +136,7 @@ func timedOften(b *testing.B, c *client.Client, r client.Request, n int) (took [
 func report(b *testing.B, what string, took []time.Duration) time.Duration {
 	slices.Sort(took)
 	p50, p99 := took[len(took)/2], took[len(took)*99/100]
-	b.ReportMetric(0, "ns/op") // an iteration is more than what is measured
+	b.ReportMetric(0, "ns/op") // an iteration includes unmeasured work, so hide ns/op
 	b.ReportMetric(p50.Seconds()*1000, what+"-p50-ms")
 	b.ReportMetric(p99.Seconds()*1000, what+"-p99-ms")
 	return p50

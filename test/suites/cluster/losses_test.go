@@ -22,9 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLosses tests the loss of each file outside the log and the state, which test/suites/losses covers. A cluster
-// crashes, one node loses a file, and all start again. The loss has no effect, or it is reported with a repair that
-// works.
+// TestLosses tests the loss of each file outside the log and the state (test/suites/losses covers those two). A cluster
+// crashes, one node loses a file, and all start again. The loss has no effect, or it is reported with a repair that works.
 func TestLosses(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -155,7 +154,7 @@ func (c *crashedCluster) killAll(t *testing.T) {
 	}
 }
 
-// losses returns the losses of the victim's files, without those of test/suites/losses.
+// losses returns the losses of the victim's files, except those that test/suites/losses covers.
 func (c *crashedCluster) losses(t *testing.T) (out []damage.Loss) {
 	all, err := damage.List(filepath.Join(c.copies, c.Nodes[victim].ID), c.old)
 	noErrors(t, err)
@@ -243,7 +242,7 @@ func startOrRefusal(t *testing.T, n *cluster.Node) string {
 // adviceToWrite matches the advice to write a line into a damaged file.
 var adviceToWrite = regexp.MustCompile(`should be "([^"]+)"; write that line`)
 
-// repairFile follows the advice of a refusal, which must name the damaged file.
+// repairFile follows the advice in the error of a node that refused to start. The error must name the damaged file.
 func repairFile(t *testing.T, n *cluster.Node, loss damage.Loss, refusal string) {
 	path := filepath.Join(n.Dir, loss.Path)
 	line := adviceToWrite.FindStringSubmatch(refusal)

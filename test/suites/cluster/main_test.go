@@ -62,13 +62,13 @@ func scrape(t testing.TB, n *cluster.Node) (m cluster.Metrics) {
 	return m
 }
 
-// forbidWarnings fails the test if a warning or an error in a log contains one of the texts. Tests name
-// what they forbid, because a busy machine causes other warnings: of slow requests, slow disks and elections.
+// forbidWarnings fails the test if a warning or an error in a log contains one of the texts. Tests name the forbidden
+// warnings, because a busy machine causes other warnings: of slow requests, slow disks and elections.
 func forbidWarnings(t testing.TB, log string, texts ...string) {
 	t.Helper()
 	for line := range strings.Lines(log) {
 		warning := strings.Contains(line, "level=WARN") || strings.Contains(line, "level=ERROR")
-		slow := strings.Contains(line, `msg="slow `) // it has the path of any request or file
+		slow := strings.Contains(line, `msg="slow `) // such a line can contain the path of any request or file
 		if warning && !slow && slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(line, text) }) {
 			t.Errorf("a node warns: %s", line)
 		}

@@ -57,7 +57,7 @@ func TestOlderNodesIgnoreNoInput(t *testing.T) {
 	}
 }
 
-// withoutDescription returns the address of a proxy that hides a node's description of the API.
+// withoutDescription returns the address of a proxy that hides a node's OpenAPI description.
 func withoutDescription(t *testing.T, node string) string {
 	t.Helper()
 	target, err := url.Parse(node)

@@ -26,7 +26,7 @@ func TestPagesWhileTablesComeAndGo(t *testing.T) {
 	listAmongChanges(t, long.Size(12, 60), 200)
 }
 
-// BenchmarkLimitPages measures these pages. On a follower, a page waits until the node has synced
+// BenchmarkLimitPages measures the latency of such page requests. On a follower, a page waits until the node has synced
 // all changes that were acknowledged before.
 func BenchmarkLimitPages(b *testing.B) {
 	for _, perSecond := range []int{200, 50} {
@@ -40,8 +40,8 @@ func BenchmarkLimitPages(b *testing.B) {
 	}
 }
 
-// listAmongChanges checks a number of listings, or more until tables have come and gone. It returns how long
-// each page took.
+// listAmongChanges lists a namespace repeatedly while tables are created and dropped, and checks each listing. It
+// continues past the given number of listings until enough changes have happened. It returns how long each page took.
 func listAmongChanges(t testing.TB, listings, perSecond int) (took []time.Duration) {
 	const stay = 10_000
 	c := start(t, cluster.Options{})

@@ -146,7 +146,7 @@ func purgeRequest(c *client.Client, ns, name string) client.Request {
 	return client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, name) + "?purgeRequested=true"}
 }
 
-// purgeLake is a warehouse in an object store that can hold purges back.
+// purgeLake is a warehouse in an object store that can stall purges.
 type purgeLake struct {
 	t     *testing.T
 	proxy *storeproxy.Proxy
@@ -217,7 +217,7 @@ func (l *purgeLake) dropFailing(c *client.Client, name string) {
 	replace(body)
 }
 
-// hold keeps all purges waiting for their manifest lists, until proxy.Set.
+// hold blocks all purges at their reads of manifest lists, until the next call of proxy.Set.
 func (l *purgeLake) hold() {
 	l.proxy.Set(storeproxy.Fault{Methods: []string{http.MethodGet}, Path: regexp.MustCompile("/snap-"), Delay: time.Hour})
 }

@@ -142,9 +142,9 @@ func TestRecover(t *testing.T) {
 	t.Logf("all %d acknowledged writes are there", len(acknowledged))
 }
 
-// TestRecoverBesideTheMajority recovers a node whose cluster is alive. The command refuses that. If it
-// is forced, the others keep everything that they acknowledge, and both sides report the other.
-// The majority refuses changes until an operator keeps it.
+// TestRecoverBesideTheMajority recovers a node whose cluster is alive. The command refuses that. If it is forced, the
+// other nodes lose no acknowledged write, and each side warns about the other. The majority refuses changes until an
+// operator chooses it as the cluster to keep.
 func TestRecoverBesideTheMajority(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

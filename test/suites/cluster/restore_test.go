@@ -25,8 +25,8 @@ func (r *restored) checksum() string {
 }
 
 // passedPointInTime returns the present time once replicated time has passed it, so that the next change is later.
-// Replicated time lags by the time that voters need to report their clocks. A staged create reveals it without changing
-// the catalog.
+// Replicated time lags by the time that voters need to report their clocks. A staged create reveals the replicated time
+// without changing the catalog.
 func passedPointInTime(t *testing.T, c *client.Client, ns string) time.Time {
 	t.Helper()
 	at := time.Now().UTC()

@@ -100,7 +100,7 @@ func underLoad(ctx context.Context, t *testing.T, c *cluster.Cluster, ns string,
 	return &made
 }
 
-// leadersDie kills and restarts the leader after each third of the keys.
+// leadersDie kills and restarts the leader after each third of the revocations.
 func leadersDie(ctx context.Context, t *testing.T, c *cluster.Cluster, next *atomic.Int64, total int) {
 	for third := 1; third <= 2; third++ {
 		err := await.Check(ctx, "the next third", func(context.Context) error {

@@ -25,13 +25,14 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// waveGate stands in front of a store and holds each request about tables until its whole wave has arrived. So requests
-// that wait for each other never get through, however fast the machine is. Deletions of single files pass: nobody waits for them.
+// waveGate is a proxy in front of a store. A wave is a set of requests that are expected to run concurrently. The proxy
+// blocks each request for a table's files until the whole wave has arrived, so requests that are sent sequentially hang,
+// however fast the machine is. Deletions of single files are not blocked, because no operation waits for them.
 type waveGate struct {
 	store http.Handler
 
 	mu      sync.Mutex
-	waves   []int // the sizes of those to come; nil lets all pass
+	waves   []int // the sizes of the remaining waves; nil blocks no request
 	held    []string
 	open    chan struct{}
 	surplus []string
@@ -61,7 +62,7 @@ func (g *waveGate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.store.ServeHTTP(w, r)
 }
 
-// want checks that an operation makes one round trip for each wave, with that many requests side by side.
+// want checks that an operation makes one round trip for each wave, with that many requests in parallel.
 func (g *waveGate) want(t *testing.T, operation string, do func(), waves ...int) {
 	t.Helper()
 	g.mu.Lock()
@@ -78,7 +79,7 @@ func (g *waveGate) want(t *testing.T, operation string, do func(), waves ...int)
 	do()
 }
 
-// TestRoundTrips holds the table of round trips in docs/benchmarks.md.
+// TestRoundTrips verifies the table of round trips in docs/benchmarks.md.
 func TestRoundTrips(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

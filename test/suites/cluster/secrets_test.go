@@ -81,7 +81,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 		}
 		return s
 	}
-	// opened waits until all nodes can decrypt the only data key, and the cluster key named by encrypts it.
+	// opened waits until all nodes can decrypt the only data key, and that key is encrypted with the given cluster key.
 	opened := func(by string) (id string) {
 		t.Helper()
 		await.Success(t, "all nodes to open the data key", func() error {

@@ -26,8 +26,8 @@ func startOnS3(t testing.TB) (*cluster.Cluster, *s3server.Server) {
 	}), store
 }
 
-// TestStoreAway stops the object store. Changes that need the store are refused and not made, other
-// requests go on, and everything works again with the store.
+// TestStoreAway stops the object store. Changes that need the store are refused and not made, other requests still
+// succeed, and everything works again when the store is back.
 func TestStoreAway(t *testing.T) {
 	t.Parallel()
 	s, store := startOnS3(t)

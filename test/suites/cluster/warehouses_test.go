@@ -116,7 +116,7 @@ func (y *yard) begin() {
 	must.Refuse(y.t, y.nodes.At(2), http.StatusConflict, "AlreadyExistsException", y.create())
 }
 
-// narrow removes an allowed location through one node, which applies on every node.
+// narrow removes an allowed location through one node, and checks that every node enforces the change.
 func (y *yard) narrow() {
 	y.t.Helper()
 	create := client.CreateTableRequest(y.in(1), y.ns, "elsewhere")
@@ -188,8 +188,8 @@ func (y *yard) comeBack() {
 	}
 }
 
-// replaceKey changes the warehouse's credentials. Valid ones apply on every node; if the store
-// refuses them, the old ones stay.
+// replaceKey changes the warehouse's credentials. Valid credentials take effect on every node. If the store refuses the
+// new credentials, the old ones remain in use.
 func (y *yard) replaceKey() {
 	y.t.Helper()
 	wrong := client.Object{"credentials": client.Object{"access_key_id": y.store.AccessKey, "secret_access_key": "wrong-secret"}}

@@ -21,7 +21,7 @@ import (
 const (
 	// manyTables is the size of the large transaction.
 	manyTables = 40
-	// writers is the number of clients of a busy table. They write for busyTimes the duration of other measurements.
+	// writers is the number of clients of a busy table. They write busyTimes times as long as the other measurements last.
 	writers, busyTimes = 16, 5
 )
 

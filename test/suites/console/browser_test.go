@@ -23,15 +23,15 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// alias is a name for this machine in the browser. The browser trusts a plain HTTP page less under a name than under a
-// loopback address.
+// alias is a host name for this machine in the browser. The browser trusts a plain HTTP page less under a host name than
+// under a loopback address.
 const alias = "node.test"
 
 // browser is Chromium with one page. It reaches this machine only.
 //
-// Pages load, refresh themselves and leave while a test runs, so no step relies on timing. Each step waits for a loaded
-// page and for its element. An action ends when it has had its effect: the click has hit the element, and the next page
-// is loaded. A text that is shown only briefly is recorded with watch.
+// Pages load, refresh themselves and navigate away while a test runs, so no step relies on timing. Each step waits for a
+// loaded page and for its element. An action ends when it has had its effect: the click has hit the element, and the next
+// page is loaded. A text that is shown only briefly is recorded with watch.
 type browser struct {
 	t   *testing.T
 	ctx context.Context
@@ -79,7 +79,7 @@ func newBrowser(t *testing.T, axe bool) *browser {
 }
 
 // noTimeouts lets the requests of a page take any time. On a busy machine, a page that refreshes itself would otherwise
-// leave for another node in the middle of a test.
+// fail over to another node in the middle of a test.
 const noTimeouts = `AbortSignal.timeout = () => new AbortController().signal`
 
 // forbiddenWarnings are the sources of warnings that count as errors. Other warnings depend on the speed of the
@@ -133,8 +133,8 @@ next:
 	}
 }
 
-// do runs actions that don't depend on the elements of a page. The queries of chromedp do, and they
-// fail if the page is loading: use await.
+// do runs actions that don't depend on the elements of a page. For elements, use await, because chromedp's element queries
+// fail while a page is loading.
 func (b *browser) do(what string, actions ...chromedp.Action) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, await.Timeout)
@@ -158,7 +158,7 @@ const inLoadedPage = `(() => {
 	%s
 })()`
 
-// await runs the body of a function in the loaded page until it throws nothing. It must not leave the page.
+// await runs the body of a function in the loaded page until it throws nothing. The function must not navigate away.
 func (b *browser) await(what, body string, result any) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, await.Timeout)

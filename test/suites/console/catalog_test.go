@@ -26,7 +26,7 @@ import (
 
 var manyTables = flag.Int("tables", 0, "tables in the large catalog (default 300, and 10,000 in make long)")
 
-// reversed is a comment that would reverse the text after it.
+// reversed is a comment with a Unicode right-to-left override, which would reverse the text after it.
 const reversed = "invoice\u202egpj.exe"
 
 // TestConsoleWithManyTables works in a large catalog as an admin, a reader and an auditor.
@@ -181,7 +181,7 @@ func (b *browser) searchBeyondNames(all *client.Client) {
 	}
 }
 
-// changeViewAndNamespace begins at the namespace "sales".
+// changeViewAndNamespace expects the browser on the page of the namespace "sales".
 func (b *browser) changeViewAndNamespace(all *client.Client) {
 	b.t.Helper()
 	b.follow("Views (1)")
@@ -229,8 +229,8 @@ func (b *browser) wantFrame(user, pages string) {
 	}
 }
 
-// fetchPage requests an address, and returns the faults of its page and its links to this node. Links
-// have the same form if they differ only in names and numbers.
+// fetchPage requests an address, and returns the problems found on the page, and the page's links to this node. Links have
+// the same form if they differ only in names and numbers.
 const fetchPage = `return (async (address) => {
 	const answer = await fetch(address), faults = [];
 	const page = new DOMParser().parseFromString(await answer.text(), "text/html");

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// undropAndUndo begins at the namespace "sales". It brings a table back, undoes a commit, and then undoes a namespace.
+// undropAndUndo expects the browser on the page of the namespace "sales". It undrops a table, undoes a commit, and then
+// undoes a namespace.
 func (b *browser) undropAndUndo(all *client.Client) {
 	b.t.Helper()
 	commit := func(value string) {

@@ -139,7 +139,7 @@ func TestConsoleForOperators(t *testing.T) {
 	}
 }
 
-// measureAndSwitchMaintenance begins at the list of warehouses.
+// measureAndSwitchMaintenance expects the browser on the list of warehouses.
 func (b *browser) measureAndSwitchMaintenance() {
 	b.follow("Storage of all warehouses")
 	b.read("No figure for 1 of 1 tables")

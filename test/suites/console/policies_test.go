@@ -58,7 +58,7 @@ func TestConsolePolicies(t *testing.T) {
 	b.read("CreateTable")
 	b.look("policy-review")
 
-	// Somebody else is faster.
+	// Another user changes the policies before the browser applies its change.
 	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay}})
 	b.follow("Apply")
 	b.read("has changed these policies meanwhile")
@@ -72,7 +72,7 @@ func TestConsolePolicies(t *testing.T) {
 	b.read("+unless")
 	b.look("policy-diff")
 
-	// The catalog as a key sees it that may read another namespace only.
+	// View the catalog as an API key that may only read another namespace.
 	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "harbour"))
 	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": "pilot", "groups": []string{"pilots"}}})
 	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay + pilotsMay}})

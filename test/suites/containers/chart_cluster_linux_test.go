@@ -95,7 +95,8 @@ func (c *chartCluster) section(heading string) []manual.Block {
 	return manual.Blocks(c.t, chartPage, "## "+heading)
 }
 
-// paste runs a block and checks its output, or adds it to values.yaml. The names are pairs of an example and its replacement.
+// paste runs a block and checks its output, or adds the block to values.yaml. The names are pairs of an example value and
+// its replacement.
 func (c *chartCluster) paste(block manual.Block, names ...string) {
 	c.t.Helper()
 	c.pasted[block.Text] = true

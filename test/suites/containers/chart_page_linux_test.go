@@ -90,7 +90,7 @@ done`)
 	outside.compact("outside", "2")
 }
 
-// drainOnlyOneMachine checks that neither a second drain nor a new volume for the wrong pod takes the quorum away.
+// drainOnlyOneMachine checks that neither a second drain nor a new volume for the wrong pod causes a loss of quorum.
 func (c *chartCluster) drainOnlyOneMachine() {
 	blocks := c.section("Drain a machine")
 	c.paste(blocks[0])
@@ -118,7 +118,7 @@ func (c *chartCluster) loseMachine() {
 		c.run("kubectl wait node " + machine.Name + " --for condition=Ready --timeout 5m")
 		c.paste(dead[1], "machine1", machine.Name)
 		c.paste(shared[1])
-		c.paste(shared[0]) // the local volume has kept the pod there
+		c.paste(shared[0]) // the local volume has pinned the pod to the shared machine
 		c.replaceVolume("floeberg-0")
 	})
 	if strings.Contains(c.run("floeberg cluster status"), "machine-shared") {
@@ -134,7 +134,7 @@ func (c *chartCluster) scaleDown() {
 	})
 }
 
-// pause gives all pods new addresses at once.
+// pause stops and restarts all pods, so that they get new addresses at once.
 func (c *chartCluster) pause() {
 	c.run(`kubectl -n lake scale statefulset floeberg --replicas 0
 kubectl -n lake wait pod floeberg-0 floeberg-1 floeberg-2 --for delete --timeout 5m

@@ -29,7 +29,7 @@ from pyiceberg.catalog import load_catalog
 catalog = load_catalog("floeberg", type="rest", uri=os.environ["FLOEBERG_ADDR"], token=os.environ["FLOEBERG_KEY"])
 `
 
-// newWorkstation returns a workstation on which "make image" takes the binary under test.
+// newWorkstation returns a workstation on which "make image" packages the binary under test.
 func newWorkstation(t *testing.T) *box.Docker {
 	t.Helper()
 	d := box.New(t).Docker()

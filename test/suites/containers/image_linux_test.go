@@ -29,7 +29,8 @@ func TestImageWithPodman(t *testing.T) {
 	testImage(t, "podman", "podman healthcheck run floeberg")
 }
 
-// testImage writes a row, replaces the container, and reads the row: first on a new volume, then on one of 0.6.
+// testImage writes a row, replaces the container, and reads the row: first on a new volume, then on a volume that release
+// 0.6 wrote.
 func testImage(t *testing.T, engine, isHealthy string) {
 	d := newWorkstation(t)
 	paste := func(script string) string {

@@ -28,7 +28,7 @@ func auditBesideARelease(t *testing.T, released, current *client.Client) {
 	}
 	post(released, keys, "older")
 	newer := post(current, keys, "newer")
-	post(released, keys+"/"+newer.ID+"/revoke", "") // writes the key's record again
+	post(released, keys+"/"+newer.ID+"/revoke", "") // makes the older release rewrite the key's record
 
 	var made management.KeyList
 	get(current, keys+"?created_by=bootstrap", &made)

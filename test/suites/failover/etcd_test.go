@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// etcdTimeout ends a write, because etcd drops a request that it has forwarded to a lost leader. It adds at most this to a gap.
+// etcdTimeout is the timeout of a write, because etcd drops a request that it has forwarded to a lost leader. A measured
+// gap is too long by at most this timeout.
 const etcdTimeout = 50 * time.Millisecond
 
 // etcd is a cluster of three etcd processes with their defaults.

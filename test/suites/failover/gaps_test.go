@@ -85,7 +85,7 @@ func (c mixedCatalog) leader(b *testing.B) int {
 	return c.MustLeader(b)
 }
 
-// timeline has the times of the acknowledged writes in order, counted from a fault.
+// timeline has the times of the acknowledged writes in order, relative to the start of a fault.
 type timeline []time.Duration
 
 // gap returns the longest time without a write after the fault.

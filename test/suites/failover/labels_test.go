@@ -106,7 +106,7 @@ func checkMixedLabels(old, upgraded labelled) {
 	}
 }
 
-// checkRebuilds gives each table and view another order of columns.
+// checkRebuilds rebuilds each table and view with its columns in a different order.
 func (l labelled) checkRebuilds(c *cluster.Cluster) {
 	l.checkOriginal("tables/seed", "tables/model", "views/v")
 	run(l.t, c, "table", "undrop", "ns.dropped")

@@ -46,9 +46,9 @@ func upgradeToNext(t testing.TB) load.Gaps {
 }
 
 // upgrade installs a newer binary on one node after the other, under load; "" is the binary under test. The newer binary
-// writes log entries of the raised command version, but only after all nodes run it. Until then nodes can go back, and
-// one does. No request may fail. The change feed works once the version is raised. Afterwards the older binary refuses to
-// start, unless it knows that version.
+// writes log entries of the raised command version, but only after all nodes run it. Until then nodes can be downgraded,
+// and the test downgrades one node. No request may fail. The change feed works once the version is raised. Afterwards the
+// older binary refuses to start, unless it knows that version.
 func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
@@ -135,7 +135,7 @@ func uses(ctx context.Context, c *cluster.Cluster, i int, version float64) error
 	return nil
 }
 
-// awaitNoFalseAlarm waits until the status of a node has no problem above info that an upgrade could cause.
+// awaitNoFalseAlarm waits until the status of a node has no problem more severe than "info" that an upgrade could cause.
 func awaitNoFalseAlarm(t testing.TB, c *cluster.Cluster, node int) {
 	t.Helper()
 	await.Success(t, "a status without a false alarm", func() error {

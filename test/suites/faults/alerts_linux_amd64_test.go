@@ -40,8 +40,8 @@ const (
 	// wrongClock lasts until the end of the round.
 	wrongClock cause = "a wrong clock"
 
-	// These causes appear in the responses to the clients, or in the logs. Their alerts count over many minutes, so they
-	// last until the test ends.
+	// These causes appear in the responses to the clients, or in the logs. Their alerts aggregate over many minutes, so
+	// the causes last until the test ends.
 	failedRequests cause = "failed requests"
 	failedBackups  cause = "backups that met a failing disk"
 	slowRequests   cause = "slow requests"
@@ -115,8 +115,8 @@ func (p periods) end(at time.Time, causes ...cause) {
 	}
 }
 
-// explains reports whether a cause explains an alert that began to fire after a wait. The cause must have been present,
-// without a break, for half of that wait. The other half is for the delays of the nodes and of Prometheus.
+// explains reports whether a cause explains an alert that fired after it was pending for a while. The cause must have been
+// present, without a break, for half of the pending time. The other half is for the delays of the nodes and of Prometheus.
 func (p periods) explains(c cause, fired time.Time, wait time.Duration) bool {
 	return slices.ContainsFunc(p[c], func(present period) bool {
 		before := time.Duration(0)
@@ -234,8 +234,8 @@ func (w *watch) awaitEnd(t *testing.T) {
 	}))
 }
 
-// evaluate reports the alerts that fired without their cause. It reports gaps in the log archive, and the alerts that
-// never have a cause, even if they appeared only briefly.
+// evaluate reports the alerts that fired without their cause. Alerts about gaps in the log archive, and alerts with the
+// cause never, are reported even if they appeared only briefly.
 func (w *watch) evaluate(t *testing.T) {
 	t.Helper()
 	run := time.Since(w.since).Milliseconds()

@@ -40,11 +40,11 @@ const repeats = 4
 // chaosMemoryMB is the smallest --memory-mb. An hour fills the caches of that size, so further growth would be a leak.
 const chaosMemoryMB = 128
 
-// TestChaos injects every kind of fault in a random order, some before the cluster has recovered from
-// the last one, while a node joins and leaves, leadership is transferred and snapshots are written. Then
-// it removes all faults and checks the cluster like the other tests. That is one round, and all rounds
-// use the same cluster. A seed gives the same faults in the same order, but not the same timing.
-// Prometheus watches the nodes, and an alert may only fire if its cause has lasted, and must end after it.
+// TestChaos injects every kind of fault in a random order, some before the cluster has recovered from the last one, while
+// a node joins and leaves, leadership is transferred and snapshots are written. Then it removes all faults and checks the
+// cluster like the other tests. That is one round, and all rounds use the same cluster. A seed gives the same faults in
+// the same order, but not the same timing. Prometheus watches the nodes, and an alert may only fire if its cause has
+// lasted long enough, and must resolve once the cause is gone.
 func TestChaos(t *testing.T) {
 	parallel(t)
 	seed := *chaosSeed

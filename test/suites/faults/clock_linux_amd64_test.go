@@ -40,7 +40,7 @@ func TestClocks(t *testing.T) {
 	}
 	leader := c.MustLeader(t)
 	followers := others(c, leader)
-	// Take works once per process, so each call is for another one.
+	// clock.Take works only once per process, so each call of set targets a different process.
 	set(followers[0], 5*time.Hour)
 	set(leader, -3*time.Hour)
 	set(followers[1], -26*time.Hour)
@@ -94,8 +94,8 @@ func TestClockOfLeader(t *testing.T) {
 	}
 }
 
-// TestLeapOfAllClocks has the cluster follow clocks that are two hours ahead. When they are corrected, the cluster goes back by
-// itself, and a table that was created meanwhile gets a time that clients accept.
+// TestLeapOfAllClocks has the cluster follow clocks that are two hours ahead. When the clocks are corrected, the cluster's
+// time moves back automatically, and a table that was created meanwhile gets a time that clients accept.
 func TestLeapOfAllClocks(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestOldDisk restarts a follower from an old copy of its disk. The node has lost entries that
-// it acknowledged and votes that it gave. It catches up, and has its vote again when the leader dies.
+// TestOldDisk restarts a follower from an old copy of its disk. The node has lost entries that it acknowledged and votes
+// that it cast. It catches up, and can vote again when the leader dies.
 func TestOldDisk(t *testing.T) {
 	parallel(t)
 	c, tr := trial.Start(t, cluster.Options{})

@@ -33,8 +33,8 @@ func TestDisks(t *testing.T) {
 	for _, bad := range []struct {
 		name   string
 		faults disk.Faults
-		stays  bool // the process must
-		ready  bool // the node may be
+		stays  bool // the process must keep running
+		ready  bool // the node may remain ready
 	}{
 		{"full", disk.Faults{Full: true}, true, false},
 		{"slow", disk.Faults{Slow: 30 * time.Millisecond}, true, true},
@@ -99,7 +99,7 @@ func mountDisks(t testing.TB, dir string) []*disk.Disk {
 	t.Helper()
 	disks := make([]*disk.Disk, 3)
 	for i := range disks {
-		id := fmt.Sprintf("n%d", i+1) // what the cluster calls it
+		id := fmt.Sprintf("n%d", i+1) // the node's id in the cluster
 		disks[i] = disk.Start(t, filepath.Join(dir, id), filepath.Join(dir, "contents-"+id))
 	}
 	return disks

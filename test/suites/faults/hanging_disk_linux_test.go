@@ -25,7 +25,7 @@ import (
 // recovers.
 func TestDiskHangs(t *testing.T) {
 	parallel(t)
-	h := startHanging(t, "--raft-snapshot-threshold", "64", "--raft-snapshot-interval", "1s") // a snapshot writes the state
+	h := startHanging(t, "--raft-snapshot-threshold", "64", "--raft-snapshot-interval", "1s") // a snapshot flushes the state to disk
 	for _, files := range []struct{ name, only, named string }{
 		{"disk", "", "disk hangs"},
 		{"audit", "audit", "an access to the audit log"},
@@ -63,7 +63,8 @@ func startHanging(t testing.TB, args ...string) hanging {
 	return hanging{cluster.Start(t, cluster.Options{Dir: dir, Args: args}), disks}
 }
 
-// hangTimes are the longest time without a write, the time until the node was not ready, and its slowest response.
+// hangTimes holds three durations: the longest gap between writes, the time until the node became unready, and the node's
+// slowest response.
 type hangTimes struct{ Gap, Unready, Response time.Duration }
 
 func (h hanging) hangLeader(t testing.TB, name, only, named string) (took hangTimes) {

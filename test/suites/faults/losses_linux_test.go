@@ -50,7 +50,7 @@ func TestLosses(t *testing.T) {
 							outcome = h.hang(t, pattern)
 						}) {
 							table.Set(age+"/"+name, column, "FAILED")
-							return // the cluster is not fit for the next case
+							return // the cluster is unusable for the next case
 						}
 						if outcome != "" {
 							table.Set(age+"/"+name, column, outcome)
@@ -73,7 +73,8 @@ type hangingFiles struct {
 	writesWithin time.Duration
 }
 
-// startHangingFiles starts a cluster. An old one takes snapshots, flushes its state and truncates its log all the time.
+// startHangingFiles starts a cluster. An "old" cluster takes snapshots, flushes its state and truncates its log all the
+// time.
 func startHangingFiles(t *testing.T, old, leads bool, others string) *hangingFiles {
 	o := cluster.Options{Dir: t.TempDir()}
 	h := &hangingFiles{leads: leads, others: others, writesWithin: 1200 * time.Millisecond}
@@ -93,7 +94,8 @@ func startHangingFiles(t *testing.T, old, leads bool, others string) *hangingFil
 // numbered matches the parts of a file's name that change while a node runs.
 var numbered = regexp.MustCompile(`[0-9][0-9-]*(\.tmp)?`)
 
-// patterns returns a pattern for each file that the first node has. The whole table also has the folders.
+// patterns returns a pattern for each file that the first node has. With -all-losses, it also returns patterns for the
+// directories.
 func (h *hangingFiles) patterns(t *testing.T) (patterns []string) {
 	dir := h.Nodes[0].Dir
 	await.Success(t, "a list of the node's files, which come and go", func() error {
@@ -128,7 +130,7 @@ func (h *hangingFiles) hang(t *testing.T, pattern string) (outcome string) {
 	_ = succeeds(t.Context(), h.At(0), client.NamespaceRequest(h.At(0), nil, client.NewName("audited")))
 	within := h.writesWithin
 	if pattern == "raft/raft.db" {
-		within += 10 * time.Second // the journal moves there only so often
+		within += 10 * time.Second // entries move from the journal to raft.db only at this interval
 	}
 	for began := time.Now(); h.disk.Met() == met && time.Since(began) < within; {
 		hold(50 * time.Millisecond)
@@ -162,9 +164,10 @@ func (h *hangingFiles) moveLeadership(t *testing.T) {
 	})
 }
 
-// awaitReaction waits until the first node names its disk, or still serves when it has had the time to notice the hang.
+// awaitReaction waits until the first node reports its disk as faulty, or is still serving after it has had enough time to
+// notice the hang.
 func (h *hangingFiles) awaitReaction(t *testing.T) (outcome string) {
-	// This is longest for raft.db, because the journal takes its entries for a while.
+	// Noticing a hang takes longest for raft.db, because the journal buffers new entries for a while.
 	const notices = 9 * time.Second
 	began, own := time.Now(), h.At(0)
 	await.Success(t, "the node to serve or to name its disk", func() error {

@@ -82,7 +82,7 @@ func restart(t testing.TB, c *cluster.Cluster, nodes ...int) {
 	}
 }
 
-// hold lets a fault last, so that the nodes' timeouts pass. Tests wait for its effects in other ways.
+// hold sleeps during a fault, so that the nodes' timeouts expire. Don't use it to wait for the effects of the fault.
 func hold(d time.Duration) { time.Sleep(d) }
 
 // unexpected returns an error that describes a probe's unexpected response.

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// cutFor is how long a connection is cut: long enough for several elections, and less than a node lets a request wait, so
-// that requests on an isolated node get their response after the cut.
+// cutFor is how long a connection is cut: long enough for several elections, and shorter than a node's request timeout, so
+// that requests on an isolated node get their response once the network heals.
 const cutFor = 4 * time.Second
 
 // meshed is a cluster whose nodes are on separate hosts.

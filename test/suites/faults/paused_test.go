@@ -43,7 +43,7 @@ func TestPaused(t *testing.T) {
 	tr.Go(c.At(old), 2)
 	tr.AwaitProgress()
 	endBurst()
-	// The old leader's timeouts pass, and its old requests reach the others.
+	// The old leader's timeouts expire, and its old requests reach the others.
 	hold(pauseFor)
 	tr.Verify(trial.NoFailure)
 }

@@ -31,12 +31,12 @@ func BenchmarkLimitQuorumLost(b *testing.B) {
 
 // loseQuorum returns how long the third node took to respond.
 func loseQuorum(t testing.TB) time.Duration {
-	// Bounded reads work as long as the state may be this old.
+	// Bounded reads succeed until the node's state is older than this limit.
 	c := cluster.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})
 	alone := c.Follower(t)
 	gone := others(c, alone)
-	// The third node gets requests only after the loss. If it had acknowledged a change that it
-	// lacks, it would refuse bounded reads.
+	// The third node gets requests only after the loss of the quorum. If it had acknowledged a write to a client without
+	// having applied it yet, it would refuse bounded reads.
 	tr := trial.New(t, c, c.But(alone), load.Options{})
 	l := tr.Load
 	tr.Go(c.But(alone), trial.Workers/2)

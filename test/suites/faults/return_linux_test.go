@@ -105,7 +105,7 @@ func awaitEntries(t testing.TB, tr *trial.Trial, c *client.Client, index uint64)
 	})
 }
 
-// awaitTruncated waits until no running node has an index in its log.
+// awaitTruncated waits until no running node has the given index in its log any more.
 func awaitTruncated(t testing.TB, c *cluster.Cluster, index uint64) {
 	t.Helper()
 	for _, n := range c.Nodes {
@@ -213,7 +213,7 @@ func slowReturn(t testing.TB, stopWithin time.Duration) load.Gaps {
 	}
 	comingBack()
 	must(t, kill(m.Cluster, far...))
-	// If it caught up before the kill, it is ready until it misses the leader.
+	// If the node caught up before the kill, it remains ready until it notices that the leader is gone.
 	status, body := letIn(t, n)
 	await.True(t, n.ID+" to miss the leader", func() bool {
 		if status == http.StatusOK {

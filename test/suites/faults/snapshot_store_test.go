@@ -72,7 +72,7 @@ func TestSnapshotStore(t *testing.T) {
 	for _, bad := range []struct {
 		name   string
 		faults []storeproxy.Fault
-		told   bool // there must be failures
+		told   bool // failures must be reported
 	}{
 		{"slow", []storeproxy.Fault{{Delay: 500 * time.Millisecond}}, false},
 		{"fails", []storeproxy.Fault{{Status: http.StatusInternalServerError}}, true},

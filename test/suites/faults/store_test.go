@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
 
-// storeBadFor is how long the object store fails: long enough for several commits, and less
-// than a node lets a request wait.
+// storeBadFor is how long the object store fails: long enough for several commits, and shorter than a node's request
+// timeout.
 const storeBadFor = 2 * time.Second
 
 // puts selects the requests that write objects.
@@ -55,7 +55,8 @@ func TestWarehouseStore(t *testing.T) {
 		{name: "slow", faults: []storeproxy.Fault{{Delay: 500 * time.Millisecond}}, hidden: true},
 		{name: "fails", faults: []storeproxy.Fault{{Status: http.StatusInternalServerError}}},
 		{name: "is_busy_now_and_then", faults: []storeproxy.Fault{{Status: http.StatusServiceUnavailable, Every: 3}}},
-		// The store writes the object before the next attempt, and after it.
+		// In the first case, the store writes the object before the node retries. In the second case, it writes the object
+		// after the retry.
 		{name: "writes_without_an_answer", faults: []storeproxy.Fault{{Methods: puts, Lands: time.Second}}, hidden: true},
 		{name: "writes_long_after_it_was_asked", faults: []storeproxy.Fault{{Methods: puts, Lands: 8 * time.Second}}, hidden: true},
 	} {
@@ -84,7 +85,7 @@ func TestWarehouseStore(t *testing.T) {
 			p.Settle()
 			t.Logf("%d requests were affected", p.Met()-metBefore)
 			for code, n := range tr.Load.Report().Codes {
-				// A commit without its file is not proposed, so its outcome can't be unknown.
+				// A commit whose metadata file could not be written is not proposed, so its outcome can't be unknown.
 				if strings.HasPrefix(code, "500") {
 					t.Errorf("%d times %s", n, code)
 				}

@@ -22,7 +22,7 @@ import (
 // the disk is good again.
 type supervisor struct {
 	cluster *cluster.Cluster
-	disks   []*disk.Disk // of the first nodes of the cluster
+	disks   []*disk.Disk // disks[i] belongs to node i; later nodes may have no entry
 	errors  []int        // the error count of each disk when its node started
 }
 

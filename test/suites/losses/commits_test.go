@@ -19,7 +19,7 @@ import (
 // responseTimeout is how long a ready node may take for a request, in virtual time. It is enough for some elections.
 const responseTimeout = 5 * time.Second
 
-// commits are the names of commits. Each writes a key of its own.
+// commits is a list of commit names. Each commit writes its own key.
 type commits []string
 
 // valueOf returns what a commit writes. It can't be compressed, so that the files have several blocks.

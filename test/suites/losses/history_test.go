@@ -42,7 +42,7 @@ var histories = []history{
 // unsyncedFile is the only file that a node writes without a sync before it responds.
 const unsyncedFile = "raft/acknowledged"
 
-// recording has the directories that a history has left. Each case begins with a copy.
+// recording holds the data directories at the end of a history. Each case begins with a copy.
 type recording struct {
 	history
 	root string

@@ -16,7 +16,7 @@ import (
 
 func TestMain(m *testing.M) { clustertest.VerifyTestMain(m) }
 
-// others is what the other two nodes do while the damaged one starts.
+// others is the condition of the other two nodes while the damaged one starts.
 type others string
 
 const (
@@ -45,7 +45,7 @@ const (
 	whole = "whole"
 	// refused: the damaged node stopped, and the repair in its message worked.
 	refused = "refused"
-	// reported: commits were lost, and the node that has them says so and keeps them; see runWithoutObserver.
+	// reported: commits were lost, and the node that has them reports the loss and preserves them; see runWithoutObserver.
 	reported = "reported"
 )
 

@@ -22,8 +22,9 @@ func (tr *trial) isOldCopy() bool {
 	return tr.loss.Kind == damage.Older && (tr.loss.Path == "." || tr.loss.Path == "raft" && !tr.from.snapshots)
 }
 
-// runWithoutObserver runs the one loss that no node can prevent: an old copy forms a quorum with a node that has been
-// down since before the copy. When the node with the later commits returns, it must stop, name the loss, and keep them.
+// runWithoutObserver runs the one loss that no node can prevent: a node that was reverted to an old copy of its disk forms
+// a quorum with a node that has been down since before the copy. When the node with the later commits returns, it must
+// stop, report the loss, and preserve those commits.
 func (tr *trial) runWithoutObserver() string {
 	holder := 3 - tr.victim - tr.from.third
 	tr.acknowledged = append(commits{}, tr.shown[tr.victim]...)

@@ -18,7 +18,8 @@ const (
 	replaceNode  = "floeberg cluster remove"
 )
 
-// checkRefusal checks why a node has stopped. Only the victim may, and its message must name the place and a repair.
+// checkRefusal checks why a node has stopped. Only the victim may stop, and its message must name the damaged path and a
+// repair.
 func (tr *trial) checkRefusal(i int, reason error) {
 	text := reason.Error()
 	if i != tr.victim {
@@ -54,7 +55,7 @@ func (tr *trial) repair() {
 	}
 }
 
-// startEmpty starts a node with an empty folder. It is a new node, which has shown nothing.
+// startEmpty starts a node with an empty folder. It counts as a new node, so its earlier reads are forgotten.
 func (tr *trial) startEmpty(i int) {
 	must(tr.t, os.RemoveAll(tr.c.Dir(i)))
 	tr.shown[i] = nil

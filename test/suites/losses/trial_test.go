@@ -44,7 +44,7 @@ type trial struct {
 	outcome string
 }
 
-// newTrial returns a stopped cluster with the directories of a recording, and the loss.
+// newTrial returns a stopped cluster with the directories of a recording, after applying the loss to them.
 func newTrial(t *testing.T, from *recording, victim int, loss damage.Loss) *trial {
 	time.Sleep(time.Until(from.end) + time.Second)
 	var log output.Buffer

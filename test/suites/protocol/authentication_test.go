@@ -17,7 +17,7 @@ func TestWhoAsks(t *testing.T) {
 	c := s.Client()
 	path := c.NamespacePath()
 	nobody := c.With(func(o *client.Options) { o.Token = "" })
-	messages := map[bool]string{} // if a key was sent, and if not
+	messages := map[bool]string{} // keyed by whether an API key was sent
 	for _, sent := range []struct {
 		key    bool
 		header http.Header
@@ -49,7 +49,7 @@ func TestWhoAsks(t *testing.T) {
 	for _, open := range []string{"/health", "/ready"} {
 		must.Do(t, nobody, http.StatusOK, client.Get(open))
 	}
-	// A client with credentials first sends this request without them.
+	// A client that exchanges its credentials for a token sends this request without an Authorization header.
 	res := must.Send(t, nobody, client.Request{
 		Method: http.MethodPost, Path: "/v1/oauth/tokens", Body: "grant_type=client_credentials&client_id=a&client_secret=b",
 		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},

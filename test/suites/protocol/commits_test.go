@@ -125,7 +125,7 @@ func TestPropertiesOfTables(t *testing.T) {
 	if properties["a"] != "3" || properties["b"] != "2" {
 		t.Errorf("properties are %v", properties)
 	}
-	all := slices.Collect(maps.Keys(properties)) // a new table has some of its own
+	all := slices.Collect(maps.Keys(properties)) // a new table has some default properties
 	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{{"action": "remove-properties", "removals": all}}))
 	if got := must.Load(t, c, ns, name).Metadata.Properties; len(got) != 0 {
 		t.Errorf("after the last one was removed: %v", got)
@@ -258,7 +258,7 @@ func TestStagedCreate(t *testing.T) {
 		t.Errorf("a staged table has a metadata file: %s", staged.MetadataLocation)
 	}
 	must.Do(t, c, http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "staged")})
-	must.Do(t, s.At(1), http.StatusOK, stage) // no claim: another may stage as well
+	must.Do(t, s.At(1), http.StatusOK, stage) // staging does not reserve the name
 
 	var create = []client.Object{{"type": "assert-create"}}
 	updates := append(createUpdates(staged), client.SetProperty("made", "by a staged create"))

@@ -93,8 +93,8 @@ func TestQueriesThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// TestNothingIsNotImplemented requests endpoints that this catalog may not support. Clients
-// take a 501 for a broken server.
+// TestNothingIsNotImplemented requests endpoints that this catalog may not support. Clients interpret a 501 as a broken
+// server.
 func TestNothingIsNotImplemented(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

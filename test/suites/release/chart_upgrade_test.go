@@ -36,11 +36,11 @@ func TestChartUpgrade(t *testing.T) {
 		}
 	}
 
-	// A new cluster gets all its pods before one is ready.
+	// A new cluster gets all its pods before any of them is ready.
 	accepted(old, needed[1], "image=a")
 	k.awaitImages("a a a")
 
-	// The first chart shows why the check is needed.
+	// The first chart lacks the check: it replaces pod 2 although pod 0 is not ready.
 	k.setReady(true, 1, 2)
 	accepted(old, "image=b")
 	k.awaitImages("a a b")
@@ -54,7 +54,7 @@ func TestChartUpgrade(t *testing.T) {
 	k.awaitImages("b b b")
 	k.setReady(true, 0)
 
-	// A wrong image stops at pod 2, and can be corrected.
+	// The rollout of a wrong image stops at pod 2, and can be corrected.
 	accepted(root, "image=wrong")
 	k.awaitImages("b b wrong")
 	accepted(root, "image=c")

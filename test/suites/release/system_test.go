@@ -24,7 +24,7 @@ func debian(t *testing.T) *system {
 	}
 	s := &system{t: t, root: filepath.Join(t.TempDir(), "root")}
 	run(t, moduleRoot(t), "cp", "-a", run(t, moduleRoot(t), "test/tools/debian.sh"), s.root)
-	s.write("/etc/resolv.conf", "") // it has this machine's name servers
+	s.write("/etc/resolv.conf", "") // the copy lists this machine's name servers
 	return s
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// merged is what a worker reports for a table of createScatteredTable.
+// merged is what a worker reports for a table that createScatteredTable has created.
 const merged = "job=manifests outcome=done"
 
 // TestRunbookWorkers has a table maintained under systemd: first by the node's own worker, then by the worker's unit.
@@ -47,7 +47,7 @@ export SSL_CERT_FILE=$PWD/ca/ca.crt FLOEBERG_ADDR=https://10.0.0.1:8181 FLOEBERG
 				node += "FLOEBERG_WAREHOUSE=s3://lake/warehouse\n" + strings.Join(nodeVariables(store, host.Address()), "\n") + "\n"
 				worker += strings.Join(workerVariables(store), "\n") + "\n"
 				put = putInto(t, store)
-			} else { // as the comment of the unit says
+			} else { // follow the instructions in the unit file's comment
 				o.pasteOn(0, `mkdir /etc/systemd/system/floeberg-worker.service.d
 sed -n 's/^#   //p' /usr/lib/systemd/system/floeberg-worker.service >/etc/systemd/system/floeberg-worker.service.d/override.conf
 systemctl daemon-reload`)

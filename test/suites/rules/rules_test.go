@@ -119,7 +119,7 @@ func TestHomes(t *testing.T) {
 			imports := slices.Concat(p.Imports, p.TestImports, p.XTestImports)
 			switch library {
 			case "github.com/hashicorp/raft", "github.com/go-jose/go-jose", "github.com/parquet-go":
-				imports = p.Imports // tests make log entries, tokens and data files
+				imports = p.Imports // tests may import these to create log entries, tokens and data files
 			}
 			for _, imported := range imports {
 				atHome := slices.ContainsFunc(homes, func(home string) bool { return below(path, module+"/"+home) })

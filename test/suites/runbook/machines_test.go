@@ -92,7 +92,8 @@ func (m *machines) boot() *machines {
 	return m
 }
 
-// twice runs an emergency twice. After each run the cluster must serve the last commit, and its files must have the correct owners.
+// twice runs an emergency procedure twice. After each run the cluster must serve the last commit, and its files must have
+// the correct owners.
 func (m *machines) twice(emergency func()) {
 	m.t.Helper()
 	for _, m.again = range []bool{false, true} {

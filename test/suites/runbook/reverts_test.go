@@ -45,7 +45,8 @@ func (m *machines) showProgress(of, to *cluster.Node) {
 	m.commit(of, to)
 }
 
-// TestRunbookLostChanges lets an old copy form a quorum with a node that has been down since before the copy.
+// TestRunbookLostChanges lets a node that was reverted to an old disk image form a quorum with a node that has been down
+// since before the image was taken.
 func TestRunbookLostChanges(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3).boot()

@@ -23,7 +23,7 @@ import (
 // Filler creates tables without the catalog: it sends transactions to the cluster port, each with many tables and without
 // metadata files. The replicated state is the same as if clients had created the tables.
 type Filler struct {
-	addresses []string // the one that took the last transaction comes first
+	addresses []string // the node that accepted the last transaction comes first
 	client    *http.Client
 	warehouse string
 	namespace string
@@ -121,8 +121,8 @@ func must(data []byte, err error) []byte {
 
 const timeout = 30 * time.Second
 
-// propose sends a transaction to one node after the other until the state machine has decided
-// it. Its id makes sure that it is applied once.
+// propose sends a transaction to one node after the other until the state machine has applied or rejected it. Its id makes
+// sure that it is applied once.
 func (f *Filler) propose(ctx context.Context, tx *command.Transaction) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

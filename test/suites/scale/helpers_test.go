@@ -177,7 +177,8 @@ type stats struct {
 	commits, missed    int
 	p50, p95, p99, max time.Duration
 	over               time.Duration
-	// In bytes: the resident memory of the process itself and of the files that it maps, at the beginning and at the peak.
+	// These fields are resident memory in bytes. own is the process's own memory at the beginning, and mapped is that of
+	// its mapped files. The Max fields are peaks.
 	own, mapped, ownMax, mappedMax, residentMax float64
 }
 

@@ -168,7 +168,7 @@ func (m *model) takeRepeat() (r repeat, ok bool) {
 	return r, ok
 }
 
-// propose proposes a change of a table. It returns nil if the cluster has decided it.
+// propose proposes a change of a table. It returns nil if the cluster has applied or rejected the change.
 func (p *process) propose(ctx context.Context, table int) error {
 	v, err := p.node.View(ctx, cluster.Stale, 0)
 	if err != nil {
@@ -200,18 +200,19 @@ func (p *process) propose(ctx context.Context, table int) error {
 
 // resend sends a transaction again, and checks invariant I3.
 func (p *process) resend(ctx context.Context, r repeat) {
-	// A transaction ends with the process that made it. After a loss, its revisions may name other changes.
+	// A transaction is never resent after its process has ended. So skip it after a data loss, when its revisions may
+	// refer to other changes.
 	if p.node.ClusterID() != r.timeline.id || p.model.mayFork() {
 		return
 	}
 	result, err := p.node.Propose(ctx, proto.CloneOf(r.tx))
 	if err != nil {
-		return // this result says nothing about the first copy
+		return // this result does not reveal the outcome of the first attempt
 	}
 	totals.add("resent transaction")
 	switch {
 	case result.Outcome == command.Expired:
-		// After a clock jump, the cluster may have forgotten the first copy.
+		// After a clock jump, the cluster may have forgotten the first attempt.
 		if seen, err := p.read(ctx, cluster.Linearizable); err == nil && seen.timeMs <= r.tx.GetDeadlineMs() {
 			p.model.update(func() {
 				p.model.contradiction(r.timeline, "I3: change %v expires on %s before its deadline", r.change, p.id)

@@ -31,7 +31,7 @@ func (r *run) slowDisks() {
 	}
 }
 
-// hangState keeps a node from applying entries. Its log works.
+// hangState blocks a node from applying entries. The node can still write its Raft log.
 func (r *run) hangState() {
 	if n := r.pick(isRunning); n != nil && n.stateHang.Load() == nil {
 		r.journal.step("hanging state", "%s", named(n))

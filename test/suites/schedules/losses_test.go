@@ -17,7 +17,7 @@ func (r *run) isSound(n *node) bool {
 	return !n.damaged && !n.forgetful && r.model.shownBy(n.id).timeline == r.model.currentTimeline()
 }
 
-// mayLose reports whether a node may lose files: another one must remain from which the cluster can be recovered.
+// mayLose reports whether a node may lose files: another node must remain from which the cluster can be recovered.
 func (r *run) mayLose(n *node) bool {
 	return n.used && r.isCalm() && slices.ContainsFunc(r.nodes, func(other *node) bool { return other != n && r.isSound(other) })
 }
@@ -113,7 +113,8 @@ func (r *run) rollBackSeen() {
 	r.forgetChanges(nodes[0], nodes[1], nodes[2], true)
 }
 
-// forgetChanges makes a node forget changes that only it and the observer have, and leaves it with the third node.
+// forgetChanges reverts the node forgets, so that it loses changes that only it and the observer had. It then restarts
+// that node and the lagging node, while the observer remains down.
 func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.end(behind)
 	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)
@@ -130,8 +131,8 @@ func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 // wholeFolder is the loss of everything since the copy.
 var wholeFolder = damage.Loss{Path: ".", Kind: damage.Older}
 
-// mayGoUnnoticed reports whether the loss of a stopped node may cost acknowledged changes. The node must notice each
-// loss by itself, except that its log is older.
+// mayGoUnnoticed reports whether damage to a stopped node may silently lose acknowledged changes. A node must detect all
+// damage by itself, except the replacement of its log by an older copy.
 func (r *run) mayGoUnnoticed(n *node, loss damage.Loss) bool {
 	olderLog := loss.Kind == damage.Older && !strings.HasPrefix(loss.Path, "state")
 	return olderLog && (n.oldVoters == 1 || !r.othersHaveAll(n))

@@ -16,8 +16,8 @@ import (
 // tables is the number of tables that clients change.
 const tables = 2
 
-// change is one attempt to change a table. It applies only if the table is still at its parent, so the applied changes
-// of a table form one chain. nil is the table before its creation.
+// change is one attempt to change a table. It applies only if its parent is still the table's latest change, so the
+// applied changes of a table form one chain. A nil change stands for the table before its creation.
 type change struct {
 	id, table int
 	parent    *change
@@ -54,7 +54,7 @@ func (c *change) String() string {
 	return strconv.Itoa(c.id)
 }
 
-// point is a state that a node has shown. The zero value is that of a new node.
+// point is a state that a node has returned from a read. The zero value is the state of a new node.
 type point struct {
 	timeline      *timeline
 	index, timeMs uint64 // timeMs is steady time
@@ -78,11 +78,11 @@ func (p point) String() string {
 // timeline is the history of one cluster id. A recovery and a restore each begin a new one.
 type timeline struct {
 	id string
-	// known has every change that was acknowledged or shown.
+	// known has every change that was acknowledged or returned by a read.
 	known point
 	sums  map[uint64]checksum // by index
-	// mayFork is set while an old copy of a node can form a quorum with nodes that lack what it has forgotten. No node
-	// can notice that, so the loss is legitimate. forked is set once it has happened.
+	// mayFork is set while a node that was reverted to an old copy can form a quorum with nodes that also lack the entries
+	// which it lost. No node can notice that, so the loss is legitimate. forked is set once such a loss has happened.
 	mayFork, forked bool
 }
 
@@ -105,7 +105,7 @@ type model struct {
 	current   *timeline
 	changes   []*change // by id
 	revisions map[revision]*change
-	// shown is the newest state that each node has shown since it last lost files.
+	// shown is the newest state that each node has returned from a read since it last lost files.
 	shown   map[string]point
 	repeats []repeat
 }
@@ -119,7 +119,7 @@ func newModel(j *journal) *model {
 	return &model{journal: j, revisions: make(map[revision]*change), shown: make(map[string]point)}
 }
 
-// locked returns a value of the model or of a timeline.
+// locked reads a value of the model or of a timeline under the model's lock.
 func locked[T any](m *model, read func() T) T {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -145,7 +145,7 @@ func (m *model) isForked() bool {
 	return locked(m, func() bool { return slices.ContainsFunc(m.timelines, func(l *timeline) bool { return l.forked }) })
 }
 
-// contradiction reports responses that no single history explains. The caller holds m.mu.
+// contradiction reports responses that are inconsistent with each other. The caller holds m.mu.
 func (m *model) contradiction(l *timeline, format string, args ...any) {
 	switch {
 	case l.forked:
@@ -190,7 +190,7 @@ func (m *model) timelineOf(node, id string) *timeline {
 	return l
 }
 
-// observe checks a state against all that was acknowledged or shown before.
+// observe checks a state against all earlier acknowledgments and reads.
 func (m *model) observe(node string, v *state.View) (p point, err error) {
 	record, ok, err := v.Cluster()
 	if err != nil || !ok {
@@ -304,8 +304,8 @@ func (m *model) lowerBoundOf(node string, linearizable bool) lowerBound {
 	return f
 }
 
-// checkRead checks the result of a read. Not even a legitimate loss lets a node drop changes that it has shown: only that
-// node can detect the loss.
+// checkRead checks the result of a read. Not even a legitimate loss lets a node drop changes that it has returned from a
+// read: only that node can detect the loss.
 func (m *model) checkRead(node string, f lowerBound, p point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

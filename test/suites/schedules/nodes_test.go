@@ -42,7 +42,7 @@ type node struct {
 	hasOnlyCopy bool
 	// These are set once the operator has tried to remove or to demote the node.
 	removalAsked, demotionAsked bool
-	// oldCopy is a copy of its directory, or "". oldVoters is the number of voters then.
+	// oldCopy is a copy of the node's data directory, or "". oldVoters is the number of voters when the copy was made.
 	oldCopy   string
 	oldVoters int
 }
@@ -93,7 +93,7 @@ type process struct {
 	ctx     context.Context // ends with the process
 	cancel  context.CancelFunc
 	clients sync.WaitGroup
-	// quiet keeps the clients from writing. caughtUp is set by a linearizable read.
+	// quiet prevents the clients from writing. caughtUp is set by a linearizable read.
 	quiet, caughtUp atomic.Bool
 
 	// These are from the last check: the state, the last entry whose checksum was compared, and the node's estimate of
@@ -258,7 +258,7 @@ func (r *run) detach(n *node) {
 	}
 }
 
-// refuses records that a node has stopped itself, or does not start.
+// refuses records that a node has stopped itself, or refuses to start.
 func (r *run) refuses(n *node, err error) {
 	n.refusal = err
 	r.journal.step("refusal", "%s: %v", n, err)

@@ -64,7 +64,7 @@ func (r *run) restoreHealth() {
 	r.journal.printf("the cluster is whole")
 }
 
-// demandWhole follows the advice of the nodes until all are ready voters with equal states.
+// demandWhole follows the repair advice that the nodes give, until all nodes are ready voters with equal states.
 func (r *run) demandWhole() {
 	led := time.Now()
 	var observers []*node
@@ -96,7 +96,7 @@ func (r *run) demandWhole() {
 
 // repair performs the next repair. It returns why the cluster has not fully recovered, or "" if it has.
 func (r *run) repair(leader *node) string {
-	// This comes first, because both leaders would take the nodes that are emptied below.
+	// Handle this case first. Otherwise both leaders would add the nodes that are emptied below to their clusters.
 	if n := r.pick(r.isReplacedCopy); n != nil {
 		r.journal.step("two histories", "empty the old copy %s", n)
 		r.founders = 0
@@ -142,8 +142,8 @@ func (r *run) repair(leader *node) string {
 	return r.verify(admin)
 }
 
-// isReplacedCopy reports whether an old copy of the only voter leads beside the cluster that has removed it.
-// It needs no vote, so no node can stop it. The manual tells the operator to reset it.
+// isReplacedCopy reports whether a node was reverted to a copy in which it is the only voter, and now leads alone although
+// the real cluster has removed it. It needs no vote, so no node can stop it. The manual tells the operator to reset it.
 func (r *run) isReplacedCopy(n *node) bool {
 	isCopyOfOnlyVoter := n.damaged && n.oldVoters == 1 && r.model.mayFork()
 	if !isCopyOfOnlyVoter || !n.removalAsked || !isLeader(n) {
@@ -283,8 +283,8 @@ func (r *run) recoverBest() {
 	r.startAll()
 }
 
-// recoverFrom makes a new cluster of a stopped node. The model requires the new cluster to have every change that this
-// node has shown. The others keep their directories if split is set.
+// recoverFrom recovers a new cluster from a stopped node. The model requires the new cluster to have every change that
+// this node has returned from a read. The others keep their directories if split is set.
 func (r *run) recoverFrom(survivor *node, split bool) {
 	r.journal.step("recovery", "from %s; the others keep their folders: %t", survivor, split)
 	rec, err := recovery.Open(recovery.Options{
@@ -312,7 +312,7 @@ func (r *run) recoverFrom(survivor *node, split bool) {
 }
 
 // endSplit demands that both clusters work, that they warn of each other, and that the old one refuses changes. Then it
-// gives one of them up.
+// abandons one of the clusters.
 func (r *run) endSplit() {
 	recovered := r.model.currentTimeline()
 	isIn := func(l *timeline) func(*node) bool {
@@ -373,7 +373,7 @@ func takesChanges(n *node) bool {
 // backedUp is a snapshot in the snapshot store.
 type backedUp struct {
 	manifest *backup.Manifest
-	// has is a state that the node had shown before the snapshot.
+	// has is a state that the node returned from a read before the snapshot was taken.
 	has point
 }
 

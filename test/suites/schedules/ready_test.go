@@ -12,13 +12,14 @@ import (
 )
 
 // These constants limit how long a node may say that it is ready while it can't serve. A node with a bad disk keeps its
-// role for longer if the others can't do without it.
+// role for longer if the other nodes need it for a quorum.
 const (
 	settlingTime        = 5 * time.Second
 	settlingWithBadDisk = 20 * time.Second
 )
 
-// checkReadyServes demands a linearizable read and a write of each node that stays ready. No step happens meanwhile.
+// checkReadyServes checks that each node that remains ready serves a linearizable read and a write. No step happens
+// meanwhile.
 func (r *run) checkReadyServes() {
 	for _, n := range r.matching(isReady) {
 		p := n.process

@@ -15,7 +15,7 @@ import (
 // images are copies of all directories, like snapshots of virtual machines, with the model's knowledge at that time.
 type images struct {
 	timeline *timeline
-	// kept was acknowledged or shown before the first image, so no revert may lose it.
+	// kept is the state that was acknowledged or read before the first image was taken, so no revert may lose it.
 	kept     point
 	machines []machineImage
 
@@ -92,8 +92,8 @@ func (r *run) imageAll() {
 	}
 }
 
-// revertAll goes back to images taken at the same time. For the nodes that is a crash, so all invariants hold from there.
-// The backup store stays as it is.
+// revertAll reverts all machines to images taken at the same time. For the nodes this looks like a crash, so all
+// invariants hold from there. The backup store stays as it is.
 func (r *run) revertAll() {
 	if r.images == nil || r.images.timeline != r.model.currentTimeline() {
 		if !r.isCalm() {
@@ -116,8 +116,8 @@ func (r *run) revertAll() {
 	}
 }
 
-// revertApart goes back to images that are seconds apart. The earlier ones are old copies, so changes after the first image
-// may be lost, and the cluster may need a recovery.
+// revertApart reverts the machines to images that were taken seconds apart. The earlier ones are old copies, so changes
+// after the first image may be lost, and the cluster may need a recovery.
 func (r *run) revertApart() {
 	if !r.isCalm() {
 		return
@@ -146,7 +146,7 @@ func (r *run) revertApart() {
 	r.demandChanges(all.kept)
 }
 
-// demandChanges ends the schedule unless the cluster has the changes of a state.
+// demandChanges fails the schedule unless the cluster contains all changes of the given state.
 func (r *run) demandChanges(kept point) {
 	r.await("a read after the revert", func() string {
 		n := r.pick(isReady)

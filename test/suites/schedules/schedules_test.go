@@ -78,14 +78,15 @@ type run struct {
 	model   *model
 	journal *journal
 	nodes   []*node
-	// random belongs to the current step, so that the number of its draws does not change the later steps.
+	// random is a separate generator for the current step, so that the number of values that one step draws does not
+	// change the later steps.
 	random *rand.Rand
 
 	// founders is the number of nodes that bootstrap a cluster; 0 once all nodes must join one.
 	founders int
-	// snapshots makes the nodes truncate their logs each second, and verifies makes leaders compare the states often.
+	// snapshots makes the nodes truncate their logs each second. verifies makes leaders compare the states often.
 	snapshots, verifies bool
-	// split is set while nodes keep the directories of the cluster before a recovery.
+	// split is set while nodes still have their data directories from before a recovery.
 	split bool
 	// restoring keeps clients from writing, because a restore needs an empty cluster.
 	restoring bool
@@ -145,7 +146,7 @@ func (r *run) play() {
 		time.Sleep(between(r.random, 0, 6*time.Millisecond))
 		before := r.journal.length()
 		if s.do(r); r.journal.length() == before {
-			continue // no node was fit for the step
+			continue // no node was eligible for the step
 		}
 		r.pause(pause)
 		if pause >= time.Second {

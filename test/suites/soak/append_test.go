@@ -82,7 +82,7 @@ func (w *workload) appendRows(name string) error {
 	}
 	res, err = w.send("appends", client.CommitRequest(w.client, namespace, name, requirements, updates))
 	if res != nil && res.Status == http.StatusConflict {
-		return nil // maintenance came first
+		return nil // maintenance committed first
 	}
 	return err
 }

@@ -19,7 +19,7 @@ import (
 
 const (
 	namespace = "soak"
-	// tables is the number of tables that stay. Others are created and dropped.
+	// tables is the number of tables that exist for the whole run. Others are created and dropped.
 	tables  = 6
 	writers = 2
 )
@@ -149,7 +149,7 @@ func (w *workload) page() func(int) error {
 	query := client.Object{"page-size": size}
 	return func(int) error {
 		n, err := w.events("", query)
-		if n < size/2 { // a page can end early before a transaction
+		if n < size/2 { // a page may be short even if more follow, so that no transaction is split
 			delete(query, "continuation-token")
 		}
 		return err

@@ -12,7 +12,8 @@ import (
 	"strings"
 )
 
-// groupSize is the highest number of packages in one call of go test, which goes on linking the others after a failure.
+// groupSize is the highest number of packages in one call of go test. It is small, because go test continues to link the
+// remaining packages after a failure.
 const groupSize = 3
 
 // imports has the imports of a package and those of its untagged tests.
