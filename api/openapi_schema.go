@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// schemaNames returns the names of the types whose schemas have one: the bodies of operations, and some of their parts.
-// Other types are described in place. Generated clients use the names, so they must not change.
+// schemaNames maps each type that gets a named schema to that name. These types are the request and response bodies, and some of
+// their parts. All other types are described inline. Generated clients use the names, so they must not change.
 func schemaNames(routes []serve.Route) map[reflect.Type]string {
 	names := map[reflect.Type]string{}
 	for _, r := range routes {
@@ -64,8 +64,8 @@ func newSchemas(routes []serve.Route) *schemas {
 	return &schemas{names: schemaNames(routes), named: object{}}
 }
 
-// content returns the member of a request or a response that describes its body. It is empty if the body is no
-// struct: openapi.yaml must have the member then.
+// content returns the OpenAPI "content" field for a request or response body. It returns nil if the body is not a
+// struct. In that case, openapi.yaml must provide the field.
 func (s *schemas) content(t reflect.Type, dir direction) object {
 	if t.Kind() != reflect.Struct {
 		return nil

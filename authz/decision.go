@@ -16,12 +16,12 @@ type Decision struct {
 	// Missing is the resource to report as "not found" when access is denied; nil if the
 	// principal may know that the resource exists.
 	Missing *Resource
-	// Restrictions are the rows and columns of a table or view that an allowed principal must not read. They must go
-	// out with the table's metadata. Access to its files must be refused to readers that can't enforce them. A decision
-	// does not look at schemas, so it also has the restrictions that restriction.Set.Split finds inapplicable.
+	// Restrictions are the rows and columns of a table or view that an allowed principal must not read. They must be sent with
+	// the table's metadata, and readers that can't enforce them must be denied access to its files. A decision does not read
+	// schemas, so the set may include restrictions on columns that the table lacks; restriction.Set.Split removes those.
 	Restrictions restriction.Set
-	// Policies are the policies that decided, by scope and name. A denial has those that forbid, and
-	// none if only a permit is missing.
+	// Policies lists the policies that determined the decision, each with its scope and name. For a denial these are
+	// the forbid policies. The list is empty if the request was denied only because no policy permits it.
 	Policies []string
 	// Failures are the policies that could not be evaluated, with the reason.
 	Failures []string

@@ -16,7 +16,7 @@ const (
 	LevelOwn   Level = "own"
 )
 
-// Levels returns the levels from the lowest. Each includes those before it.
+// Levels returns the levels in ascending order. Each level includes the permissions of the lower ones.
 func Levels() []Level { return []Level{LevelRead, LevelWrite, LevelOwn} }
 
 // Rank returns the position of the level in Levels, or -1 if it is unknown.
@@ -40,7 +40,7 @@ func (p *Principal) Holders() []string {
 	return append(out, HolderUser+p.ID)
 }
 
-// Grant gives a holder a level on a name and on all below it.
+// Grant gives a holder (a group, a user or an API key) an access level on a named resource and everything below it.
 type Grant struct {
 	Level Level
 	// Holder begins with HolderGroup or HolderUser.
@@ -55,7 +55,7 @@ type Grant struct {
 	KeyRevision KeyRevision
 }
 
-// Reaches reports whether the grant's tenant admits a principal. The caller must have matched the holder.
+// Reaches reports whether the grant has no tenant, or the same tenant as the principal. It does not check the holder.
 func (g Grant) Reaches(p *Principal) bool { return g.Tenant == "" || g.Tenant == p.Tenant }
 
 // GrantName returns the key of a holder's grants on the resource.

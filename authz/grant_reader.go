@@ -14,7 +14,7 @@ type GrantReader struct {
 	Err error
 }
 
-// Over returns a principal's grants on a resource and on all that contains it.
+// Over returns a principal's grants on a resource and on its ancestors.
 func (g *GrantReader) Over(p *Principal, r Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		for _, holder := range g.holdersAround(p, r) {

@@ -16,24 +16,27 @@ const (
 	OpCreate   Operation = "create"
 	OpRegister Operation = "register"
 	OpUpdate   Operation = "update"
-	// OpChangeInherited is part of an update of a namespace. A retention or purge on drop deletes the files of all tables below it,
-	// also of hidden ones, so it needs the same permission as OpPurge.
+	// OpChangeInherited is checked if a namespace update changes inherited properties such as a retention or purge on drop. These
+	// can delete files of all tables below the namespace, including hidden ones, so it needs the same permission as OpPurge.
 	OpChangeInherited Operation = "change inherited properties of"
-	// OpChangeRetention is part of a commit or a creation. Its preview has the table's partitions and counts.
+	// OpChangeRetention is checked if a commit or a table creation changes the row retention. It needs unrestricted
+	// read access, because a preview of the retention reveals the table's partitions and counts.
 	OpChangeRetention Operation = "change the row retention of"
-	// OpRemoveSchemas is part of a commit. Old schemas keep a renamed column masked.
+	// OpRemoveSchemas is checked if a commit removes old schemas. Masks need those schemas to follow a renamed column.
 	OpRemoveSchemas Operation = "remove schemas of"
 	OpRename        Operation = "rename"
 	// OpDrop also covers overwriting a table and releasing one of its directories. After each, another table can claim the files.
 	OpDrop       Operation = "drop"
 	OpUnregister Operation = "unregister"
-	// OpPurge skips the purge delay, which protects from principals that may only drop.
+	// OpPurge deletes a table's files without the purge delay. The delay protects the data from principals that may
+	// only drop tables.
 	OpPurge Operation = "purge"
-	// OpRestore gives a name to an object of the history, by an undrop or an undo.
+	// OpRestore brings an object back from the history, by an undrop or an undo.
 	OpRestore Operation = "restore"
 	// OpRevert gives an object its earlier metadata or properties, by an undo.
 	OpRevert Operation = "revert"
-	// OpOperate is any other work on a table that names its files or commits to it, but reads no rows: verify, export, set properties.
+	// OpOperate covers the other operations that reveal a table's file names or commit to it, but read no rows.
+	// Examples are verifying, exporting and setting properties.
 	OpOperate Operation = "operate"
 	// opRestoreAs is OpRestore with another name than the object's last one.
 	opRestoreAs Operation = "restore and rename"
@@ -46,12 +49,13 @@ const (
 	onObject rule = iota
 	// onParent is the parent of the new name.
 	onParent
-	// onParentUnlessOwner accepts the owner of the new name instead, unless a policy forbids the action.
+	// onParentUnlessOwner is like onParent, but the owner of the new name passes without the permission, unless a
+	// policy forbids the action.
 	onParentUnlessOwner
-	// onName is any object that already has the new name, because a conflict would reveal that object.
+	// onName requires the permission on the new name, because a name conflict would reveal an existing object.
 	onName
-	// unrestricted refuses a principal that has a row filter or a mask on the object, unless it may drop them all (Binding). These
-	// apply by name, so the same files could have none under another name.
+	// unrestricted denies a principal that is subject to a row filter or a mask on the object, unless it may drop all of them
+	// (see Binding). Filters and masks are attached to names, so the same files could be read without them under another name.
 	unrestricted
 	// ifNewOwner is like onObject, but applies only if a move to another namespace would make the principal the owner
 	// through its grants. The principal could then purge the object. A rename within a namespace is exempt, because dbt
@@ -130,8 +134,9 @@ type Checker interface {
 	RequireUnrestricted(table Resource) error
 }
 
-// Binding returns the restrictions of a table or view that the principal may not drop. The others don't keep it from operating the
-// object. A restriction of a policy always binds, and so does a rule on a name above those that the principal owns.
+// Binding returns the restrictions in set that the principal has no permission to drop. Only these block its operations
+// on the object. The result includes every restriction from a policy, and every mask or filter on a resource that the
+// principal does not own, such as a parent namespace.
 func Binding(c Checker, object Resource, set restriction.Set) (binding restriction.Set, _ error) {
 	for _, r := range set {
 		var drops Decision
@@ -141,7 +146,7 @@ func Binding(c Checker, object Resource, set restriction.Set) (binding restricti
 				on.Kind = object.Kind
 			}
 			if on.Is(object) {
-				on = object // A dropped object brings its labels.
+				on = object // Use the labels that the caller has supplied for a dropped object.
 			}
 			var err error
 			if drops, err = c.Decide(ActionManageGrants, on); err != nil {

@@ -45,7 +45,8 @@ type Resource struct {
 	// Labels are the labels of a table or view. The caller sets them for a past version. Otherwise the authorizer reads
 	// them if a policy uses labels.
 	Labels *state.Labels
-	// ModelLabels are those of the model, if the name is one of dbt's temporary ones. The authorizer reads them too.
+	// ModelLabels are the labels of the dbt model, if Name is a temporary name that dbt uses to build that model. The
+	// authorizer reads them together with Labels.
 	ModelLabels *state.Labels
 }
 
@@ -69,13 +70,13 @@ func (r Resource) Parent() Resource {
 	return Resource{Kind: KindNamespace, Warehouse: r.Warehouse, Namespace: in}
 }
 
-// ReadLabels reads the labels of a table or view and of its model, and returns the records that they are in.
+// ReadLabels loads Labels and ModelLabels of a table or view from v. It returns the read set.
 func (r *Resource) ReadLabels(v *state.View) ([]KeyRevision, error) {
 	r.Labels, r.ModelLabels = nil, nil
 	return r.ReadMissingLabels(v)
 }
 
-// ReadMissingLabels is ReadLabels for those that are not set yet.
+// ReadMissingLabels is like ReadLabels, but does not overwrite Labels or ModelLabels if they are already set.
 func (r *Resource) ReadMissingLabels(v *state.View) (read []KeyRevision, err error) {
 	if r.Kind != KindTable && r.Kind != KindView {
 		return nil, nil
@@ -100,8 +101,8 @@ func (r *Resource) ReadMissingLabels(v *state.View) (read []KeyRevision, err err
 	return read, err
 }
 
-// Model returns the model for which one of dbt's temporary names stands, with the labels of both names. It reports false for
-// any other name.
+// Model returns the dbt model that is being built under r's temporary name. The result has the merged labels of the
+// model and of r. It returns false if r's name is not a temporary dbt name.
 func (r Resource) Model() (Resource, bool) {
 	model := Resource{Kind: r.Kind, Warehouse: r.Warehouse, Namespace: r.Namespace, Name: state.DbtModel(r.Name)}
 	if r.Labels != nil && r.ModelLabels != nil {

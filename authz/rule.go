@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Rule is a column mask or a row filter on a name and on all below it. It never gives access.
+// Rule is a column mask or a row filter on a named resource and everything below it. It never grants access.
 type Rule struct {
 	*state.Rule
 	// On is a warehouse, a namespace or a table. KindTable also stands for a view.
@@ -29,7 +29,7 @@ func RuledOn(s state.RuleScope) Resource {
 	return GrantedOn(state.GrantName{Warehouse: s.Warehouse, Namespace: s.Namespace, Entry: s.Entry})
 }
 
-// RulesOver returns the rules on a resource and on all that contains it, and the records that this depends on.
+// RulesOver returns the rules on a resource and on its ancestors. It also returns the read set.
 func RulesOver(v *state.View, r Resource) (rules []Rule, read []KeyRevision, err error) {
 	mark := state.RulesMarkKey(r.Warehouse)
 	if _, marked, err := v.Get(mark); err != nil || !marked {
@@ -53,7 +53,7 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []KeyRevision, err
 	return rules, read, nil
 }
 
-// copiesFor returns a copy of the rule for each later name of its column.
+// copiesFor returns a copy of the rule for each name that its column was renamed to.
 func (r Rule) copiesFor(renamed state.RenamedColumns) (copies []Rule) {
 	for _, later := range renamed.Extend(r.Rule)[1:] {
 		copies = append(copies, Rule{Rule: later, On: r.On, Original: r.Rule})
@@ -75,7 +75,7 @@ func FilteredTops(v *state.View, warehouse string, p *Principal) (map[string]boo
 	return tops, err
 }
 
-// audience stands for all row filters that restrict the same principals.
+// audience groups the row filters that restrict the same principals. tops lists their top-level namespaces.
 type audience struct {
 	Rule
 	tops []string
@@ -137,8 +137,9 @@ func (r Rule) Reaches(p *Principal) bool {
 	return !slices.ContainsFunc(r.GetExcept(), exempts) && (len(r.GetFor()) == 0 || slices.ContainsFunc(r.GetFor(), names))
 }
 
-// mayHaveName reports whether a holder is a name at the principal's issuer, and the principal's token has no name to compare.
-// A user of Trino may be the person of that name at any issuer.
+// mayHaveName reports whether a holder that is a verified name might refer to the principal. This is the case if the
+// issuer matches and the principal's token has no verified name to compare. It is also the case for a Trino user with
+// the same name, regardless of the issuer.
 func (p *Principal) mayHaveName(holder string) bool {
 	if _, name, ok := SplitID(holder, HolderUser+NamePrefix); ok && p.AuthMethod == AuthTrino && name == FoldName(p.Name) {
 		return true

@@ -55,7 +55,7 @@ type Options struct {
 	Workers func(context.Context, *worker.Message) (*worker.Response, error)
 	// Previews reads the first rows of tables. It may be nil.
 	Previews *maintenance.Previews
-	// Traffic reaches traffic.Service on the members. It may be nil.
+	// Traffic is used to call traffic.Service on each cluster member. It may be nil.
 	Traffic peers.Peers
 	// StoreProblems returns the reason for each node that can't use a warehouse's store. It may be nil.
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string
@@ -73,7 +73,7 @@ func Routes(opts Options) ([]serve.Route, error) {
 
 // Declared returns the routes for the OpenAPI description. Their handlers must not be called.
 func Declared() []serve.Route {
-	return allRoutes(Options{Cluster: struct{ operate.Cluster }{}}) // some routes take its method values
+	return allRoutes(Options{Cluster: struct{ operate.Cluster }{}}) // not nil, because some routes bind methods of Cluster
 }
 
 func allRoutes(o Options) []serve.Route {
@@ -89,7 +89,7 @@ func allRoutes(o Options) []serve.Route {
 		(&history.API{Catalog: o.Catalog, History: o.History, Lifted: accessAPI.LiftedRestrictions}).Routes(),
 	)
 	for i, r := range routes {
-		if r.Operates && r.Change { // set here so that no route can lack it
+		if r.Operates && r.Change { // wrapped centrally, so that no route can miss the recheck
 			routes[i].Handle = recheckPermissions(o.Cluster, r.Handle)
 		}
 	}

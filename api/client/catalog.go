@@ -23,8 +23,7 @@ func NamespaceSegment(path []string) string {
 	return Segment(strings.Join(path, defaultSeparator))
 }
 
-// CatalogPath returns a path in the warehouse: below /namespaces, then the namespace and more
-// segments.
+// CatalogPath returns the URL path /v1/{prefix}/namespaces/{namespace}/{more...} for the client's warehouse.
 func (c *Client) CatalogPath(ctx context.Context, namespace []string, more ...string) (string, error) {
 	cfg, err := c.configured(ctx)
 	if err != nil {
@@ -40,7 +39,7 @@ func (c *Client) CatalogPath(ctx context.Context, namespace []string, more ...st
 	return path, nil
 }
 
-// pages yields the pages of a listing. Each is a new value.
+// pages yields the pages of a listing. Each page is newly allocated, so the caller may retain it.
 func pages[T any](ctx context.Context, c *Client, path string, query url.Values, tokenParameter string, next func(*T) string) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		ask := url.Values{}
@@ -106,7 +105,7 @@ func (l *listed) names() []Name {
 	return out
 }
 
-// names yields the full names in a listing of the protocol, at CatalogPath.
+// names yields the full names from an Iceberg REST listing. The arguments namespace and more form its path, as in CatalogPath.
 func (c *Client) names(ctx context.Context, query url.Values, namespace []string, more ...string) iter.Seq2[Name, error] {
 	return func(yield func(Name, error) bool) {
 		path, err := c.CatalogPath(ctx, namespace, more...)
@@ -233,7 +232,7 @@ type Document[T any] struct {
 	MetadataLocation string       `json:"metadata-location"`
 	Metadata         T            `json:"metadata"`
 	Labels           LoadedLabels `json:"labels"`
-	// Hidden is as in Table.
+	// Hidden has the same meaning as Table.Hidden.
 	Hidden string `json:"x-hidden,omitempty"`
 }
 

@@ -57,7 +57,7 @@ const (
 	defaultTimeout = 45 * time.Second
 	// dialTimeout limits the time to connect to one node. A dead machine never responds, not even with a refusal.
 	dialTimeout = 3 * time.Second
-	// maxRounds limits how often all nodes are tried: long enough for an election.
+	// maxRounds limits how many times each node is tried. The rounds together outlast an election.
 	maxRounds = 5
 	// Limits for the pause between two rounds, which the server's Retry-After sets.
 	minPause, defaultMaxPause = time.Second, 5 * time.Second
@@ -72,13 +72,12 @@ type Client struct {
 	opts  Options
 	bases []string
 	reads *http.Client
-	// changes opens a new connection for each request. If a reused one breaks, it is
-	// unclear whether the server got the change, and net/http would repeat it by
-	// itself.
+	// changes is the HTTP client for writes. It opens a new connection for each request. If a reused connection broke,
+	// net/http would retry the write by itself, although the server may have received it.
 	changes *http.Client
 	// floeberg is true once the server has responded as a floeberg node. Other catalogs refuse floeberg's extensions.
 	floeberg atomic.Bool
-	// descriptions has the *description of each node that was asked for it.
+	// descriptions caches each node's OpenAPI *description after it was first fetched.
 	descriptions sync.Map
 
 	mu     sync.Mutex
@@ -142,7 +141,7 @@ func (c *Client) InWarehouse(name string) *Client {
 	return other
 }
 
-// Addresses returns the addresses of the nodes, as NewRequest takes them.
+// Addresses returns the addresses of the nodes, in the form that NewRequest expects.
 func (c *Client) Addresses() []string { return slices.Clone(c.bases) }
 
 // Close closes idle connections.

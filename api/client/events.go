@@ -15,7 +15,7 @@ type EventQuery struct {
 	Size  int    `json:"page-size,omitempty"`
 	// SinceMs is where the feed begins without a token.
 	SinceMs int64 `json:"since-timestamp-ms,omitempty"`
-	// Names selects objects with all below them.
+	// Names limits the feed to these objects and everything below them.
 	Names []Name `json:"catalog-objects-by-name,omitempty"`
 	// After is the point in time after which the feed begins if there is no token. It overrides SinceMs.
 	After string `json:"-"`
@@ -41,7 +41,7 @@ type Event struct {
 	}
 	Revision uint64 `json:"x-revision"`
 	Summary  string `json:"x-summary"`
-	// RowsChanged is nil in the events of nodes that don't know it.
+	// RowsChanged lists the branches whose rows may have changed. It is nil if the node is too old to send this field.
 	RowsChanged []string `json:"x-rows-changed"`
 	// JSON is the whole event.
 	JSON json.RawMessage `json:"-"`
@@ -59,7 +59,7 @@ func (e *Event) Object() Name {
 	return append(append(Name{}, id.Namespace...), id.Name)
 }
 
-// ChangesRows reports whether a branch may have other rows under the name of the event's table than before.
+// ChangesRows reports whether the event may have changed the rows that a reader finds on a branch under the table's name.
 func (e *Event) ChangesRows(branch string) bool {
 	if e.RowsChanged != nil {
 		return slices.Contains(e.RowsChanged, branch)

@@ -62,8 +62,9 @@ func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]Hist
 	return all, nil
 }
 
-// NewestSnapshots returns the first entries of History, without their Sequence, and the number of all. The limit can be up to
-// management.MaxSnapshots. It fails for a warehouse of the past.
+// NewestSnapshots returns up to limit of a table's newest snapshots, and the total number of snapshots. Unlike History,
+// it leaves Sequence unset. The limit must not exceed management.MaxSnapshots. It fails if the client reads a past
+// state of the warehouse (NAME@TIME).
 func (c *Client) NewestSnapshots(ctx context.Context, name Name, limit int) (newest []HistoryEntry, total int, _ error) {
 	list, err := Call(ctx, c, management.OpListSnapshots.Of(name).With(url.Values{"limit": {fmt.Sprint(limit)}}))
 	if err != nil {

@@ -17,13 +17,13 @@ const (
 	descriptionPath  = "/openapi.json"
 )
 
-// notSentError is the reason why a request was not sent to a node. The next node may get it.
+// notSentError is the reason why a request was not sent to a node. It is safe to try the next node.
 type notSentError struct{ error }
 
 // Unwrap returns the cause.
 func (e *notSentError) Unwrap() error { return e.error }
 
-// checksInputs reports whether the client makes sure that the node ignores no input of a request.
+// checksInputs reports whether the client must verify that the node supports every parameter and field of a request.
 func (c *Client) checksInputs(r *request) bool {
 	return c.opts.Description != nil && strings.HasPrefix(r.path, managementPrefix)
 }

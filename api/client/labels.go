@@ -15,7 +15,7 @@ import (
 // Labels are the labels of a table or view and of its columns.
 type Labels struct {
 	Labels map[string]string `json:"labels"`
-	// ColumnLabels are by the full name of the column.
+	// ColumnLabels maps the full name of a column to its labels.
 	ColumnLabels map[string]map[string]string `json:"column_labels"`
 	// fieldNames has the full names of all columns and nested fields by id.
 	fieldNames map[int]string
@@ -54,7 +54,8 @@ func (c *Client) ChangeLabels(ctx context.Context, kind Kind, name Name, change 
 	return c.Patch(ctx, labelsPath+"?"+query.Encode(), change, nil)
 }
 
-// NameLabels returns the labels of a name, also those of absent columns. The table or view need not exist any more.
+// NameLabels returns the labels that are stored for a table or view name, including the labels of columns that don't
+// exist. The table or view itself need not exist any more.
 func (c *Client) NameLabels(ctx context.Context, kind Kind, name Name) (*management.Labels, error) {
 	query, err := c.labelsQuery(ctx, kind, name)
 	if err != nil {
@@ -84,8 +85,8 @@ func (l *Labels) Fields() []FieldLabels { return l.fields }
 // ColumnName returns the full name of a column. A dropped one is named by its id, such as #2.
 func (l *Labels) ColumnName(id int) string { return sourceNames(l.fieldNames, id, nil) }
 
-// FieldID returns the id of a column by its ColumnName, or by an id such as #2. It knows a dropped
-// column as long as that has labels.
+// FieldID resolves a column to its field id. The argument is a name as ColumnName returns it, or an id such as #2. A
+// dropped column can be resolved only while it still has labels.
 func (l *Labels) FieldID(column string) (int32, error) {
 	var dropped, found []int
 	for _, f := range l.fields {

@@ -33,8 +33,8 @@ type Table struct {
 	Refs             []Ref             `json:"refs"`
 	Properties       map[string]string `json:"properties"`
 	Schemas          Schemas           `json:"-"`
-	// Hidden is management.HiddenFiles under a mask, and management.HiddenCounts under a row filter. The table then has no
-	// MetadataLocation, and shorter summaries.
+	// Hidden is management.HiddenFiles if a mask applies to the caller, and management.HiddenCounts if a row filter
+	// applies. MetadataLocation is then empty, and the snapshot summaries have fewer fields.
 	Hidden string `json:"hidden,omitempty"`
 	Labels
 }
@@ -189,7 +189,7 @@ func (c *Client) loadTable(ctx context.Context, name Name, query url.Values) (*T
 func emptySnapshotLog(response []byte) []byte {
 	_, rest, _ := bytes.Cut(response, []byte(`,"snapshot-log":[`))
 	entries, _, found := bytes.Cut(rest, []byte("]"))
-	// With unusual entries, the bracket may end an inner list or be in a string.
+	// Leave the response unchanged if the first "]" might close a nested list or be part of a string.
 	if !found || bytes.IndexByte(entries, '[') >= 0 || bytes.IndexByte(entries, '\\') >= 0 || bytes.Count(entries, []byte(`"`))%2 != 0 {
 		return response
 	}

@@ -10,11 +10,11 @@ import (
 
 func duckdb(d *draft) {
 	d.line("INSTALL iceberg;\nLOAD iceberg;\nINSTALL httpfs;\nLOAD httpfs;")
-	// DuckDB gives up after half a second, before a virtual IP has moved. These pauses add up to half a minute.
-	// It sends no Idempotency-Key, but the catalog recognizes a repeated commit by its snapshot.
+	// By default, DuckDB stops retrying after half a second, before a virtual IP has failed over. These settings make it retry
+	// for half a minute. DuckDB sends no Idempotency-Key, but the catalog recognizes a retried commit by its snapshot.
 	d.line("SET GLOBAL http_retries = 8;\nSET GLOBAL http_retry_wait_ms = 250;\nSET GLOBAL http_retry_backoff = 2;")
-	// In another zone, DuckDB 1.5 writes rows into the partition of their local time, and filters then miss them.
-	// The session may have its own zone, and further sessions get the global one.
+	// In a time zone other than UTC, DuckDB 1.5 partitions rows by their local time, and filters then miss those rows.
+	// SET GLOBAL covers later sessions. The plain SET covers this session, which may have its own time zone.
 	d.line("SET GLOBAL TimeZone = 'UTC';\nSET TimeZone = 'UTC';")
 	if d.private() {
 		// The file replaces the system's CAs, also for the object store.
@@ -35,8 +35,9 @@ func duckdb(d *draft) {
 		}
 	}
 	if d.way == management.DelegateCredentials {
-		// If a table has a commit from after the start of the transaction, DuckDB 1.5 reads an older metadata file before it uses
-		// the table's credentials, and so asks AWS. With this setting, it takes the older snapshot from the catalog's response.
+		// If a table was changed after the transaction began, DuckDB 1.5 reads an older metadata file. It has not
+		// applied the table's credentials at that point, so it sends the request to AWS. With this setting, it finds
+		// the older snapshot in the catalog's response instead.
 		d.line("SET GLOBAL iceberg_use_metadata_log = false;")
 	}
 	// A notebook runs these lines again. ATTACH OR REPLACE would keep the old key.
@@ -45,7 +46,8 @@ func duckdb(d *draft) {
 	d.line("ATTACH %s AS floeberg (TYPE iceberg, ENDPOINT %s, %s, REMOVE_FILES_ON_DELETE false);", sqlText(d.Warehouse), sqlText(d.Address), options)
 }
 
-// duckdbStore adds a secret for S3. DuckDB takes the store's address from the catalog only together with credentials.
+// duckdbStore adds a DuckDB secret for S3, including the endpoint. DuckDB uses the endpoint from the catalog only if
+// the catalog also vends credentials.
 func (d *draft) duckdbStore() {
 	options := "TYPE s3, KEY_ID 'ACCESS_KEY_ID', SECRET 'SECRET_ACCESS_KEY'"
 	if region := d.Settings[s3Region]; region != "" {

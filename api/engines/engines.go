@@ -9,7 +9,7 @@ import (
 
 // Engine is a client of the catalog.
 type Engine struct {
-	// ID is the argument of the command, and Name is for people.
+	// ID identifies the engine in "floeberg connect". Name is its display name.
 	ID, Name string
 	// Place says which file or session the text belongs in.
 	Place string

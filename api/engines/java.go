@@ -33,8 +33,8 @@ func (d *draft) besideCA(suffix string) string {
 	return strings.TrimSuffix(d.CA, path.Ext(d.CA)) + suffix
 }
 
-// trustStore adds the commands that make a trust store, and returns Java's options for it. The store begins
-// as a copy of Java's own, because it replaces that one also for the object store and for Maven Central.
+// trustStore adds the commands that create a trust store, and returns the JVM options that select it. The new store starts as a
+// copy of Java's default trust store, because the JVM also uses it to verify the object store and Maven Central.
 func (d *draft) trustStore() []string {
 	store := d.besideCA("-trust.jks")
 	d.noteCommands(fmt.Sprintf("On each machine of %s, make a trust store with Java's CAs and the catalog's, which must be the first in its file:", d.engine.Name),
@@ -62,10 +62,12 @@ func (d *draft) trustByEnvironment() {
 	}
 }
 
-// javaCatalog returns the properties of the catalog with its key. See [draft.key] for the variable.
+// javaCatalog returns the catalog properties for a Java client, including the API key. The argument variable is the
+// engine's expression for reading the key from the environment; see [draft.key].
 func (d *draft) javaCatalog(variable string) []setting {
-	// Iceberg 1.12 retries resets and server errors by default, and no setting makes it retry a timeout. This one ends the wait
-	// for a machine without power after one minute instead of three. HAProxy needs 35 seconds to get past a frozen node.
+	// Iceberg 1.12 retries connection resets and server errors by default, but can't be configured to retry a timeout.
+	// This socket timeout makes a request to a dead machine fail after one minute instead of three. It leaves HAProxy
+	// the 35 seconds that it needs to fail over from a frozen node.
 	settings := append(d.catalog(), setting{"rest.client.socket-timeout-ms", "60000"})
 	if !d.NeedsKey {
 		return settings

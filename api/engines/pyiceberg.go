@@ -6,8 +6,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// pythonTrust uses variables, because PyIceberg's setting ssl.cabundle reaches neither its signer nor its
-// client of the store, and REQUESTS_CA_BUNDLE overrides it.
+// pythonTrust is the Python code that trusts a private CA. It sets environment variables, because PyIceberg's ssl.cabundle
+// setting applies to neither its signer nor its object store client, and REQUESTS_CA_BUNDLE overrides the setting.
 const pythonTrust = `# Trust the catalog's authority, the public ones, and the system's.
 public = os.environ.get("REQUESTS_CA_BUNDLE") or certifi.where()
 files = {%s, public, ssl.get_default_verify_paths().cafile}
@@ -79,11 +79,11 @@ class Floeberg(RestCatalog):
 
 `
 
-// pythonCatalog reads the user's own configuration too, as load_catalog would.
+// pythonCatalog is the Python code that creates the catalog. Like load_catalog, it merges in the user's own configuration.
 const pythonCatalog = `defaults = Config().get_catalog_config("floeberg") or {}  # from .pyiceberg.yaml
 catalog = Floeberg("floeberg", **(defaults | settings))`
 
-// followsLogin reports whether the text gets its token from floeberg login.
+// followsLogin reports whether the generated code uses the token that "floeberg login" has saved.
 func (d *draft) followsLogin() bool { return d.NeedsKey && d.Key == "" && d.TokenCommand != nil }
 
 // noTrailers reports whether the warehouse turns checksum trailers off. Only Java clients read that setting.

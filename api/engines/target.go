@@ -27,7 +27,7 @@ type Target struct {
 	// CA is the absolute path of the catalog's private CA certificate on the engine's machines, or "". Files derived
 	// from it are stored next to it.
 	CA string
-	// Version is the engine's, such as 3.5 or 3.5.1, or "" for the default.
+	// Version is the engine's version, such as 3.5 or 3.5.1, or "" for the default.
 	Version string
 	// OwnCredentials is true if the engine has credentials for the store.
 	OwnCredentials bool
@@ -69,8 +69,8 @@ func (t *Target) private() bool { return t.secure() && t.CA != "" }
 
 func (t *Target) pathStyle() bool { return strings.EqualFold(t.Settings[s3PathStyle], "true") }
 
-// check refuses the values that no quoting protects. Spark, Trino and Kafka Connect replace ${…} by
-// their own secrets, and a warehouse's manager must not be able to send these to another store.
+// check rejects values that can't be quoted safely in an engine's configuration. Spark, Trino and Kafka Connect expand
+// ${…} to their own secrets. A warehouse's manager could use that to send those secrets to another store.
 func (t *Target) check() error {
 	values := [][2]string{{"the address", t.Address}, {"the warehouse's name", t.Warehouse}, {"the key", t.Key}, {"the CA's path", t.CA}}
 	for _, key := range []string{s3Endpoint, s3Region, gcsEndpoint} {

@@ -17,8 +17,8 @@ type TLS struct {
 	MinVersion uint16
 }
 
-// cipherSuites are those of TLS 1.2 with authenticated encryption and forward secrecy, as all
-// suites of TLS 1.3 have. Every client of the last ten years has one of them.
+// cipherSuites lists the TLS 1.2 suites that provide authenticated encryption and forward secrecy, like all TLS 1.3
+// suites. Every client of the last ten years supports one of them.
 var cipherSuites = []uint16{
 	tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
 	tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,

@@ -56,15 +56,15 @@ const (
 type Options struct {
 	// Address is where to listen.
 	Address string
-	// Returning refuses connections until AwaitReady accepts them. It has no effect if the
-	// system chooses the port, as the node would lose it.
+	// Returning is true if the node is rejoining its cluster. The server then refuses connections until AwaitReady
+	// opens the port. It has no effect with port 0, because the node would lose the port that the system has assigned.
 	Returning bool
 	// TLS is nil for plain HTTP.
 	TLS    *TLS
 	Limits Limits
 	NodeID string
 	Logger *slog.Logger
-	// ConnState follows connections, for metrics.
+	// ConnState is called when a connection changes state, for metrics.
 	ConnState func(net.Conn, http.ConnState)
 	// Reloaded is called when the certificate files were read again.
 	Reloaded func(error)

@@ -19,7 +19,7 @@ type CommonAccess struct {
 	Policies   []PolicyRef `json:"policies"`
 }
 
-// HolderAccess has the level of a holder, and its origins.
+// HolderAccess is a holder's access level, with the grants, groups and policies that it comes from.
 type HolderAccess struct {
 	Holder     GrantHolder `json:"holder"`
 	Level      string      `json:"level" schema:"enum: ['', read, write, own]" doc:"The highest level of which an action is allowed. Empty if no grant of the holder has an effect."`

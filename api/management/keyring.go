@@ -9,12 +9,12 @@ type NodeKeys struct {
 	Error   *string  `json:"error" doc:"Why the node failed or does not respond."`
 }
 
-// KeyringState has the gossip keys of all nodes.
+// KeyringState lists the IDs of the gossip keys on each node.
 type KeyringState struct {
 	Nodes []NodeKeys `json:"nodes"`
 }
 
-// KeyringChange names a key: in full to install it, otherwise by its ID or in full.
+// KeyringChange identifies a gossip key. Installing requires the key itself. The other operations also accept its ID.
 type KeyringChange struct {
 	Key string `json:"key" schema:"minLength: 1" doc:"A key, base64 of 16, 24 or 32 bytes. Its id is enough to use or remove it."`
 }

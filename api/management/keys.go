@@ -15,7 +15,7 @@ type NewKey struct {
 	// ExpiresAt is null if the key never expires.
 	ExpiresAt *time.Time `json:"expires_at"`
 	Principal string     `json:"principal,omitempty" doc:"The principal of the key, if that is not the key's id."`
-	// Replaces is the key that it replaces.
+	// Replaces is the old key, if this key was created by a rotation.
 	Replaces *Key     `json:"replaces,omitempty"`
 	Warnings []string `json:"warnings,omitempty" doc:"Warnings for the person who creates the key."`
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// This file has the words for an undo that the command line and the console share.
+// This file contains the texts that describe an undo, shared by the command line and the console.
 
-// Possible reports whether the step is to be made.
+// Possible reports whether the undo will apply the step: it has no problem and is not skipped.
 func (s *UndoStep) Possible() bool { return s.Problem == nil && s.Skipped == nil }
 
 // LeftOut reports whether the object's rows or name may stay different from their state at the undo's point in time.
@@ -36,8 +36,8 @@ func (r *Rows) Text(number func(uint64) string) string {
 	return "about " + count
 }
 
-// RowsByName returns a function for the rows behind the name of a step, now and after the undo. They may be those of two
-// tables. A dash stands for none.
+// RowsByName returns a function that formats two row counts for a step's table name: now, and after the undo. The name
+// may belong to a different table after the undo. A count is "-" if no table has the name.
 func (p *UndoPreview) RowsByName() func(*UndoStep) (now, after string) {
 	key := func(path []string) string { return fmt.Sprintf("%q", path) }
 	today, then := map[string]string{}, map[string]string{}
@@ -59,7 +59,7 @@ func (p *UndoPreview) RowsByName() func(*UndoStep) (now, after string) {
 	}
 }
 
-// Text describes the step's actions, or the reason for leaving it out. The argument is the object's name of today.
+// Text describes the step's actions, or the reason why the step is left out. The argument is the object's current name.
 func (s *UndoStep) Text(today string) string {
 	switch {
 	case s.Problem != nil:
@@ -88,12 +88,12 @@ func (p *UndoPreview) PossibleSteps() (n int) {
 	return n
 }
 
-// Whole reports whether all objects get their names and rows back.
+// Whole reports whether the undo restores the names and rows of all objects.
 func (p *UndoPreview) Whole() bool {
 	return !p.HiddenDrops && !slices.ContainsFunc(p.Steps, func(s UndoStep) bool { return s.LeftOut() })
 }
 
-// Settle marks the steps that the undo itself has left out.
+// Settle updates the preview with the steps that were left out when the undo was applied.
 func (p *UndoPreview) Settle(result *UndoResult) {
 	for _, s := range result.LeftOut {
 		i := slices.IndexFunc(p.Steps, func(seen UndoStep) bool {
@@ -107,7 +107,8 @@ func (p *UndoPreview) Settle(result *UndoResult) {
 	}
 }
 
-// Remarks lists the objects that are left out, notes hidden drops, and lists the settings that stay. The function name spells the name of an object.
+// Remarks returns notes for the user about the objects that are left out, the drops that the caller can't see, and the
+// settings that are not reverted. The argument name formats an object's path.
 func (p *UndoPreview) Remarks(name func([]string) string) (remarks []string) {
 	var leftOut, kept []string
 	for _, s := range p.Steps {

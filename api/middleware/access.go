@@ -74,7 +74,7 @@ func accessed(c *gin.Context, logger *slog.Logger, events Events, slow *slowLog,
 		slog.Int("bytes", max(0, c.Writer.Size())),
 		slog.String("remote", c.Request.RemoteAddr),
 	}
-	// The address differs behind a trusted proxy.
+	// Behind a trusted proxy, the client's address differs from the remote address, so log both.
 	if r.client != peerAddress(c.Request.RemoteAddr) {
 		attrs = append(attrs, slog.String("client", r.client.String()))
 	}

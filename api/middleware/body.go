@@ -34,8 +34,8 @@ const BodyEncodings = "gzip, identity"
 const (
 	// firstRead is the size of the first buffer, whatever size the header claims.
 	firstRead = 16 << 10
-	// drainFactor is how many times the limit is read and dropped: many clients report a broken connection instead of
-	// the response if the server stops reading.
+	// drainFactor limits how much of a rejected body is read and discarded, as a multiple of MaxBytes. If the server
+	// stops reading, many clients report a broken connection instead of the response.
 	drainFactor = 4
 	// decompressorBytes is the memory of a decompressor.
 	decompressorBytes = 64 << 10
@@ -45,11 +45,11 @@ const (
 type Bodies struct {
 	// MaxBytes limits the size of a body.
 	MaxBytes int64
-	// Copies is how many times its size a body needs in memory, at least.
+	// Copies is the minimum memory that processing a body needs, as a multiple of the body's size.
 	Copies int64
 }
 
-// Read reads a request's body, and adds its buffer to the account. After an error the account is as before.
+// Read reads a request's body, and charges the buffer to the memory account. After an error, nothing remains charged.
 func (b Bodies) Read(r *http.Request, account *budget.Account) ([]byte, error) {
 	defer trace.Begin(r.Context(), trace.Body).End()
 	if r.Body == nil || r.Body == http.NoBody {

@@ -90,7 +90,7 @@ func BoundReads(whole, stalled time.Duration) gin.HandlerFunc {
 		if body.ended {
 			return
 		}
-		// If this fails, the old deadline stays, which is only later.
+		// The error is harmless: the previous, later deadline then still applies.
 		_ = body.setDeadline(time.Now().Add(unreadBody))
 	}
 }

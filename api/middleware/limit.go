@@ -14,7 +14,7 @@ import (
 // ErrBusy is returned when a client has used up its share of concurrent requests. Nothing was done.
 var ErrBusy = errors.New("too many requests are under way")
 
-// slot is the place of a request among the concurrent ones. Its pool is nil if the request has none.
+// slot is a request's reservation in a pool that limits concurrent requests. pool is nil if the request has no slot.
 type slot struct {
 	pool  *budget.Pool
 	owner budget.Owner
@@ -41,8 +41,8 @@ func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 		if c.Request.ProtoMajor < 2 || c.Writer.Size() <= 0 {
 			return
 		}
-		// The server sends the end of a response after the handler has returned. A client that reads no data would keep
-		// a goroutine for each of its streams, and no slot would count them.
+		// Flush now, before the slot is released. Otherwise the server would send the end of the response after the handler has
+		// returned, and a client that stops reading could block one goroutine per stream without using any slot.
 		if r.slot.pool == nil {
 			// If this fails, the usual deadline stays.
 			_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(rejectionTimeout))

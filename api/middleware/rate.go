@@ -58,8 +58,7 @@ type RateOptions struct {
 	// from there. Valid credentials still work, so that nobody can lock out others
 	// behind the same proxy.
 	Failures int
-	// Nodes returns the number of nodes that share the limits: each enforces its part.
-	// Default 1.
+	// Nodes returns the number of nodes that share the limits. Each node enforces an equal fraction of them. Default 1.
 	Nodes func() int
 	// Keys is how many principals, and as many addresses, are tracked. Default 65,536,
 	// which takes ten megabytes. An evicted one starts with a full bucket.
@@ -141,8 +140,8 @@ func (r *Rates) Failed(from netip.Addr) error {
 	return nil
 }
 
-// Suspicious reports whether there were so many failed authentications from an address
-// that it is not worth asking other nodes about its keys.
+// Suspicious reports whether an address has reached its limit of failed authentications. Unknown API keys from such an
+// address are not looked up on other nodes.
 func (r *Rates) Suspicious(from netip.Addr) bool {
 	return r.failures.empty(Block(from), r.opts.Now)
 }

@@ -39,14 +39,15 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 	}
 	f.offer, err = a.Access.Choose(ctx, c.Warehouse, asked)
 	if err != nil {
-		// The table itself can be shown, and clients may have settings of their own.
+		// Serve the table's metadata without file access, because the client may have its own storage settings.
 		return f, nil //nolint:nilerr // see above
 	}
 	if f.offer.Way != warehouse.DelegateNothing {
 		f.permissions, err = c.FileAccess(ctx, table)
 	}
 	if f.permissions == authz.AccessWrite && c.MayBeOutdated() {
-		// An engine removes orphan files without a commit, and would delete the files of the commits that this node lacks.
+		// Grant only read access. An engine removes orphan files without a commit, so with outdated metadata it would
+		// delete the files of the commits that this node has not applied yet.
 		f.permissions = authz.AccessRead
 	}
 	return f, err
@@ -88,7 +89,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		return nil, err
 	}
 	if all[0].Shared {
-		return out, nil // The table had this location in the past, and another table has it now.
+		return out, nil // Vend no credentials: this is a past location of the table, and another table owns it now.
 	}
 	// A credential is for one kind of store.
 	scheme, _, _ := strings.Cut(t.Location, ":")
@@ -131,8 +132,8 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	return out, nil
 }
 
-// credentialPrefixes returns the prefixes to send with a credential that is valid for the canonical locations in
-// reached. The first location is the table's own, and spelled is its spelling in the table's metadata.
+// credentialPrefixes returns the prefixes to send with a credential. reached lists the canonical locations that the credential is
+// valid for, starting with the table's own location. spelled is that first location as the table's metadata writes it.
 func credentialPrefixes(r *http.Request, spelled string, reached []string) []string {
 	if !usesDuckDB(r) {
 		if len(reached) == 1 {
@@ -158,7 +159,7 @@ func usesDuckDB(r *http.Request) bool {
 	return strings.Contains(strings.ToLower(r.UserAgent()), "duckdb")
 }
 
-// refreshSettings have the names under which clients look for the path to new credentials, by the scheme of the store.
+// refreshSettings maps a store's URL scheme to the client setting that names the endpoint for refreshing credentials.
 var refreshSettings = map[string]string{
 	"s3":    "client.refresh-credentials-endpoint",
 	"gs":    "gcs.oauth2.refresh-credentials-endpoint",
@@ -191,7 +192,8 @@ func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string
 		out = f.offer.Settings()
 		clienthost.Expand(out, r.Host)
 	}
-	// DuckDB takes any settings for those of an S3 store, and fails if they have no region.
+	// Never send DuckDB the planning mode alone: it treats any non-empty config as S3 settings, and fails if the region
+	// is missing.
 	if mode := planningModeOf(t); mode != "" && (len(out) > 0 || !usesDuckDB(r)) {
 		out[planningMode] = mode
 	}
@@ -205,14 +207,15 @@ func tablePath(t *catalog.Table, table authz.Resource) string {
 	return "v1/" + escape(prefixOf(t.Warehouse, t.PastRevision)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
 }
 
-// tableForCredentials loads the table of a request. If the request names a staged location, that is the
-// staged table until its commit. Another table that has taken the name meanwhile is a conflict.
+// tableForCredentials loads the table for which a request wants credentials. If the request names a staged location, it
+// returns the staged table until that table is committed. It fails with a conflict if another table has been created
+// under the name meanwhile.
 func (a *api) tableForCredentials(ctx context.Context, c *serve.Call) (*catalog.Table, error) {
 	staged := stagedPaths(c, nil)
 	if staged == nil || c.Read.Revision != 0 {
 		return a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read})
 	}
-	c.Read = ledger.Read{} // In an older state, another table's directory may be free.
+	c.Read = ledger.Read{} // Read linearizably: in an older state, another table's directory may look unclaimed.
 	t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{})
 	location, _ := storepath.Canonical(staged[0])
 	if ledger.KindOf(err) == ledger.KindNoSuchTable || err == nil && t.Location != location {

@@ -25,7 +25,7 @@ const (
 	defaultEvents, maxEvents = 100, 1000
 	// maxEventWait is below the time limits of most clients and proxies.
 	maxEventWait = 25 * time.Second
-	// maxFilterBytes bounds the filters, which each token repeats.
+	// maxFilterBytes limits the size of the filters, because each continuation token contains them.
 	maxFilterBytes = 32 << 10
 )
 
@@ -52,7 +52,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	defer context.AfterFunc(a.Serving, cancel)()
 	for read := c.Read; ; {
 		page, err := a.History.Feed(ctx, read, c.Warehouse, q)
-		// After a wait, even a stale read returns a newer state than the one that authorized it.
+		// After a wait, even a stale read returns a newer state than the one it was authorized on. So recheck the permissions.
 		if wait > 0 && err == nil {
 			err = c.Recheck(ctx)
 		}

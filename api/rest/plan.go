@@ -45,7 +45,7 @@ func (a *api) fetchPlan(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	return rep, outdated(ledger.KindNoSuchPlan, err)
 }
 
-// cancelPlan has nothing to cancel, because nodes keep nothing for a plan.
+// cancelPlan only validates the request. There is nothing to cancel, because nodes store no state for a plan.
 func (a *api) cancelPlan(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if _, _, err := parseTask(c.Param("plan-id")); err != nil {
 		return nil, outdated(ledger.KindNoSuchPlan, err)
@@ -96,8 +96,8 @@ func (a *api) wholePlan(ctx context.Context, c *serve.Call, q *wire.PlanScan) (*
 	return planReply(t, out)
 }
 
-// planCredentials returns credentials for the files of a plan. Java clients use them without the
-// settings that they got with the table, so the credentials contain those too.
+// planCredentials returns credentials for the files of a plan. Each credential also includes the table's storage
+// settings, because Java clients don't combine it with the settings from the table's load response.
 func (a *api) planCredentials(ctx context.Context, c *serve.Call, t *catalog.Table, asked []warehouse.Delegation) ([]wire.StorageCredential, error) {
 	f, err := a.chooseAccess(ctx, c, onTable(c), asked)
 	if err != nil {
@@ -186,9 +186,10 @@ func (a *api) scan(ctx context.Context, c *serve.Call, q *wire.PlanScan, reading
 	return t, s, err
 }
 
-// planningModeOf returns the side that should plan a table's scans, or "" to leave that to the client. A plan has no
-// sequence numbers, from which rows inherit their row lineage. An engine that rewrites files from a plan would lose it
-// for good, so such a table overrides even the client's own setting.
+// planningModeOf returns "client" or "server" for the side that should plan a table's scans, or "" to let the client
+// choose. For a table with row lineage it returns "client", which overrides the client's own setting. Rows inherit
+// their lineage from sequence numbers, which a server's plan lacks. An engine that rewrites files from such a plan
+// would lose the lineage permanently.
 func planningModeOf(t *catalog.Table) string {
 	switch {
 	case iceberg.HasRowLineage(t.Metadata):
@@ -205,7 +206,8 @@ const maxPlanID = 2000
 // maxRepeated limits the bytes of filters in a response: each file and each plan task repeats the filter.
 const maxRepeated = 32 << 20
 
-// tasksOf returns plan tasks for parts of a scan. If the filter is long, they are fewer and larger.
+// tasksOf returns the plan tasks for the remaining parts of a scan. Each task repeats the filter, so with a long filter
+// several parts are merged into one task.
 func tasksOf(q *wire.PlanScan, rest []planner.Part) (out []string) {
 	if len(rest) == 0 {
 		return nil

@@ -18,10 +18,10 @@ import (
 
 // Options configure the protocol.
 type Options struct {
-	// Catalog is required, and so is History for the feed.
+	// Catalog is required. History is required only for the change feed.
 	Catalog Catalog
 	History History
-	// Access gives clients access to the files of tables. If it is nil, they have their own.
+	// Access gives clients access to the files of tables. If it is nil, clients need their own storage credentials.
 	Access *access.Access
 	// Planner plans scans. If it is nil, clients must plan theirs.
 	Planner *planner.Planner
@@ -36,7 +36,7 @@ type Options struct {
 type api struct {
 	Options
 	endpoints []string
-	// signings has when the audit log got the last record of each caller, table and right.
+	// signings stores the time of the last audit record about remote signing, for each caller, table and permission.
 	signings bounded.Cache[string, time.Time]
 }
 

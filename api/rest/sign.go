@@ -50,9 +50,9 @@ func (a *api) allowSigning(ctx context.Context, c *serve.Call, out *wire.Access,
 	return nil
 }
 
-// distinctTimeout returns PyIceberg's default timeout in seconds, with a fraction that depends on
-// the table. PyIceberg shares its S3 client, and so the endpoint for signatures, between tables
-// with equal settings. Any other setting that it compares would break clients with their own keys.
+// distinctTimeout returns PyIceberg's default timeout in seconds, plus a fraction derived from the table. This forces a
+// separate S3 client for each table: PyIceberg shares one client, and thus one signing endpoint, between tables with
+// equal settings. Varying any other of those settings would break clients that use their own keys.
 func distinctTimeout(table []byte) string {
 	return fmt.Sprintf("60.%012d", xxh3.Hash(table)%1e12)
 }
@@ -106,7 +106,7 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 // directories, which takes longer.
 func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, read ledger.Read, everywhere bool) (*access.Signed, error) {
 	if read.Revision = c.Read.Revision; read.Revision != 0 {
-		everywhere = true // The location may have another owner now.
+		everywhere = true // Do the full check, because another table may own the past location now.
 	}
 	t, err := a.Catalog.FindTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{
 		Read: read, Unless: func(*catalog.Table) bool { return !everywhere },

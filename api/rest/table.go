@@ -54,7 +54,7 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	}
 	access, err := a.accessAfter(ctx, c, tableResource(c, id), t)
 	if err != nil && req.StageCreate {
-		return nil, err // nothing was changed, and the client can't load the table for its credentials
+		return nil, err // nothing was changed yet, and the client can't get the credentials later by loading a staged table
 	}
 	rep, err := tableReply(c, t, reading, access)
 	if err == nil && req.StageCreate {
@@ -64,7 +64,8 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return rep, err
 }
 
-// tableReply returns the response to a change of a table. Access is nil if the client has it already.
+// tableReply returns the response to a change of a table. access is nil if the client already has its storage settings
+// and credentials.
 func tableReply(c *serve.Call, t *catalog.Table, reading serve.Reading, access *wire.Access) (*serve.Reply, error) {
 	if visible, ok := reading.Outline(); ok {
 		return outlineReply(t, visible, "")
@@ -98,7 +99,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		}
 		return outlineReply(t, visible, "")
 	}
-	// The access is chosen when the node is as current as the read. Before, it may lack a new grant.
+	// Choose the file access lazily, after the node has caught up for the read. Before that, its state may lack a new grant.
 	chooseFiles := sync.OnceValues(func() (fileAccess, error) {
 		return a.chooseAccess(ctx, c, onTable(c), accessDelegation(c.Request.Header))
 	})
@@ -139,7 +140,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		delete(access.Config, planningMode) // plans can't hide the values of identity partitions
 	}
 	rep.Document, rep.Secret = document(t, refs), access.HasSecrets()
-	// New credentials may have another lifetime, so their period is known only now.
+	// Compute the ETag last. It depends on the lifetime of the credentials, and newly vended ones may have a different lifetime.
 	rep.ETag = etag(c, t, refs, reading, files.identity(t))
 	shown := wire.Loaded{MetadataLocation: t.MetadataLocation, Metadata: t.Metadata, Access: access, Restrictions: limits.JSON(), Labels: labelsOf(&t.Labels)}
 	rep.Body, err = shown.Pieces()
@@ -157,7 +158,7 @@ func outlineReply(t *catalog.Table, visible catalog.Visibility, metadataLocation
 	return &serve.Reply{Status: http.StatusOK, Index: t.Index, Body: body, CacheControl: "no-store"}, err
 }
 
-// hiddenAt names what a response leaves out of a table, or returns "".
+// hiddenAt returns the API's keyword for the details of a table that a visibility hides, or "" if it hides none.
 func hiddenAt(v catalog.Visibility) string {
 	return map[catalog.Visibility]string{catalog.WithoutFiles: management.HiddenFiles, catalog.WithoutCounts: management.HiddenCounts}[v]
 }

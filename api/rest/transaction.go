@@ -33,7 +33,7 @@ func (a *api) commitTransaction(ctx context.Context, c *serve.Call) (*serve.Repl
 	if err != nil {
 		return nil, err
 	}
-	if len(reqs) == 1 { // it may be an append
+	if len(reqs) == 1 { // a single commit may be an append, which can be rebased
 		reqs[0].Rebase = rebase
 		reqs[0].Body = fmt.Appendf(nil, `{"requirements":%s,"updates":%s}`, changes[0].Requirements, changes[0].Updates)
 	}

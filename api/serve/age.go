@@ -21,7 +21,7 @@ const AgeHeader = "Floeberg-Age"
 type Ledger interface {
 	// AwaitAcknowledged briefly waits until this node has applied the changes that it has acknowledged.
 	AwaitAcknowledged(ctx context.Context)
-	// View returns the state as current as asked for.
+	// View returns a view of the state with the requested consistency.
 	View(ctx context.Context, read ledger.Read) (*state.View, error)
 	// NowMs returns the replicated time.
 	NowMs() uint64
@@ -66,7 +66,8 @@ func (s *server) renewReadIndex(ctx context.Context, c *Call) error {
 	return nil
 }
 
-// outdatedAfter is much longer than an election, and much shorter than the age from which engines delete orphan files.
+// outdatedAfter is the age at which a node's state is considered outdated. It is much longer than an election, and much
+// shorter than the minimum age of the orphan files that engines delete.
 const outdatedAfter = time.Minute
 
 // MayBeOutdated reports whether this is a stale read on a node that has long been without a leader.

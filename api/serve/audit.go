@@ -25,8 +25,8 @@ type Auditor interface {
 	// AddBefore records an operation that is about to run. If it returns an error, which
 	// is audit.ErrUnavailable, the operation must not run.
 	AddBefore(ctx context.Context, r audit.Record) error
-	// Announce is AddBefore for an operation that needs preparations: it must not take
-	// effect before written has returned nil.
+	// Announce is like AddBefore, but does not wait for the write, so the caller can prepare the operation meanwhile.
+	// The operation must not take effect until the returned function has returned nil.
 	Announce(r audit.Record) (written func(context.Context) error, err error)
 	// Flush asks for the queued records to be written soon.
 	Flush()
@@ -115,7 +115,7 @@ func (c *Call) recordAllowed(ctx context.Context, action authz.Action, resource 
 	return err
 }
 
-// awaitRecords waits until the audit log has written the permissions that the change needed.
+// awaitRecords waits until the audit records of the change's authorization decisions are written.
 func (c *Call) awaitRecords(ctx context.Context) error {
 	if c.written == nil {
 		return nil
@@ -152,8 +152,8 @@ func (c *Call) circumstances(at time.Time) audit.Circumstances {
 	return out
 }
 
-// recordOutcome writes the outcome of an allowed change to the audit log, once for each object. A denial
-// names one object, so a denied change of several objects gets outcomes, too.
+// recordOutcome writes the outcome of an allowed change to the audit log, once for each object. It also writes outcomes
+// for a denied change of several objects, because the record of the denial names only one of them.
 func (c *Call) recordOutcome(rep *Reply, err error) {
 	targets := c.targets
 	switch {

@@ -20,7 +20,7 @@ const (
 	maxReads = 100_000
 )
 
-// recordedReads has the time of the last record for the hash of each caller and table.
+// recordedReads stores when a read was last written to the audit log, keyed by a hash of the caller and the table.
 type recordedReads struct {
 	seed  maphash.Seed
 	times bounded.Cache[uint64, int64]

@@ -32,7 +32,8 @@ type Authorizer interface {
 	// Recheck returns an error if records that earlier decisions depended on have
 	// changed.
 	Recheck(ctx context.Context, readSet []authz.KeyRevision) error
-	// LiftedPolicySets returns the sets with a policy that forbids or restricts reading one name, but not the other.
+	// LiftedPolicySets returns the policy sets in which a policy forbids or restricts reading under the old name
+	// (from), but not under the new name (to).
 	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error)
 }
 
@@ -115,14 +116,15 @@ func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.
 	return decision, c.addToReadSet(decision.ReadSet)
 }
 
-// May is like Sees for advice about many resources, such as warnings. The call is not repeated if the permission is
-// revoked while it runs.
+// May is like Sees, but adds nothing to the read set, so the call is not restarted if the permission is revoked
+// meanwhile. Use it for advisory output about many resources, such as warnings.
 func (c *Call) May(ctx context.Context, action authz.Action, resource authz.Resource) bool {
 	decision, err := c.Decide(ctx, action, resource)
 	return err == nil && decision.Allowed
 }
 
-// OtherMay is May for another principal at the caller's address. The handler decides what the caller may learn from it.
+// OtherMay is like May for another principal, as if that principal had sent the request from the caller's address. The
+// handler must check that the caller may learn the result.
 func (c *Call) OtherMay(ctx context.Context, other authz.Principal, action authz.Action, resource authz.Resource) bool {
 	r := c.AuthzRequest(action, resource)
 	r.Principal = other

@@ -40,7 +40,7 @@ type Call struct {
 	server *server
 	// prefix is the warehouse as the client has named it, optionally with a point in time.
 	prefix string
-	// account counts the memory of the call until it has a reply; it is opened once the call is authorized.
+	// account tracks the call's memory usage from its authorization until its reply is ready.
 	account  budget.Account
 	params   gin.Params
 	accepted accepted
@@ -54,7 +54,8 @@ type Call struct {
 	authorizer    Authorizer
 	// viewedAs is the id of the principal that ViewAsHeader names, or "" if the caller reads as itself.
 	viewedAs string
-	// allowed and denied are true if the audit log has such a decision about a change.
+	// allowed is true once an audit record says that the change was allowed. denied is true once a record says that it
+	// was denied.
 	allowed, denied bool
 	// targets are the objects of a change; nil until they are needed.
 	targets []Target
@@ -66,7 +67,7 @@ type Call struct {
 
 // authorization holds the results of the authorization checks of one attempt at a call.
 type authorization struct {
-	// checked is true once the handler has made Route.Checks.
+	// checked is true once the handler has performed the permission check that Route.Checks declares.
 	checked bool
 	// readSet lists the records that the results depend on.
 	readSet []authz.KeyRevision

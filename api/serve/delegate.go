@@ -43,7 +43,7 @@ func (d Delegate) SchemaHistory(document [][]byte, name Document) (*types.Schema
 	return Reading{schemaHistories: d.call.server.schemaHistories}.schemaHistory(document, name)
 }
 
-// Split is restriction.Set.Split for the table or view that has a name in a state.
+// Split looks up a table or view in v, and splits set into the restrictions that apply to its columns and the rest.
 func (d Delegate) Split(v *state.View, on authz.Resource, set restriction.Set) (applying, inapplicable restriction.Set, err error) {
 	return d.call.server.splitIn(v, on, set)
 }

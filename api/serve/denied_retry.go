@@ -24,7 +24,8 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 	unknown := ledger.Refuse(ledger.KindCommitUnknown, "This commit was refused with status %d, but an earlier attempt may have succeeded; "+
 		"check your credentials and permissions, and load the table before you write again", status)
 	if status == http.StatusUnauthorized && c.UsesJava() {
-		// The expiry of a token does not stop an attempt that still runs. Other clients need the 401 to renew their token.
+		// An earlier attempt may still be running, because the expiry of its token does not abort it. This applies only
+		// to Java: other clients need the 401 to renew their token.
 		return unknown
 	}
 	// Read the local state, because an unknown caller must cause no work on other nodes. If that state has the

@@ -66,10 +66,9 @@ type errorResponse struct {
 	// errorType is the name by which Iceberg's clients choose their exception.
 	errorType string
 	message   string
-	// retryAfter is in seconds; 0 omits the header. With the header, Iceberg's Java client
-	// retries even a change without an Idempotency-Key, so set it only if nothing was proposed
-	// to the log. Java gives up after six attempts: with two seconds it keeps trying for ten.
-	// DuckDB and PyIceberg ignore the header.
+	// retryAfter is the Retry-After header in seconds; 0 omits it. With the header, Iceberg's Java client retries even
+	// a change without an Idempotency-Key, so set it only if nothing was proposed to the Raft log. Java gives up after
+	// six attempts, so a value of 2 makes it retry for ten seconds. DuckDB and PyIceberg ignore the header.
 	retryAfter int
 }
 
@@ -198,8 +197,8 @@ var otherErrors = []struct {
 	{context.Canceled, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "The request was given up; nothing was changed, try again", retryAfter: retryUnavailable}},
 }
 
-// responseTo is the only place that maps an error to a response. An unknown error is a
-// bug: the client only gets the request ID, with which the log has the details.
+// responseTo is the only place that maps an error to a response. An unknown error is a bug. The client then gets only
+// the request ID, which identifies the details in the log.
 func responseTo(err error, requestID string) errorResponse {
 	var refusal *ledger.Error
 	if errors.As(err, &refusal) {

@@ -70,7 +70,8 @@ func (c *Call) Change() ledger.Change {
 	return change
 }
 
-// OwnChange is Change for the caller's own credentials. They need no permission, so the audit log gets only the outcome.
+// OwnChange is like Change, for a change to the caller's own credentials. Such a change needs no permission, so the
+// audit log records only its outcome.
 func (c *Call) OwnChange() ledger.Change {
 	c.allowed = true
 	c.findTargets()
@@ -83,14 +84,14 @@ func (c *Call) guards() (all []ledger.Guard) {
 		all = append(all, ledger.Guard{Key: e.Key, Revision: e.Revision})
 	}
 	if c.recheckInapplicable(c.Request.Context()) != nil {
-		// No record has this revision, so the call starts over.
+		// Add a precondition that always fails, so that the call is restarted. No record has this revision.
 		all = append(all, ledger.Guard{Key: state.RulesMarkKey(c.Warehouse), Revision: math.MaxUint64})
 	}
 	return all
 }
 
-// fingerprint is the hash that a key is bound to: of the method, the decoded path (two
-// spellings of one name are one request), the parameters and the body.
+// fingerprint returns the hash of the request that an Idempotency-Key is bound to. It covers the method, the path, the
+// query parameters and the body. The path is decoded first, so that differences in escaping don't matter.
 func (c *Call) fingerprint() []byte {
 	h := sha256.New()
 	var length [8]byte

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// inapplicable holds the restrictions on a name that a call has ignored, because the name had no table or view with
-// their columns.
+// inapplicable holds restrictions that a call has ignored, because the named table or view did not exist or lacked the
+// restricted columns.
 type inapplicable struct {
 	on  authz.Resource
 	set restriction.Set
@@ -84,7 +84,8 @@ func (s *server) warehouseOf(r authz.Resource) string {
 	return r.Warehouse
 }
 
-// splitIn is restriction.Set.Split for the table or view that has a name in a state. Nothing applies to a free name.
+// splitIn looks up a table or view in v, and splits set into the restrictions that apply to its columns and the rest. A
+// table or view that does not exist is treated as having no columns.
 func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) (applying, rest restriction.Set, err error) {
 	if !set.DependsOnColumns() || s.warehouseOf(on) == "" {
 		return set, nil, nil
@@ -141,7 +142,7 @@ func (c *Call) recheckInapplicable(ctx context.Context) error {
 		if d.revision == v.Revision {
 			continue
 		}
-		// A table may have had the name only while the handler read it.
+		// Check the intermediate states too: a table may have existed under this name only while the handler was reading.
 		between, err := v.ReplacedAfter(state.TableKey(c.server.warehouseOf(d.on), d.on.Namespace, d.on.Name), d.revision)
 		if err != nil {
 			return ledger.Unreadable(err)

@@ -34,7 +34,8 @@ func (c *Call) Preview(ctx context.Context, change authz.Change) error {
 	return change.Check(checker{ctx: ctx, call: c})
 }
 
-// RequireNothing replaces Require for a change without an object. It only keeps the route's warehouse hidden.
+// RequireNothing replaces Require for a change without an object. It checks only that the caller may connect to the
+// warehouse, so that the response does not reveal a hidden warehouse.
 func (c *Call) RequireNothing(ctx context.Context) error {
 	c.noteCheck(c.Route.Checks)
 	return c.Authorize(ctx, authz.ActionGetConfig, c.Route.Resource(c))
@@ -79,7 +80,7 @@ func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (aut
 
 func (k checker) RequireUnrestricted(table authz.Resource) error {
 	if table.Kind == authz.KindView && k.call.May(k.ctx, authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster}) {
-		return nil // this caller reassigns views, and could create one that runs as any user
+		return nil // this caller may change the owners of views, and could create a view that runs as any user anyway
 	}
 	for _, access := range []authz.Access{authz.AccessNone, authz.AccessRead} {
 		decision, err := k.load(table, access)

@@ -42,20 +42,22 @@ type Options struct {
 	// Ready returns the reason why this node should get no requests; nil if it should.
 	// Without the function the node is always ready.
 	Ready func() error
-	// ReadyForReads is the same for stale reads. Default: Ready.
+	// ReadyForReads is like Ready, but for stale reads. Default: Ready.
 	ReadyForReads func() error
-	// InRotation returns the reason why a ready node leaves its clients to other nodes; nil if it does not. Optional.
+	// InRotation returns the reason why clients should be routed to other nodes although this node is ready, or nil. Optional.
 	InRotation func() error
-	// Promoted returns an error while a ready node waits for its vote. Optional.
+	// Promoted returns an error while a ready node waits to be promoted to voter. Optional.
 	Promoted func() error
-	// HasMember reports whether a member of the cluster has an IP address. If it is nil, no address counts as a member's.
+	// HasMember reports whether the given IP address belongs to a cluster member. If it is nil, all addresses are
+	// treated as external.
 	HasMember func(ip string) bool
 	// Warnings returns problems of a ready node, in words that anybody may read.
 	// Optional.
 	Warnings func() []string
 	// Metrics serves /metrics; nil omits that path.
 	Metrics http.Handler
-	// Console returns the handler of /ui/, which may call the API that it gets; nil omits it.
+	// Console returns the handler of /ui/. Its argument is the API's handler, for the console to call. If it is nil,
+	// /ui/ is not served.
 	Console func(api http.Handler) http.Handler
 	// Open are more routes without authentication.
 	Open []OpenRoute
@@ -97,11 +99,11 @@ type Options struct {
 	MaxBodyBytes int64
 	// Memory limits the memory of requests. Default: budget.Unlimited.
 	Memory budget.Limits
-	// PackedBytes limits the cache of compressed documents. Default 32 MiB: a tenth of
-	// their size uncompressed. The caches for restrictions get a half and an eighth of it.
+	// PackedBytes limits the cache of compressed documents. The default is 32 MiB, which holds about ten times as much
+	// uncompressed data. The cache of schemas for read restrictions is limited to half of this value.
 	PackedBytes int64
-	// MaxRequests limits the concurrent reads of one client, and separately its changes.
-	// A third as many are kept for others. Default 1536.
+	// MaxRequests limits the concurrent reads of one client, and separately its concurrent changes. An additional third
+	// of this number is reserved for other clients. Default 1536.
 	MaxRequests int
 }
 

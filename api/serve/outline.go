@@ -30,8 +30,9 @@ func (c *Call) Visibility(ctx context.Context, table authz.Resource) catalog.Vis
 	return VisibilityUnder(set)
 }
 
-// ReadingOrOutline is Reading for a response that may have a table's outline instead of its metadata, if the client accepts
-// that. Engines don't, because they would take the outline for the table. A change also needs authz.OpOperate.
+// ReadingOrOutline is like Reading, but lets a restricted caller receive the table's outline instead of its full
+// metadata. The client must opt in with management.OutlineHeader. Engines don't, because they would mistake the outline
+// for the table. To get an outline in response to a change, the caller also needs authz.OpOperate.
 func (c *Call) ReadingOrOutline(ctx context.Context, table authz.Resource) (Reading, error) {
 	if c.Request.Header.Get(management.OutlineHeader) == "true" {
 		if v := c.Visibility(ctx, table); v != catalog.Whole && (!c.Route.Change || c.operates(ctx, table, nil)) {
@@ -41,7 +42,8 @@ func (c *Call) ReadingOrOutline(ctx context.Context, table authz.Resource) (Read
 	return c.Reading(ctx, table)
 }
 
-// Outline reports whether the response must have the table's outline and no access to files, and how much it may show.
+// Outline reports whether the response must be limited to the table's outline, without access to files. It also returns
+// how much the outline may show.
 func (r Reading) Outline() (catalog.Visibility, bool) {
 	return r.outline, r.outline != catalog.Invisible
 }

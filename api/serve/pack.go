@@ -56,7 +56,7 @@ type compressor interface {
 	Reset(io.Writer)
 }
 
-// uncompressed passes everything on.
+// uncompressed is a compressor that writes its input unchanged.
 type uncompressed struct{ io.Writer }
 
 func (u *uncompressed) Reset(w io.Writer) { u.Writer = w }
@@ -127,8 +127,8 @@ func (p *packer) pack(e encoding, pieces [][]byte, of Document) ([][]byte, error
 // pieceOverhead is the memory for a compressed piece besides its content.
 const pieceOverhead = 64
 
-// compressDocument compresses a document. Those in more than two pieces share most of them with
-// other generations.
+// compressDocument compresses a document. With gzip, a document of more than two pieces is compressed piece by piece,
+// because it shares most of its pieces with other generations of the table.
 func (p *packer) compressDocument(e encoding, document [][]byte) (packed, error) {
 	if e != encodingGzip || len(document) <= 2 {
 		return p.compress(e, document)

@@ -34,7 +34,7 @@ func (c *Call) enterPast(ctx context.Context) error {
 	}
 	c.Warehouse, c.Read.Revision = c.prefix, 0
 	if _, err := opts.Timeline.Warehouse(ctx, c.Read, c.prefix); ledger.KindOf(err) != ledger.KindNoSuchWarehouse {
-		return err // an existing name wins
+		return err // nil if a warehouse has this exact name, which takes precedence over NAME@TIME
 	}
 	c.Warehouse = c.prefix[:at]
 	if c.Warehouse == "" && opts.DefaultWarehouse != nil {
@@ -43,7 +43,7 @@ func (c *Call) enterPast(ctx context.Context) error {
 	for i := range c.referencedBy {
 		c.referencedBy[i].Warehouse = c.Warehouse
 	}
-	// The errors below reveal the warehouse.
+	// Authorize first, because the errors below reveal whether the warehouse exists.
 	if err := c.Authorize(ctx, authz.ActionGetConfig, authz.Resource{Kind: authz.KindWarehouse, Warehouse: c.Warehouse}); err != nil {
 		return err
 	}
@@ -129,8 +129,9 @@ func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *cat
 	return joint, nil
 }
 
-// isOwnDrop reports whether the principal has dropped an object itself, may still load it and create it under its last name, and
-// no policy forbids ActionLoadDropped. It also returns the records that this depends on.
+// isOwnDrop reports whether the principal dropped the object itself and may still access it. For that, the principal
+// must be allowed to load the object and to create it under its last name, and no policy may forbid ActionLoadDropped.
+// It also returns the read set of these decisions.
 func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (own bool, readSet []authz.KeyRevision, err error) {
 	if !s.Dropped || s.DroppedBy == "" || s.DroppedBy != r.Principal.ID {
 		return false, nil, nil
@@ -167,7 +168,7 @@ func (a pastAuthorizer) Authorize(ctx context.Context, r authz.Request, firm boo
 	if r.Action.Class() != authz.ClassRead {
 		return authz.Decision{}, nil
 	}
-	// The node has been current since the call began.
+	// A local read is enough, because the node already caught up at the start of the call.
 	then, err := a.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local, Revision: a.revision})
 	if err != nil {
 		return authz.Decision{}, err
@@ -229,7 +230,7 @@ func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.
 func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
 	names, readSet, err := a.Authorizer.Filter(ctx, r, kind)
 	in := r.Resource
-	// A listing is read after the handler has returned.
+	// The filter must outlive ctx, because a listing is read after the handler has returned.
 	ctx = context.WithoutCancel(ctx)
 	return &pastFilter{Filter: names, decide: func(then *state.View, name string) (authz.Decision, error) {
 		r.Resource = authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: name}
@@ -240,7 +241,8 @@ func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.
 	}}, readSet, err
 }
 
-// pastFilter decides about each entry in the ranges of the ordinary filter.
+// pastFilter filters the listing of a past state. It uses the name ranges of the ordinary filter, and authorizes each
+// entry in them separately.
 type pastFilter struct {
 	authz.Filter
 	decide func(then *state.View, name string) (authz.Decision, error)

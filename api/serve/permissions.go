@@ -26,12 +26,14 @@ type permissions struct{ c *Call }
 func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	on := authz.Resource{Kind: authz.KindTable, Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name}
 	ctx := p.c.Request.Context()
-	// A shared directory becomes the caller's alone when the other table is dropped.
+	// The caller must also have no read restrictions on the table. If that table is dropped, a directory that it shared
+	// belongs to the caller's table alone.
 	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
 }
 
-// DropsToUnregister is true for Trino, whose DROP TABLE always asks for a purge. Only its unregister_table does not.
-// Trino's requests have the same headers as Spark's. A Trino without access control must not be a trusted engine, so its name counts too.
+// DropsToUnregister reports whether the caller is Trino, for which a drop without a purge means unregister_table: its DROP TABLE
+// always asks for a purge. Trino sends the same headers as Spark, so it is recognized as a trusted engine or by "trino" in the
+// principal's name. The name is needed because a Trino without access control must not be a trusted engine.
 func (p permissions) DropsToUnregister() bool {
 	caller := &p.c.Principal
 	return slices.Contains(caller.Groups, authz.GroupTrustedEngine) || strings.Contains(strings.ToLower(caller.Name), "trino")
@@ -47,7 +49,9 @@ func (p permissions) MayTake(claim *state.Claim) (bool, error) {
 	return len(binding) == 0, err
 }
 
-// RequireUsable looks at the restrictions that the call has ignored, because the name was free or lacked their columns.
+// RequireUsable returns an error if the given columns would activate a restriction that prevents the caller from
+// changing or dropping the table or view. It checks the restrictions that the call has ignored so far, because the
+// object did not exist or lacked the restricted columns.
 func (p permissions) RequireUsable(path []string, view bool, columns func() ([]string, error)) error {
 	c, kind := p.c, catalog.TableObject
 	if view {
@@ -76,7 +80,7 @@ func (p permissions) LiftedPolicySets(
 	kind, columns := catalog.TableObject, (*types.SchemaHistory)(nil)
 	if viewColumns != nil {
 		kind = catalog.ViewObject
-		if names, err := viewColumns(); err == nil { // For a damaged view, all policies count.
+		if names, err := viewColumns(); err == nil { // If the columns are unreadable, assume that all policies apply.
 			columns = types.SchemaHistoryOfNames(names)
 		}
 	}
@@ -101,7 +105,8 @@ func (p permissions) MayDropRules(scope state.RuleScope, view bool) (bool, error
 	return decision.Allowed, err
 }
 
-// MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.
+// MayLocateIn reports whether the caller may choose a location in a namespace's directory. The check applies only if a
+// grant has allowed the change. A principal that policies allow may choose any unclaimed directory.
 func (p permissions) MayLocateIn(namespace []string) bool {
 	c, ctx := p.c, p.c.Request.Context()
 	if c.authorization.grantedIn == nil {
@@ -152,7 +157,8 @@ func (p permissions) Sees(s catalog.ObjectVersion) (catalog.Visibility, error) {
 	return VisibilityUnder(decision.Restrictions), nil
 }
 
-// consultPast is consult for loading an object of the history. The restrictions are those of all its names and schemas.
+// consultPast is like consult, but decides about loading a past version of an object. The decision combines the
+// restrictions for all of the object's names and schemas.
 func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.ObjectVersion, access authz.Access) (authz.Decision, error) {
 	then := Resource(s.Kind, s.Warehouse, s.Names[0])
 	r := c.AuthzRequest(then.Kind.LoadAction(), then)
@@ -164,7 +170,7 @@ func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.ObjectV
 	if err != nil {
 		return decision, err
 	}
-	// Also for a denial: if the permissions change before the response, the call starts over.
+	// Extend the read set even for a denial, so that the call is restarted if the permissions change before the response.
 	return decision, c.addToReadSet(decision.ReadSet)
 }
 

@@ -10,7 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// Prefilter checks two conditions of authorizeVersion, with the name ranges of a listing. Those hold for any labels.
+// Prefilter returns a cheap test that rules out objects that authorizeVersion would deny. It tests the load permission,
+// and ActionLoadDropped if another principal dropped the object. It uses only the name ranges of the listing filters,
+// which don't depend on labels.
 func (p permissions) Prefilter(warehouse string) catalog.Prefilter {
 	names := p.c.ByNamespace()
 	return func(kind catalog.ObjectKind, path catalog.Path, droppedBy string) (bool, error) {
@@ -69,7 +71,7 @@ type warehouseAction struct {
 type namespaceDecision struct {
 	// ranges contain all names that can be allowed.
 	ranges []state.NameRange
-	// all caches the result of uniform, which is evaluated on first use and then set to nil.
+	// all caches the result of uniform.AllowsAllTables. It is computed on first use, and uniform is then set to nil.
 	all     bool
 	uniform authz.UniformFilter
 }

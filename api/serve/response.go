@@ -69,7 +69,8 @@ func (s *server) respondAndRecord(g *gin.Context, c *Call) (rep *Reply, err erro
 // that the response reflects the current permissions.
 func (s *server) respond(g *gin.Context, c *Call) (rep *Reply, err error) {
 	defer func() {
-		// The catalog keeps no part of the body, so a client that reads slowly does not hold it.
+		// Release the request body now, so that a client that reads the response slowly does not pin its memory. The
+		// catalog retains no reference to the body.
 		c.Body, c.parsed = nil, nil
 		c.account.Close()
 	}()
@@ -177,7 +178,8 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	var recheck error
 	switch {
 	case !c.Route.Change && c.Read.Consistency == cluster.Stale:
-		// This node's own state has authorized the read, but another table may have taken the name since.
+		// A stale read is authorized on the local state, so only the ignored restrictions are rechecked. The name may
+		// belong to another table by now.
 		recheck = c.recheckInapplicable(ctx)
 	case !c.Route.Change || dependsOnState(err):
 		recheck = c.Recheck(ctx)
@@ -219,7 +221,7 @@ func (s *server) writeBody(g *gin.Context, c *Call, rep *Reply) {
 	}
 	defer release()
 	s.writeHeaders(g, rep, e)
-	rep.Body = nil // only the compressed form is counted
+	rep.Body = nil // release the uncompressed body: only the compressed form is charged to the memory limit
 	if body == nil {
 		g.Writer.WriteHeader(rep.Status)
 		g.Writer.WriteHeaderNow()
@@ -259,8 +261,8 @@ func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {
 	}
 }
 
-// maxPlainChange is the size from which the response to a change is compressed. It is sent once, and below this size
-// compressing takes longer than sending it.
+// maxPlainChange is the size threshold for compressing the response to a change. Such a response is sent only once, and
+// below this size, compressing it takes longer than sending it.
 const maxPlainChange = 64 << 10
 
 // encodingOf returns how to compress a reply. For reads it depends on the size of the document alone, so that all

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// RestrictedColumns returns the fields of a table that are restricted for the caller. If the caller may see the table's grants, it
-// adds the fields of the masks and filters for others.
+// RestrictedColumns returns the fields of a table that are restricted for the caller. If the caller may see the table's
+// grants, the result also includes the fields that masks and filters restrict for other principals.
 func (c *Call) RestrictedColumns(ctx context.Context, table authz.Resource) (out []management.RestrictedColumn, _ error) {
 	set, _, err := c.restrictions(ctx, table)
 	if err != nil {
@@ -50,7 +50,8 @@ func (c *Call) RestrictedColumns(ctx context.Context, table authz.Resource) (out
 	return out, nil
 }
 
-// restrictedColumnsOf ignores a restriction that does not fit the table, because a read reports that.
+// restrictedColumnsOf returns the fields that a restriction masks or filters on. It returns none if the restriction
+// does not fit the table's schema, because reading the table reports that error.
 func restrictedColumnsOf(r *restriction.Restriction, l *types.SchemaHistory) (out []management.RestrictedColumn) {
 	bound, _ := restriction.Set{r}.Bind(l)
 	for _, id := range bound.Masked() {

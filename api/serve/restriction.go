@@ -51,10 +51,9 @@ func (r Reading) Identity() string {
 	return r.set.Digest()
 }
 
-// Bind returns the restrictions that a reader of this metadata document must apply, or nil
-// if there are none. It returns an error if they do not fit the table's schema: then nothing
-// of the table may be read. Name is the document's name in Reply. For a document of the past, today is the table's
-// current one if that differs, and otherwise nil.
+// Bind returns the restrictions that a reader of this metadata document must apply, or nil if there are none. If they
+// don't fit the table's schema, it returns an error, and nothing of the table may be read. name is the document's cache
+// key, as in Reply.Document. today is the table's current metadata if document is an older version, and otherwise nil.
 func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restriction.Bound, error) {
 	if len(r.set)+len(r.inapplicable) == 0 {
 		return nil, nil
@@ -179,7 +178,8 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 		if err != nil {
 			return authz.AccessNone, err
 		}
-		// The client applies the restrictions that it is shown, and no others.
+		// Deny file access if it has different restrictions than the metadata. The client applies only the restrictions
+		// that it receives with the metadata.
 		if !decision.Allowed || len(decision.Restrictions) > 0 && decision.Restrictions.Digest() != shown.Digest() {
 			break
 		}

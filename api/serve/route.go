@@ -28,10 +28,11 @@ type Route struct {
 	// Action and Resource define the permission that is required. New returns an error if either is missing.
 	Action   authz.Action
 	Resource func(*Call) authz.Resource
-	// Needs is checked on Resource instead of Action, which must be its first permission. Optional.
+	// Needs is an optional operation whose permissions are checked on Resource, instead of Action alone. Action must be
+	// the first of those permissions.
 	Needs authz.Operation
-	// Checks is the check that Handle must make before it changes anything or responds. New requires it if Action is GetConfig,
-	// which every user has, and for a change with ByBody.
+	// Checks declares the permission check that Handle must perform before it changes anything or responds. It is
+	// required for a change with ByBody, and if Action is GetConfig, because every user has that permission.
 	Checks Check
 	// Change is true if the operation changes something: it accepts an Idempotency-Key
 	// and takes no consistency.
@@ -62,7 +63,7 @@ type Route struct {
 	Handle  Handler
 }
 
-// Bind completes a route by the declaration of its operation.
+// Bind fills in a route's method, path, permission and parameters from the declaration of a management operation.
 func Bind[Request, Response any](op management.Operation[Request, Response], r Route) Route {
 	d := &op.Declaration
 	r.Method, r.Path, r.Action, r.Body = d.Method, d.Path, authz.Action(d.Permission), d.Request != nil

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// adminSlots and adminBytes are kept for administration, beyond Options.MaxRequests and Options.Memory.
+	// adminSlots is the number of concurrent requests that are reserved for administration, in addition to
+	// Options.MaxRequests. adminBytes is the memory reserved for it, in addition to Options.Memory.
 	adminSlots, adminBytes = 48, 8 << 20
 	// minHeldResponse is the size from which a response counts against the memory limit. A smaller one fits into the
 	// socket's buffer.
@@ -21,10 +22,10 @@ const (
 	compressorBytes = 1 << 20
 )
 
-// shares divides the node among its clients.
+// shares divides the node's request slots and memory among its clients.
 type shares struct {
-	// addresses has the requests whose principal is not known. Changes may wait for a slow object store.
-	// They have a pool of their own, so that they do not keep reads out.
+	// addresses is the pool for requests that are not authenticated yet. Reads and changes have separate pools, so that
+	// changes that wait for a slow object store don't block reads.
 	addresses, reads, changes, admin *budget.Pool
 	memory, adminMemory              *budget.Memory
 }
@@ -61,7 +62,8 @@ func (s *shares) takeSlot(ctx context.Context, c *Call) bool {
 	return middleware.MoveSlot(ctx, pool, c.owner())
 }
 
-// admit gives an authenticated call a slot, if need be one for administration, and runs authorize.
+// admit acquires a slot for an authenticated call, and runs authorize. If the principal has no slot left, an authorized
+// administrative call falls back to the reserved slots.
 func (s *shares) admit(ctx context.Context, c *Call, authorize func() error) error {
 	if s.takeSlot(ctx, c) {
 		return authorize()
@@ -78,8 +80,8 @@ func (s *shares) admit(ctx context.Context, c *Call, authorize func() error) err
 	return nil
 }
 
-// memoryOf returns the memory that a call uses. Administration has its own memory for small bodies,
-// unless it works on a table.
+// memoryOf returns the memory budget to charge a call to. An administrative call with a small body uses a separate
+// budget, unless it concerns a table.
 func (s *shares) memoryOf(c *Call) *budget.Memory {
 	const small = 16 << 10
 	r := c.Request

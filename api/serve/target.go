@@ -79,8 +79,8 @@ func (c *Call) targetFor(r authz.Resource) *Target {
 	return &targets[max(i, 0)]
 }
 
-// Parsed returns the body as parse reads it. Route.Targets and the handler both need that, so the first result serves both. Its
-// type must stand for one parser.
+// Parsed parses the request body and caches the result, because both Route.Targets and the handler need it. The cached
+// result is recognized by its type, so each type T must always be used with the same parse function.
 func Parsed[T any](c *Call, parse func(body []byte) (T, error)) (T, error) {
 	if earlier, ok := c.parsed.(T); ok {
 		return earlier, nil

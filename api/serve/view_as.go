@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ViewAsHeader describes another principal as a query, such as "id=ann&group=reader". A read then returns the response
-// that this principal would get, but shows nothing that the caller may not see.
+// ViewAsHeader describes another principal in URL query syntax, such as "id=ann&group=reader". A read then returns the
+// response that this principal would get, but shows nothing that the caller may not see.
 const ViewAsHeader = "Floeberg-View-As"
 
 // viewAs makes the following checks of a call also apply to the principal in its header.

@@ -50,7 +50,7 @@ func (q *request) columns() ([]int, error) {
 	return out, err
 }
 
-// groups returns the indexes of the batch by schema.
+// groups returns the indexes of the batch's entries, grouped by catalog and schema.
 func (q *request) groups() map[[2]string][]int {
 	out := map[[2]string][]int{}
 	for i := range q.action.Batch {
@@ -61,7 +61,8 @@ func (q *request) groups() map[[2]string][]int {
 	return out
 }
 
-// listing returns the check for a number of entries in the schema of n. For several tables it reads all names of the schema.
+// listing returns a function that authorizes the batch's entries in the schema of n. entries is their number. If there
+// are several tables, it scans the schema once instead of looking up each table.
 func (q *request) listing(n name, entries int) (func(*resource) (bool, error), error) {
 	single := func(r *resource) (bool, error) {
 		if err := q.ctx.Err(); err != nil {
@@ -86,7 +87,8 @@ func (q *request) listing(n name, entries int) (func(*resource) (bool, error), e
 	}, err
 }
 
-// visibleIn reports for each table and view of a namespace, by its name without case, whether the user may see it.
+// visibleIn maps the case-folded name of each table and view in a namespace to whether the user may see it. Names that
+// collide after case folding are hidden.
 func (q *request) visibleIn(in authz.Resource, size int) (map[string]bool, error) {
 	filters := map[authz.Kind]authz.Filter{}
 	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {

@@ -32,7 +32,8 @@ type Mapping struct {
 	// AllowOthers gives all users all permissions in the other catalogs. Otherwise only admins can use them.
 	AllowOthers bool
 
-	// chainsRules is true if Trino's own rules narrow AllowOthers. Only the setup differs.
+	// chainsRules is true if Trino's own file-based rules further restrict the access that AllowOthers gives. It
+	// affects only the setup instructions.
 	chainsRules         bool
 	appliesRestrictions bool
 }
@@ -90,7 +91,7 @@ func parseMapping(query url.Values) (Mapping, error) {
 
 func (m Mapping) catalogs() []string { return slices.Sorted(maps.Keys(m.Warehouses)) }
 
-// query returns the parameters of the addresses.
+// query returns the query string for the URLs that Trino calls.
 func (m Mapping) query() string {
 	var pairs []string
 	for _, catalog := range m.catalogs() {

@@ -46,7 +46,8 @@ func (q *request) literally(n name) authz.Resource {
 	return r
 }
 
-// namespace finds the namespace of a schema. Trino sends names in lower case, and may be set to match them without case.
+// namespace resolves a Trino schema to a namespace, ignoring case. Trino sends names in lower case, and may be
+// configured to match them case-insensitively.
 func (q *request) namespace(n name) (object, error) {
 	o := object{q.warehouse(n), true}
 	o.Kind = authz.KindNamespace
@@ -141,7 +142,7 @@ func (q *request) eachRelation(in authz.Resource, fn func(kind authz.Kind, name 
 	return failed
 }
 
-// fewNames is the number of names that cost about as much to compare as one more seek.
+// fewNames is the number of names up to which a scan is cheaper than another seek.
 const fewNames = 16
 
 // spellings returns the names in a range that differ from a name at most in case.
@@ -149,8 +150,8 @@ func (q *request) spellings(keys state.KeyRange, of string) ([]string, error) {
 	return q.spellingsAfter(keys, "", []rune(of))
 }
 
-// spellingsAfter returns the names that consist of a prefix and a spelling of rest. It extends the prefix until few names have it,
-// so its work does not depend on the size of the range.
+// spellingsAfter returns the names that begin with prefix, and whose remainder equals rest if case is ignored. If many names
+// share the prefix, it recurses on each case variant of the next character. So its cost does not depend on the size of the range.
 func (q *request) spellingsAfter(keys state.KeyRange, prefix string, rest []rune) (found []string, failed error) {
 	names := 0
 	err := q.state.Scan(state.KeysIn(keys, state.NamesWith(prefix)), func(key []byte, _ state.Value) bool {
@@ -164,7 +165,7 @@ func (q *request) spellingsAfter(keys state.KeyRange, prefix string, rest []rune
 	if err = cmp.Or(err, failed); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	if names <= fewNames || len(rest) == 0 { // The prefix itself is the first name.
+	if names <= fewNames || len(rest) == 0 { // With an empty rest, only the prefix itself can match, and it sorts first.
 		return found, nil
 	}
 	found = nil
@@ -180,7 +181,7 @@ func (q *request) spellingsAfter(keys state.KeyRange, prefix string, rest []rune
 
 func isSpelling(of, r rune) bool { return of == r || slices.Contains(cases(of), r) }
 
-// cases returns the characters that Java takes for equal to r if it ignores case.
+// cases returns the characters that equal r in Java's case-insensitive comparison.
 func cases(r rune) []rune {
 	first := types.FoldRune(r)
 	out := []rune{first}
@@ -196,8 +197,8 @@ func cases(r rune) []rune {
 	return out
 }
 
-// checkNew refuses a name for a new schema, table or view. Trino puts it into a location unescaped, and $ and @ select
-// other things than tables.
+// checkNew denies a new schema, table or view name that contains a slash, a backslash, $ or @. Trino inserts the name
+// into a storage location without escaping it, and $ and @ have special meanings in table names.
 func checkNew(level string) error {
 	if strings.ContainsAny(level, `/\$@`) {
 		return deniedName

@@ -8,10 +8,12 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// rule returns nil if the user may do an operation to something in a warehouse, and otherwise a denial or a failure.
+// rule authorizes one Trino operation on an object in a warehouse. It returns nil if the operation is allowed, a denial
+// if it is not, and another error if the check itself failed.
 type rule func(q *request, n name) error
 
-// rules has the operations on things in catalogs. All others are denied, unless they are in enginePermissions.
+// rules maps each Trino operation on a catalog or its objects to the rule that authorizes it. An operation that is
+// neither here nor in enginePermissions is denied.
 var rules = map[string]rule{
 	"AccessCatalog":             onWarehouse(authz.ActionGetConfig),
 	"FilterCatalogs":            onWarehouse(authz.ActionGetConfig),
@@ -54,7 +56,7 @@ var rules = map[string]rule{
 	"DropView":   drop(authz.KindView),
 	"RenameView": rename(authz.KindView),
 
-	// These name no table, although they can read or change any.
+	// Trino names no table in these requests, although the operations can read or change any table.
 	"ExecuteProcedure":              (*request).actAsEngine,
 	"ExecuteFunction":               (*request).executeFunction,
 	"CreateViewWithExecuteFunction": (*request).executeForView,
@@ -119,7 +121,8 @@ func (q *request) checkOtherCatalog(n name) error {
 	return deniedCatalog
 }
 
-// isPast reports whether a catalog has a warehouse NAME@TIME. Names and restrictions are only looked up in the present.
+// isPast reports whether a catalog maps to a past state of a warehouse (NAME@TIME). This package looks up names and
+// restrictions only in the current state.
 func (q *request) isPast(n name) bool {
 	warehouse := q.mapping.Warehouses[n.Catalog]
 	if !namesPointInTime(warehouse) {
@@ -146,7 +149,8 @@ func onNamespace(action authz.Action) rule {
 // actAsEngine is the rule of operations that use the permissions of Trino's own key, without a check for each table.
 func (q *request) actAsEngine(name) error { return q.need(authz.ActionActAsEngine, onCluster) }
 
-// executeFunction allows only the connector's function that reads nothing. Trino does not ask about its built-in ones.
+// executeFunction lets every user call system.bucket, which reads no data. The connector's other functions must pass
+// actAsEngine. Trino sends no authorization requests for its built-in functions.
 func (q *request) executeFunction(n name) error {
 	if n.Schema == "system" && q.action.Resource.functionName() == "bucket" {
 		return nil

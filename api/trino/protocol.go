@@ -26,7 +26,7 @@ type action struct {
 	Batch []resource `json:"filterResources"`
 }
 
-// resource has one of its fields. A procedure of a table has Table and Function.
+// resource is the object of an operation. Only one field is set, except that a table procedure sets both Table and Function.
 type resource struct {
 	Catalog  *name     `json:"catalog"`
 	Schema   *name     `json:"schema"`
@@ -39,7 +39,7 @@ type resource struct {
 
 // name is a catalog, a schema, a table or a view.
 type name struct {
-	// Name is only that of a catalog itself.
+	// Name is set only if the object is itself a catalog.
 	Name    string   `json:"name"`
 	Catalog string   `json:"catalogName"`
 	Schema  string   `json:"schemaName"`
@@ -65,7 +65,8 @@ type setting struct {
 	Property string `json:"propertyName"`
 }
 
-// subject returns the name of the catalog, or of the thing in a catalog, that a resource is. It is empty for other resources.
+// subject returns the name of the catalog or catalog object that r refers to. It returns the zero name for other
+// resources, such as users.
 func (r *resource) subject() name {
 	switch {
 	case r == nil:

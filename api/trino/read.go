@@ -29,13 +29,13 @@ func (q *request) read(n name) error {
 	return err
 }
 
-// readMetadataTable is the rule for tables such as orders$files. They have the partitions and the bounds of all rows, and the
-// filters of their table do not fit them.
+// readMetadataTable is the rule for metadata tables such as orders$files. It requires unrestricted access to the base table,
+// because they expose the partitions and column bounds of all rows, and the base table's row filters can't be applied to them.
 func (q *request) readMetadataTable(n name) error {
 	if o, err := q.relation(n); err != nil {
 		return err
 	} else if o.exists {
-		return deniedName // Trino may read either.
+		return deniedName // A real table has this name, and Trino might read either it or the metadata table.
 	}
 	n.Table, _, _ = strings.Cut(n.Table, "$")
 	o, err := q.existing(n)

@@ -21,7 +21,7 @@ type request struct {
 	user     serve.Delegate
 	// state is current. Names and labels are read from it.
 	state *state.View
-	// audited is for the audit log: the first permission that was needed, or the one that is missing.
+	// audited is the check to write to the audit log: the denied one if there is one, and otherwise the first.
 	audited serve.DelegatedCheck
 }
 
@@ -46,7 +46,7 @@ const (
 	deniedPast       denial = "warehouse_of_the_past"
 )
 
-// allowed separates a denial from a failure.
+// allowed converts the result of a check to a bool. A denial becomes false without an error. Other errors are returned unchanged.
 func allowed(err error) (bool, error) {
 	if errors.As(err, new(denial)) {
 		return false, nil
@@ -117,9 +117,9 @@ func (q *request) allow() (any, error) {
 	return ok, nil
 }
 
-// unsettled turns the denial of a missing or ambiguous table name into a failure of the query. After a denial Trino
-// would go on without the masks or with the filter false, and read the table that it has loaded if the name is back by
-// then.
+// unsettled converts the denial for a missing or ambiguous table name into an error that fails the query. It returns
+// nil for any other result. After a plain denial, Trino would continue without masks, or with the row filter "false".
+// If the name then resolved again, Trino would read the table that it had already loaded.
 func unsettled(result error, n name) error {
 	switch {
 	case errors.Is(result, deniedMissing):

@@ -46,7 +46,7 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 		return nil, err
 	}
 	// Include the inapplicable restrictions. If two tables have just swapped names, Trino may have loaded the other
-	// one, and the masks then fail for its columns.
+	// table. Its request for the masks of that table's columns must then fail.
 	translated, err := sqltext.Translate(slices.Concat(set, inapplicable), schemas)
 	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
 		return nil, deniedUnfit
@@ -57,8 +57,9 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 // swapWindowMs bounds the time between Trino's two consecutive requests for a table's masks and its filters.
 const swapWindowMs = 30_000
 
-// checkNoFilterLost fails a query if a filter that is now inapplicable applied to the name recently. Trino may have
-// loaded that table or view, and its request for filters has no columns that would show this.
+// checkNoFilterLost fails a query if a row filter does not apply to the named table or view, but did apply under that
+// name a moment ago. Trino may have loaded the earlier object. Its request for row filters lists no columns, so the
+// node can't determine which object it loaded.
 func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.Set) error {
 	filters := slices.DeleteFunc(slices.Clone(inapplicable), func(r *restriction.Restriction) bool { return r.Filter == nil })
 	lost, err := q.appliedRecently(on, filters)
@@ -96,7 +97,7 @@ func (q *request) appliedRecently(on authz.Resource, inapplicable restriction.Se
 	return nil, nil
 }
 
-// schemaHistory returns the schemas of the table or view that has a name in the request's state.
+// schemaHistory looks up a table or view in the request's state, and returns all of its schemas.
 func (q *request) schemaHistory(table authz.Resource) (*types.SchemaHistory, error) {
 	if table.Kind == authz.KindView {
 		rec, _, _, err := q.state.View(table.Warehouse, table.Namespace, table.Name)
@@ -120,7 +121,8 @@ func (q *request) schemaHistory(table authz.Resource) (*types.SchemaHistory, err
 	return q.user.SchemaHistory(t.Metadata, serve.Document{Name: "trino/" + string(t.ID), Revision: t.Revision})
 }
 
-// restrictionsAnywhere is restrictions for a table of any catalog.
+// restrictionsAnywhere is like the method restrictions, but also accepts system tables and the tables of other
+// catalogs. For those it only checks the read permission.
 func (q *request) restrictionsAnywhere(r *resource) (*sqltext.Restrictions, error) {
 	n := r.subject()
 	if q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema || q.isTableList(n) {

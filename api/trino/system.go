@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// informationSchema is a schema that Trino adds to each catalog. Trino asks about the entries of its tables one by one.
+// informationSchema is a schema that Trino adds to each catalog. Its tables list catalog objects, and Trino authorizes
+// each listed object separately.
 const informationSchema = "information_schema"
 
 // reads has the operations that change nothing.
@@ -52,8 +53,8 @@ func (q *request) checkInformationSchema(operation string, n name) error {
 	return q.need(authz.ActionGetConfig, q.warehouse(n))
 }
 
-// isTableList reports whether a name is the connector's list of tables, whose rows Trino filters for the user.
-// A real table of that name keeps its rules, because a Trino without the list would read it.
+// isTableList reports whether n is system.iceberg_tables, the connector's list of tables, whose rows Trino filters for the user.
+// It returns false if a real table has that name, because a Trino version without the list would read the real table.
 func (q *request) isTableList(n name) bool {
 	if n.Schema != "system" || n.Table != "iceberg_tables" {
 		return false

@@ -8,12 +8,13 @@ import (
 
 // Users defines how the users of Trino become principals.
 type Users struct {
-	// Prefix and a user's name are the principal's id. Default authz.TrinoPrefix.
+	// Prefix is prepended to a user's name to form the principal's id. Default authz.TrinoPrefix.
 	Prefix string
-	// NameClaim is --oidc-name-claim. It decides which names of users are verified names at the issuer in Prefix.
+	// NameClaim is the value of --oidc-name-claim. It matters if Prefix names an OIDC issuer. If NameClaim is set,
+	// every Trino user name is treated as a verified name at that issuer. Otherwise only email addresses are.
 	NameClaim string
-	// Groups maps Trino's groups, or ids of single principals, to groups of this cluster. This is the only way into the
-	// built-in groups.
+	// Groups maps Trino's groups, or ids of single principals, to groups of this cluster. A Trino user can join a
+	// built-in group only through this mapping.
 	Groups map[string][]string
 }
 

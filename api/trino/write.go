@@ -43,7 +43,7 @@ func (q *request) commit(table authz.Resource) error {
 	return err
 }
 
-// claim returns a denial unless the user may give a free name to a table or a view.
+// claim returns a denial unless the user may create a table or view under an unused name, or rename one to it.
 func (q *request) claim(change authz.Change) error {
 	return cmp.Or(change.Check(q), checkNew(change.To.Name))
 }
@@ -113,8 +113,8 @@ var plainProperties = []string{
 	"target_max_file_size",
 }
 
-// checkProperties keeps users from choosing locations or a row retention: the catalog would check them against the
-// permissions of Trino's key.
+// checkProperties prevents ordinary users from setting storage locations or a row retention. The catalog would
+// authorize these properties with the permissions of Trino's API key instead of the user's.
 func (q *request) checkProperties(n name) error {
 	for property, value := range n.Properties {
 		if !slices.Contains(plainProperties, property) && (property != "extra_properties" || needsPermission(value)) {
@@ -124,7 +124,7 @@ func (q *request) checkProperties(n name) error {
 	return nil
 }
 
-// needsPermission reports whether Iceberg's own properties may decide where files are, or how long rows stay.
+// needsPermission reports whether the Iceberg properties in extra_properties might set a storage location or a row retention.
 func needsPermission(properties any) bool {
 	all, ok := properties.(map[string]any)
 	for key := range all {

@@ -113,10 +113,9 @@ type Options struct {
 	Issuers []string
 	// Used is called, if it is not nil, after each successful authentication with a key.
 	Used func(keyID string, nowMs uint64)
-	// MaxConfirmations limits how many unknown keys are looked up in the current state at once.
-	// As many again may wait; further ones are refused, so that attackers can't crowd out users
-	// with a new key. Default 64, which is enough because all lookups that wait share one
-	// request to the leader.
+	// MaxConfirmations limits the concurrent lookups of unknown keys in the current state. The same number of lookups
+	// may wait in a queue. Further lookups are refused, so that attackers can't crowd out users whose key is new. The
+	// default of 64 is enough, because concurrent lookups share one request to the leader.
 	MaxConfirmations int
 	// ConfirmTimeout limits the wait for a current state. Default 5 s, enough for an election.
 	ConfirmTimeout time.Duration

@@ -16,7 +16,8 @@ type CertificateName string
 const (
 	// NameCommon is the subject's common name.
 	NameCommon CertificateName = "cn"
-	// NameDNS, NameEmail and NameURI are the only subject alternative name of that kind.
+	// NameDNS, NameEmail and NameURI each select a kind of subject alternative name. The certificate must have exactly
+	// one name of that kind.
 	NameDNS   CertificateName = "dns"
 	NameEmail CertificateName = "email"
 	NameURI   CertificateName = "uri"

@@ -12,7 +12,8 @@ import (
 
 // Cutoff is the point up to which a person's tokens are revoked.
 type Cutoff struct {
-	// Revision applies to login tokens and confirmed codes. A restore or recovery raises it, because it may have lost a revocation.
+	// Revision is the cutoff for login tokens and confirmed login codes. A restore or recovery raises it, because the
+	// restored state may lack a revocation.
 	Revision uint64
 	// TimeMs applies to the provider's tokens; 0 revokes none.
 	TimeMs  uint64

@@ -96,7 +96,7 @@ func (f *filter) SetState(v *state.View) {
 	f.Labels = func(name string) *state.Labels {
 		labels, _, err := v.Labels(f.request.Resource.Warehouse, f.request.Resource.Namespace, name)
 		if err != nil {
-			return nil // policies that use them fail
+			return nil // policies that use labels then fail to evaluate
 		}
 		return labels
 	}

@@ -63,7 +63,7 @@ func (s *Set) Scope() string { return s.scope }
 // Len returns the number of policies in the set.
 func (s *Set) Len() int { return len(s.policies) }
 
-// Without returns the policies that another set lacks. Their order, layout and comments don't count.
+// Without returns the policies of s that are not in other. The comparison ignores order, formatting and comments.
 func (s *Set) Without(other *Set) (refs []Ref) {
 	known := map[string]bool{}
 	for _, p := range other.policies {
@@ -83,7 +83,7 @@ type policy struct {
 	compiled *cedargo.Policy
 	// key is the policy's id, unique among all sets.
 	key types.PolicyID
-	// actions are the actions that its head includes.
+	// actions are the actions that the policy's head matches. The head is the (principal, action, resource) clause.
 	actions actionSet
 	// ofResource is true if its conditions use the resource, so that their result may differ
 	// between the entries of a listing.

@@ -86,7 +86,8 @@ func (s Sets) UseLabels() bool {
 // ErrMalformed is returned when the action is unknown or the resource lacks a name.
 var ErrMalformed = errors.New("cedar: unknown action or resource without a name")
 
-// preparedRequest is a request in the library's form, with its place in the indexes of the sets.
+// preparedRequest is a request converted to the Cedar library's types, with the keys for looking it up in each policy
+// set's index.
 type preparedRequest struct {
 	asked    *authz.Request
 	request  types.Request // without its context until addContext
@@ -105,8 +106,8 @@ func (s Sets) Decide(r authz.Request) Result {
 	return s.forbidLikeModel(s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource), &r)
 }
 
-// forbidLikeModel applies the forbid policies of a dbt model to its temporary names, which have the same rows. Policies
-// that forbid only changes are ignored, because dbt must be able to drop these names.
+// forbidLikeModel extends the forbid policies on a dbt model to the temporary tables and views that dbt creates for it, which
+// contain the same rows. Policies that forbid only changes are ignored, because dbt must be able to drop the temporary objects.
 func (s Sets) forbidLikeModel(d Result, r *authz.Request) Result {
 	model, isTemporary := r.Resource.Model()
 	if !isTemporary {

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// entities gives the library the attributes and parents of entities. They are made on demand:
-// all but the principal's follow from the id.
+// entities supplies the Cedar library with the attributes and parents of entities. It builds each entity on demand.
+// Every entity except the principal is derived from its id.
 type entities struct {
 	principal *authz.Principal
 	user      types.EntityUID
@@ -21,8 +21,8 @@ type entities struct {
 	labels *state.Labels
 	// made caches the entities of this request, which are few.
 	made []types.Entity
-	// place is the parent of the resource and around is everything that contains it. All
-	// entries of a listing share them.
+	// place is the parent of the resource. around is the set of place and all its ancestors. Both are reused for all
+	// entries of a listing.
 	place  types.EntityUID
 	around types.EntityUIDSet
 }
@@ -45,8 +45,9 @@ func (e *entities) Get(uid types.EntityUID) (types.Entity, bool) {
 	return entity, ok
 }
 
-// setResource replaces the resource and keeps the cached entities that contain it. Only the
-// resource itself has labels, so another policy may have cached its entity without them.
+// setResource switches to another resource. It evicts the old and the new resource from the entity cache, and leaves
+// their ancestors cached. Only the current resource is built with labels, so an entity that was cached earlier for the
+// new resource lacks them.
 func (e *entities) setResource(resource types.EntityUID) {
 	e.made = slices.DeleteFunc(e.made, func(made types.Entity) bool { return made.UID == e.resource || made.UID == resource })
 	e.resource = resource

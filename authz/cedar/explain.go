@@ -15,7 +15,7 @@ const (
 	OutcomeApplies Outcome = "applies"
 	// OutcomeConditions means that the head matches and the conditions do not hold.
 	OutcomeConditions Outcome = "conditions do not hold"
-	// OutcomeHead means that the head names another type or place.
+	// OutcomeHead means that the policy's head does not match, because it names a different type or resource.
 	OutcomeHead Outcome = "head does not match"
 	// OutcomeFailed means that the policy could not be evaluated.
 	OutcomeFailed Outcome = "failed"

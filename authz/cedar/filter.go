@@ -70,7 +70,7 @@ func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 		names := listed.names(eval.PolicyToNode(p.syntaxTree()).AsIsNode())
 		switch {
 		case p.Forbid && !names.exact:
-			names = unknownNames // it may fail for any name, and then it forbids
+			names = unknownNames // the policy may fail to evaluate for any name, and a failed forbid policy denies
 		case p.Forbid && names.match == nil:
 			f.denied = true
 		}

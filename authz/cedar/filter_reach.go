@@ -10,7 +10,7 @@ import (
 // TopNamespaces implements authz.TreeFilter. It reads the heads of the principal's permits, and ignores their conditions.
 func (f *Filter) TopNamespaces(actions ...authz.Action) (names []string, all bool) {
 	q := f.preparedRequest
-	// Otherwise the filter has not read the grants on and in the top namespaces.
+	// In these cases the filter has not read the grants on and below the top-level namespaces, so it can't rule out any of them.
 	if f.allowed || f.denied || q.asked.Action != authz.ActionLoadNamespace || q.asked.Resource.Kind != authz.KindWarehouse {
 		return nil, true
 	}

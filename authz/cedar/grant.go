@@ -12,9 +12,9 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Grants finds the grants of a principal. It is the counterpart of the index of policies.
+// Grants looks up the grants that apply to a principal, as a Set's index looks up the policies.
 type Grants interface {
-	// Over returns the grants on a resource and on all that contains it.
+	// Over returns the grants on a resource and on its ancestors.
 	Over(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
 	// OnEntries returns the grants on the tables and views directly in a place.
 	OnEntries(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
@@ -41,13 +41,14 @@ var grantPolicies = sync.OnceValue(func() map[string]*policy {
 	return out
 })
 
-// includes reports whether the grant policy with this id, a level or way, includes the request's action.
+// includes reports whether a policy from grants.cedar covers the request's action. id is the name of a grant level, or
+// the constant way.
 func (q *preparedRequest) includes(id string) bool {
 	p := grantPolicies()[id]
 	return p != nil && p.actions.has(q.action)
 }
 
-// grantPolicy returns the policy that represents a grant. The id is the grant's level, or way.
+// grantPolicy returns the policy that represents a grant. id is the name of the grant's level, or the constant way.
 func grantPolicy(g authz.Grant, id string) *policy {
 	holder := g.Holder
 	if g.KeyName != "" {
@@ -85,7 +86,8 @@ func (s Sets) granted(q *preparedRequest, r authz.Resource) iter.Seq[*policy] {
 	}
 }
 
-// decideWithGrants reads grants only if no policy decides. They only permit, so one is enough.
+// decideWithGrants evaluates the policies, and reads grants only if no policy permits or forbids the request. Grants
+// never forbid, so the first matching grant is enough.
 func (s Sets) decideWithGrants(q *preparedRequest, of policyList, r authz.Resource) Result {
 	d := q.decide(of)
 	if d.Allowed || len(d.Policies) > 0 {
@@ -110,7 +112,7 @@ func (s Sets) grantedAll(q *preparedRequest, place authz.Resource) bool {
 	return false
 }
 
-// grantedNames returns the entries of a listing that grants below its place permit.
+// grantedNames returns the sorted names of the entries in place that are allowed by a grant on the entry itself or below it.
 func (s Sets) grantedNames(q *preparedRequest, place authz.Resource, kind authz.Kind) []string {
 	var names []string
 	switch {

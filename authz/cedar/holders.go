@@ -45,7 +45,7 @@ func (s Sets) PossiblePermits(action authz.Action, on authz.Resource) (refs []Re
 	return refs
 }
 
-// possible returns those of the wanted policies that may apply to the request.
+// possible yields the policies that satisfy wanted and might apply to the partly known request g.
 func (q *preparedRequest) possible(g guess, wanted func(*policy) bool) iter.Seq[*policy] {
 	return func(yield func(*policy) bool) {
 		for _, set := range q.sets {

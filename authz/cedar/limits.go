@@ -16,7 +16,8 @@ import (
 // limit is a policy that can forbid or restrict reading one table or view.
 type limit struct {
 	*policy
-	// residual is the policy with the resource filled in, so it says only whom it limits, and in which context.
+	// residual is the policy after partial evaluation for the resource. Only its conditions on the principal and the
+	// context remain.
 	residual *ast.Policy
 	labels   *state.Labels
 }
@@ -33,11 +34,12 @@ func (l limit) sameAs(other limit) bool {
 	return reflect.DeepEqual(parts(l), parts(other))
 }
 
-// limits returns the limits of a table or view. dbt's temporary names also have those of their model.
+// limits returns the policies that can forbid or restrict reading a table or view. For a temporary dbt name, it
+// includes the policies on the dbt model.
 func (s Sets) limits(on authz.Resource) (all []limit) {
 	names := []authz.Resource{on}
 	if model, isTemporary := on.Model(); isTemporary {
-		names = []authz.Resource{model, on} // The model has the labels of both.
+		names = []authz.Resource{model, on} // model carries its own labels and those of the temporary name.
 	}
 	for _, on := range names {
 		asTable := on // A view has the masks and filters that a table of its name would have.
@@ -65,7 +67,7 @@ func (s Sets) limitsWhere(on authz.Resource, wanted func(*policy) bool) (found [
 	return found
 }
 
-// forAnyone returns a guess that knows only the action and the resource of the request.
+// forAnyone returns a partial evaluator for the request's action and resource, with an unknown principal and context.
 func (q *preparedRequest) forAnyone() guess {
 	return guess{unknown: []types.String{"principal", "context"}, env: eval.Env{
 		Entities: &q.entities, Principal: eval.Variable("principal"), Action: q.request.Action, Resource: q.request.Resource, Context: eval.Variable("context"),
@@ -82,10 +84,12 @@ func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
 	return out
 }
 
-// LiftedByRename returns the policies that forbid or restrict reading a table or view under one name, unless a policy does the same
-// to the same principals under the other. viewColumns is nil for a table, and if a view's columns are unknown.
+// LiftedByRename returns the policies that forbid or restrict reading a table or view under its old name, and that a
+// rename would lift. A policy is not lifted if some policy puts the same limit on the same principals under the new
+// name. viewColumns is nil for a table, or if a view's columns are unknown.
 func (s Sets) LiftedByRename(from, to authz.Resource, viewColumns *schema.SchemaHistory) (lifted []Ref) {
-	// A policy that exempts a model by its name does not mean to keep dbt from building it.
+	// dbt builds a model under a temporary name and then renames it. A policy that exempts only the model's final name
+	// is not meant to block this rename.
 	if state.DbtModel(from.Name) == to.Name && slices.Equal(from.Namespace, to.Namespace) {
 		return nil
 	}

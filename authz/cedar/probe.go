@@ -19,8 +19,8 @@ type Probe struct {
 	Unrestricted bool
 }
 
-// MayPermit reports whether a policy that permits, or a grant, can apply to a request. It ignores policies that forbid.
-// It takes the number of evaluated policies from the budget, and returns true if that is used up.
+// MayPermit reports whether a permit policy or a grant can apply to a request. It ignores forbid policies. It subtracts
+// the number of evaluated policies from *budget, and returns true if the budget is exhausted.
 func (s Sets) MayPermit(by *Probe, action authz.Action, on authz.Resource, budget *int) bool {
 	r := authz.Request{Principal: by.Principal, Action: action, Resource: on}
 	q, err := s.prepareRequest(&r, on)
@@ -43,7 +43,8 @@ func (s Sets) MayPermit(by *Probe, action authz.Action, on authz.Resource, budge
 	return Sets{Grants: s.Grants}.Decide(r).Allowed
 }
 
-// candidatesPerEvaluation is the number of policies that the index finds in the time of evaluating one.
+// candidatesPerEvaluation converts index lookups to units of the budget: finding this many policies costs as much as
+// evaluating one.
 const candidatesPerEvaluation = 100
 
 // guess evaluates expressions of which a part is unknown.
@@ -58,7 +59,7 @@ func (g guess) mayApply(p *policy) bool {
 	return g.mayBe(eval.PolicyToNode(p.syntaxTree()).AsIsNode(), true)
 }
 
-// mayBe reports whether an expression can have a value.
+// mayBe reports whether a boolean expression can evaluate to want.
 func (g guess) mayBe(n ast.IsNode, want bool) bool {
 	switch n := n.(type) {
 	case ast.NodeTypeNot:

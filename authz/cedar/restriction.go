@@ -30,8 +30,8 @@ func (d *Result) Restricted() restriction.Set {
 	return out
 }
 
-// addRestriction adds a policy's restriction, whatever other policies permit. This includes policies
-// that failed, because they might have applied.
+// addRestriction adds a policy's restriction to d, even if other policies permit unrestricted access. It is also called
+// for policies that failed to evaluate, because they might have applied.
 func (d *Result) addRestriction(p *policy, labels *state.Labels) {
 	if p.restriction != nil {
 		d.Restrictions = append(d.Restrictions, Restricting{p.Ref, p.restriction.Resolve(labels)})
@@ -150,8 +150,8 @@ func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRe
 	return read, err
 }
 
-// restrictLike adds the restrictions that policies would put on a table with the name and labels of a resource. A view gets only
-// those for its columns.
+// restrictLike adds to d the restrictions that policies would put on a table with the same name and labels as the
+// resource like. If the request loads a view, each restriction applies only if the view has its columns.
 func (s Sets) restrictLike(d *Result, r authz.Request, like authz.Resource) {
 	isView, ownLabels := r.Action == authz.ActionLoadView, r.Resource.Labels
 	like.Kind = authz.KindTable

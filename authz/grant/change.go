@@ -40,7 +40,7 @@ type Result struct {
 	Index     uint64
 }
 
-// record is the grants of a holder on a name, in the state of a plan.
+// record holds one holder's grants on one resource, as read for a transaction.
 type record struct {
 	*state.Grants
 	name   state.GrantName
@@ -87,8 +87,8 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 	})
 }
 
-// Revoke revokes a grant: after the response, no node accepts it. The object need not exist any more.
-// A user loses it both by subject and by name.
+// Revoke revokes a grant. After it returns, no node accepts the grant. The object need not exist any more. For a user,
+// it revokes the grant under both the OIDC subject and the verified name.
 func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
 	return g.change(ctx, ch, q, func(p *ledger.Plan, records []*record, out *Result) error {
 		place, err := locate(p.View, q.On)
@@ -127,8 +127,8 @@ func noSuchPlace(r authz.Resource) error {
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(strings.Join(path, ".")))
 }
 
-// others names the holder's other grants that give access to the place of a change. It only counts those below it, because
-// policies may hide their names from the caller.
+// others describes the holder's other grants that give access to q.On or a part of it. For grants below q.On it gives
+// only their number, because policies may hide those objects' names from the caller.
 func (r *record) others(ctx context.Context, v *state.View, q Change) ([]string, error) {
 	var named []string
 	reader := authz.GrantReader{View: v}
@@ -155,7 +155,8 @@ func SomeOf(texts []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(texts[:maxNamed], ", "), len(texts)-maxNamed)
 }
 
-// change writes the records that edit has changed. The first is the holder's, the others those of its aliases.
+// change runs a transaction that reads the grant records for q, passes them to edit, and writes the changed ones. The
+// first record belongs to the holder, and the others to its aliases.
 func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit func(*ledger.Plan, []*record, *Result) error) (*Result, error) {
 	warehouse, out := q.On.Warehouse, &Result{}
 	res, err := g.Ledger.Transact(ctx, ch.In(warehouse).On(state.GrantCountKey(warehouse)), func(_ context.Context, p *ledger.Plan) error {

@@ -28,7 +28,8 @@ const maxUserBytes = 1024
 // Holder is a group, an API key or a user.
 type Holder struct {
 	Kind string
-	// ID is the name of a group, the id of a principal, or an authz.NameID. Rotation keeps that of a key.
+	// ID is the name of a group, the id of a principal, or an authz.NameID. For an API key it is the principal's id,
+	// which a rotation does not change.
 	ID string
 	// KeyName is the name of a key.
 	KeyName string
@@ -39,7 +40,7 @@ type Holder struct {
 // String returns the holder as people write it.
 func (h Holder) String() string { return h.Kind + ":" + cmp.Or(h.KeyName, h.Name, h.ID) }
 
-// Stored returns the holder as the keys of records have it.
+// Stored returns the holder in the form that the keys of grant records use.
 func (h Holder) Stored() string {
 	if h.Kind == KindGroup {
 		return authz.HolderGroup + h.ID
@@ -64,7 +65,8 @@ func invalidHolder(format string, args ...any) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid holder: "+format, args...)
 }
 
-// FindHolder returns the holder that a text such as group:analysts means. The id of a key that is gone gives a holder without a name.
+// FindHolder resolves a text such as "group:analysts" to a holder. For the id of a deleted API key, it returns a holder
+// without a KeyName.
 func (g *Grants) FindHolder(v *state.View, by authz.Principal, text string) (Holder, error) {
 	kind, name, _ := strings.Cut(text, ":")
 	if kind == KindUser && authn.IsKeyID(name) {
@@ -93,12 +95,14 @@ func (g *Grants) FindHolder(v *state.View, by authz.Principal, text string) (Hol
 	return Holder{}, noSuchKey(name)
 }
 
-// noSuchKey suggests no other key, because an owner may have no permission to list them.
+// noSuchKey returns the error for an unknown API key. It suggests no similar names, because the caller may lack the
+// permission to list keys.
 func noSuchKey(name string) error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist or has ended: %s; floeberg whoami with that key shows its name", ledger.Brief(name))
 }
 
-// findUser takes the id of a principal, that of a verified name, or a name or subject at the only identity provider.
+// findUser resolves the text after "user:" to a holder. The text is a principal id or an authz.NameID. If there is only
+// one identity provider, it may also be a plain name or subject.
 func (g *Grants) findUser(v *state.View, by authz.Principal, id string) (_ Holder, err error) {
 	source, name, _ := strings.Cut(id, ":")
 	switch {
@@ -132,7 +136,8 @@ func (g *Grants) findUser(v *state.View, by authz.Principal, id string) (_ Holde
 	return g.Named(v, Holder{Kind: KindUser, ID: id}), nil
 }
 
-// checkNewHolder refuses a holder that can never use a grant. One that has a grant can always lose it.
+// checkNewHolder rejects a holder that could never use a new grant. Revocations skip this check, so that an existing
+// grant can always be revoked.
 func (g *Grants) checkNewHolder(v *state.View, by authz.Principal, h Holder) error {
 	if issuer, _, ok := h.atProvider(); ok && !slices.Contains(g.Issuers, issuer) {
 		return invalidHolder("%q is no --oidc-issuer of this node%s", ledger.Brief(issuer), spelling.Suggest(issuer, g.Issuers))

@@ -28,7 +28,8 @@ func (h Holder) atProvider() (issuer, name string, ok bool) {
 	return issuer, name, ok && h.Kind == KindUser
 }
 
-// people returns the known users with a subject id or name id, or all for "". It leaves out other tenants.
+// people returns the known users whose principal id or name id equals id, or all users if id is "". It omits the users
+// of tenants that the caller may not know.
 func people(v *state.View, by authz.Principal, id string) (out []*state.Person, err error) {
 	for e, err := range state.All[state.Person](v, state.SpaceRange(state.SpacePerson)) {
 		if err != nil {
@@ -41,7 +42,8 @@ func people(v *state.View, by authz.Principal, id string) (out []*state.Person, 
 	return out, nil
 }
 
-// personID returns the id that a name or subject at the only identity provider stands for. Release 0.4 has only subjects.
+// personID resolves a plain name or subject to a full id at the only identity provider. While nodes of release 0.4 may
+// run, the text is always treated as a subject, because that release does not support names.
 func (g *Grants) personID(v *state.View, by authz.Principal, text string) (string, error) {
 	subject, name := authz.SubjectPrefix+g.Issuers[0]+"#"+text, authz.NameID(g.Issuers[0], text)
 	if !authz.IsPersonName(text, g.NameClaim) || v.CommandVersion < command.HoldsVersion {
@@ -61,7 +63,8 @@ func (g *Grants) personID(v *state.View, by authz.Principal, text string) (strin
 	return subject, err
 }
 
-// Named adds the name of a user to a holder. The name behind a subject stays hidden if it belongs to a tenant.
+// Named fills in the Name of a holder that is a user. If the holder is identified by its subject and the user belongs
+// to a tenant, the name is not revealed.
 func (g *Grants) Named(v *state.View, h Holder) Holder {
 	issuer, name, ok := h.atProvider()
 	if !ok || !slices.Equal(g.Issuers, []string{issuer}) {
@@ -88,7 +91,8 @@ func (g *Grants) Display(h Holder) Holder {
 	return g.Named(v, h)
 }
 
-// findAliases returns the holder that a text means, and then the other holders that stand for the same user.
+// findAliases resolves a text to a holder. It returns that holder first, followed by the other holders that identify
+// the same user.
 func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]Holder, error) {
 	h, err := g.FindHolder(v, by, text)
 	if err != nil {
@@ -139,8 +143,8 @@ func (g *Grants) addAllNames(v *state.View, aliases []Holder, p *state.Person) (
 	return aliases, err
 }
 
-// claimsAddress reports whether a user of a holder's issuer gave the holder's name as an address, which need not be verified.
-// Some providers send the address only as the name for display.
+// claimsAddress reports whether p is a user at the holder's issuer whose email address, verified or not, equals the
+// holder's name. It also compares the display name, because some providers send the address only there.
 func claimsAddress(p *state.Person, h Holder) bool {
 	issuer, name, _ := h.atProvider()
 	name = authz.FoldName(name)

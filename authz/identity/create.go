@@ -151,7 +151,8 @@ func checkNew(q NewKey) (groups, warnings []string, err error) {
 	return checkGroups(q.Groups, nil, q.Force)
 }
 
-// checkGroups returns the groups of a key without duplicates. It accepts those that the key already has.
+// checkGroups validates the groups for a key, and returns them without duplicates. It does not check for typos in the
+// groups that the key already has (old).
 func checkGroups(given, old []string, force bool) (groups, warnings []string, err error) {
 	for _, group := range given {
 		if slices.Contains(groups, group) {

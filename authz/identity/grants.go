@@ -117,8 +117,8 @@ func (g *Grants) issue(ctx context.Context, p authn.Session, refusal error) (*au
 	return t, nil
 }
 
-// refusedAs wraps failed authentications in kind. It returns other errors unchanged, since
-// a retry may succeed.
+// refusedAs wraps err in the sentinel error kind if err is an authentication failure. It returns other errors
+// unchanged, since a retry may succeed.
 func refusedAs(kind, err error) error {
 	if errors.Is(err, authn.ErrUnauthenticated) {
 		return fmt.Errorf("%w: %w", kind, err)

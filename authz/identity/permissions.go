@@ -42,7 +42,8 @@ func checkTakeover(p *ledger.Plan, by authz.Principal, rec *state.APIKey) error 
 	return checkNoGrants(p, rec)
 }
 
-// checkNoGrants refuses a key whose principal has a grant in any warehouse. The plan applies only if that stays so.
+// checkNoGrants returns an error if the key's principal has a grant in any warehouse. It also makes the absence of such
+// grants a precondition of the transaction.
 func checkNoGrants(p *ledger.Plan, rec *state.APIKey) error {
 	for e, err := range state.All[state.Warehouse](p.View, state.SpaceRange(state.SpaceWarehouse)) {
 		if err != nil {

@@ -16,12 +16,12 @@ import (
 // maxNamed is the number of keys that the refusal of an ambiguous name lists.
 const maxNamed = 10
 
-// FindKey returns a key of the principal that a text stands for: the id of a key, the id of its principal, or its name.
-// For the last two it returns the principal's current key. The key may have ended: see IsValid.
+// FindKey resolves nameOrID, which is a key id, a principal id or a key name. For a principal id or a name, it returns
+// the principal's current key. The key may be expired or revoked: see IsValid.
 //
-// A name stands for the valid keys that have it, or for the ended ones if there are none. FindKey refuses with
-// KindKeyRefused if they belong to several principals, and with KindNoSuchKey if the caller sees no such key.
-// A transaction that depends on the result requires that state.KeysChangedKey is unchanged.
+// A name matches expired and revoked keys only if no valid key has it. FindKey fails with KindKeyRefused if the
+// matching keys belong to several principals, and with KindNoSuchKey if the caller can see no matching key. A
+// transaction that depends on the result must require that state.KeysChangedKey is unchanged.
 func FindKey(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (*state.APIKey, error) {
 	if key, err := find(v, by, nameOrID); err == nil {
 		return key.APIKey, nil
@@ -72,8 +72,9 @@ func (k *Keys) Principal(ctx context.Context, read ledger.Read, by authz.Princip
 	return FindPrincipal(v, by, nameOrID, k.now(v))
 }
 
-// findToChange returns the key with an id, or the keys that a name stands for. The id of a principal is not enough:
-// it is the id of a deleted key, and a late request about that key must not change its successor.
+// findToChange returns the key with the given id, or the keys with the given name. Unlike FindKey, it does not resolve
+// principal ids. A principal has the id of its first key, and a delayed request about that key, once deleted, must not
+// change its successor.
 func findToChange(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) ([]*stored, error) {
 	if key, err := find(p.View, by, nameOrID); err == nil {
 		return []*stored{key}, nil
@@ -111,7 +112,7 @@ func idempotencyRecordFor(key *stored) *state.IdempotencyRecord {
 	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_KeyId{KeyId: key.Id}}
 }
 
-// named returns the keys that a name stands for, the current one first. They belong to one principal.
+// named returns the keys with the given name, the current key first. It fails if they belong to several principals.
 func named(all []*state.APIKey, name string, nowMs uint64) ([]*state.APIKey, error) {
 	if authn.IsID(name) {
 		return nil, noSuchKey(name)
@@ -126,7 +127,8 @@ func named(all []*state.APIKey, name string, nowMs uint64) ([]*state.APIKey, err
 	return keys, nil
 }
 
-// matching returns the valid keys that match, or else the ended ones. Keys that were not rotated come first, then the newest.
+// matching returns the valid keys that match or, if there are none, the expired and revoked keys that match. Keys that
+// were not rotated sort first, and newer keys before older ones.
 func matching(all []*state.APIKey, nowMs uint64, match func(*state.APIKey) bool) []*state.APIKey {
 	var valid, ended []*state.APIKey
 	for _, rec := range all {
@@ -147,7 +149,7 @@ func matching(all []*state.APIKey, nowMs uint64, match func(*state.APIKey) bool)
 	return valid
 }
 
-// ambiguous refuses the name of several keys.
+// ambiguous returns the error for a name that matches several keys.
 func ambiguous(keys []*state.APIKey) error {
 	var list []string
 	for _, rec := range keys[:min(len(keys), maxNamed)] {

@@ -12,9 +12,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Revoke revokes a key: after the response, no node accepts it. An expired key can then
-// no longer be rotated. Unless forced, Revoke refuses if the last admin key would end earlier. It also refuses
-// the name of several valid keys: the caller may mean either key of a rotation.
+// Revoke revokes a key. After it returns, no node accepts the key. Revoking an expired key prevents its rotation.
+// Unless force is set, Revoke fails if the cluster would run out of valid admin keys sooner. It also fails if several
+// valid keys have the given name, because during a rotation the caller may mean either key.
 func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, force bool) (*Key, error) {
 	var after Key
 	res, err := k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
@@ -101,8 +101,8 @@ func end(rec *state.APIKey) uint64 {
 	return math.MaxUint64
 }
 
-// lastAdminEnd returns when the last valid admin key ends, without regard to some of them.
-// It returns 0 if there is none.
+// lastAdminEnd returns the latest expiry time of the valid admin keys, ignoring the keys in except. It returns 0 if
+// there is no such key.
 func lastAdminEnd(v *state.View, nowMs uint64, except ...*stored) (last uint64, err error) {
 	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
 		if err != nil {

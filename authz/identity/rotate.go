@@ -17,12 +17,12 @@ type Rotation struct {
 	Overlap time.Duration
 	// Lifetime is how long the new key is valid. Default: as long as the old one was.
 	Lifetime *time.Duration
-	// Force allows that the last admin key ends earlier than before.
+	// Force allows the rotation even if the cluster then runs out of valid admin keys sooner.
 	Force bool
 }
 
-// Rotate creates a new key for a key's principal, with the same permissions, and ends the old one after the overlap.
-// The old one may have expired. Repeats are refused as by Create.
+// Rotate creates a new key for the same principal, with the same permissions. The old key expires after the overlap,
+// unless it has expired already. As in Create, a retry with the same Idempotency-Key is refused.
 func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Rotation) (*Minted, error) {
 	if q.Overlap < 0 || q.Overlap > maxOverlap {
 		return nil, invalid("the overlap must be 0 to %d days", int(maxOverlap/(24*time.Hour)))
@@ -104,7 +104,7 @@ func successor(rec *state.APIKey, secret string, nowMs uint64, lifetime *time.Du
 	return next
 }
 
-// endAfter ends a rotated key after the overlap, or earlier if it expires before.
+// endAfter marks a key as rotated, and makes it expire after the overlap at the latest. With an overlap of 0 it revokes the key.
 func endAfter(rec *state.APIKey, nowMs uint64, overlap time.Duration) {
 	rec.RotatedMs = nowMs
 	if overlap == 0 {

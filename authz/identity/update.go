@@ -13,7 +13,7 @@ import (
 
 // Update is a request to change the groups of a key.
 type Update struct {
-	// Groups replaces the groups, unless it is nil. It excludes Add and Remove.
+	// Groups replaces the key's groups, unless it is nil. It can't be combined with Add or Remove.
 	Groups      []string
 	Add, Remove []string
 	// Force accepts groups whose names look like a typing error. It also lets the last admin key expire earlier than before.
@@ -29,8 +29,8 @@ type Updated struct {
 	Warnings []string
 }
 
-// Update changes the groups of all valid keys of a key's principal: there are several in the overlap of a rotation. A
-// token has the groups of its key, so after the response no node gives the permissions of the old groups.
+// Update changes the groups of a key and of its principal's other valid keys, which exist during a rotation. Tokens use
+// the current groups of their key, so after Update returns, no node grants the permissions of the old groups.
 func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Update) (*Updated, error) {
 	if err := q.check(); err != nil {
 		return nil, err

@@ -25,7 +25,8 @@ const (
 	maxCodesPerNetwork = 50
 )
 
-// userCodeOf derives the short code from the device code's hash, so that both lead to one record. It has no vowels, and so forms no words.
+// userCodeOf derives the short user code from the device code's hash, so that either code finds the same record. The
+// user code has no vowels, so it can't spell words.
 func userCodeOf(hash []byte) string {
 	const letters = "BCDFGHJKLMNPQRSTVWXZ"
 	n := binary.BigEndian.Uint64(hash)

@@ -57,7 +57,8 @@ func (l *Logins) requirePerson(by authz.Principal) error {
 	return l.requireSingleSignOn()
 }
 
-// requireSignIn keeps a login from extending itself: only a person whom the provider has just vouched for gets a token.
+// requireSignIn prevents a login token from being renewed indefinitely. A new token is issued only to a user who has
+// just signed in at the identity provider.
 func (l *Logins) requireSignIn(v *state.View, by authz.Principal) error {
 	if by.LoginHash == nil {
 		return nil

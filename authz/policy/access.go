@@ -25,13 +25,14 @@ const maxAccesses = 1000
 type AccessQuery struct {
 	// Request has the caller, the resource, and the context for all decisions.
 	authz.Request
-	// Name selects the holders that contain it, in any case.
+	// Name selects the holders whose name contains this text, ignoring case.
 	Name string
 	// SeesGrantsOf reports whether the caller may see a holder's grants for a tenant. The tenant is "" for unlimited grants.
 	SeesGrantsOf func(holder, tenant string) bool
-	// SeesKeys adds API keys with their groups. SeesPolicies lets policies decide too.
+	// SeesKeys includes API keys and their groups in the result. SeesPolicies evaluates policies in addition to grants.
 	SeesKeys, SeesPolicies bool
-	// Applies reports whether a mask or filter over the resource has an effect there. Nil ignores them.
+	// Applies reports whether a mask or filter on or above the resource affects the resource. If it is nil, masks and
+	// filters are ignored.
 	Applies func(authz.Rule) bool
 }
 
@@ -40,7 +41,8 @@ type AccessList struct {
 	Accesses []Access
 	// Everyone is the access of a principal without groups and grants; nil if it has none.
 	Everyone *Access
-	// Permits are the policies that can let some principal read, also by its tenant, its attributes or the context.
+	// Permits lists the policies that can let some principal read the resource. It includes policies that match by
+	// tenant, attributes or context.
 	Permits []cedar.Ref
 	Next    string // "" on the last page
 	Index   uint64
@@ -53,7 +55,7 @@ type candidate struct {
 	stored, position string
 	// key is nil unless the caller sees a valid key of the holder.
 	key *state.APIKey
-	// hiddenKey is set instead if the caller sees only the holder's grants.
+	// hiddenKey is set instead of key if the caller may see the holder's grants, but not the key itself.
 	hiddenKey *state.APIKey
 	// ended is true for the holder of a grant that is an API key and no longer valid.
 	ended bool
@@ -165,7 +167,7 @@ func (s *accessScan) candidates(v *state.View, nowMs uint64) ([]*candidate, erro
 	return slices.SortedFunc(maps.Values(found), func(a, b *candidate) int { return strings.Compare(a.position, b.position) }), nil
 }
 
-// namedByPolicies returns the holders in the policies, if these count.
+// namedByPolicies returns the holders that the policies name, or nil if the caller may not see policies.
 func (s *accessScan) namedByPolicies() []string {
 	if !s.SeesPolicies {
 		return nil

@@ -22,7 +22,8 @@ type Access struct {
 	Denied []authz.Action
 	// Restricted is true if policies, masks or filters hide rows or columns.
 	Restricted bool
-	// Rules describes the masks and filters that reach the holder. Each applies only to tables and views with its column.
+	// Rules describes the masks and filters that restrict the holder. Each applies only to the tables and views that
+	// have its column.
 	Rules []string
 	// Ended is true if the holder is a key that is no longer valid.
 	Ended bool
@@ -30,7 +31,8 @@ type Access struct {
 	Grants []grant.Grant
 	// Groups are the groups of a key that have permissions or grants here.
 	Groups []string
-	// Policies are those that permit, and those that forbid a part of the level or of a grant.
+	// Policies lists the policies that permit the access, and the policies that forbid an action which Level or a grant
+	// would include.
 	Policies []cedar.Ref
 }
 
@@ -129,7 +131,8 @@ func (s *accessScan) accessOf(c *candidate) (Access, bool) {
 	return a, true
 }
 
-// principalOf returns the principal that stands for a holder. Only the groups of keys are known.
+// principalOf returns a principal with which to test a holder's access. Group memberships are known for API keys, but
+// not for users.
 func (s *accessScan) principalOf(c *candidate) authz.Principal {
 	p := authz.Principal{ID: c.ID, Name: c.KeyName, Tenant: c.key.GetTenant(), Groups: c.key.GetGroups(), AuthMethod: authz.AuthKey, Type: authz.TypeService}
 	if c.Kind == grant.KindGroup {
@@ -181,7 +184,8 @@ func (s *accessScan) decide(p authz.Principal) (a Access, listed bool) {
 	return a, highest >= 0
 }
 
-// possibleExemption returns the exempt groups of a rule for a user, whose groups are unknown, and otherwise "".
+// possibleExemption returns a suffix such as " (unless in group:hr)" if the rule exempts groups and p is a user, whose
+// groups are unknown here. Otherwise it returns "".
 func possibleExemption(rule authz.Rule, p *authz.Principal) string {
 	groups := slices.DeleteFunc(slices.Clone(rule.GetExcept()), func(holder string) bool { return !strings.HasPrefix(holder, authz.HolderGroup) })
 	if len(groups) == 0 || p.ID == "" || p.AuthMethod == authz.AuthKey {

@@ -20,8 +20,8 @@ type Explanation struct {
 	ClusterVersion, WarehouseVersion *uint64
 	// HandedOut reports whether this node sends restrictions to clients.
 	HandedOut bool
-	// Closed are the masks and filters that keep definer views from reading the table or view, including those for
-	// other principals.
+	// Closed lists the masks and filters that prevent definer views (views that run as their creator) from reading the
+	// table or view. It includes masks and filters for other principals.
 	Closed restriction.Set
 	Index  uint64
 }

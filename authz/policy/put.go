@@ -197,8 +197,8 @@ func (h *head) expect(v *state.View, number *uint64) error {
 
 func capital(text string) string { return string(text[0]-'a'+'A') + text[1:] }
 
-// checkLockout refuses a set that forbids its author to change it again. If force is set, it reports whether that was
-// needed. Warehouses' sets are not checked, since they give no permission to change policies.
+// checkLockout rejects a policy set that would deny its author the permission to change policies. With force, it
+// accepts such a set and returns true. Warehouse sets are not checked, because they don't control that permission.
 func checkLockout(by By, scope string, set *cedar.Set, nowMs uint64, force bool) (forced bool, err error) {
 	if scope != "" || by.Principal.BreakGlass {
 		return false, nil

@@ -24,7 +24,7 @@ type Replay struct {
 type Changed struct {
 	// Number is the index of the request.
 	Number int
-	// Now is the decision of the current policies, Then that of the new ones.
+	// Now is the decision under the current policies. Then is the decision under the new policies.
 	Now, Then cedar.Result
 }
 

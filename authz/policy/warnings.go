@@ -20,16 +20,16 @@ const (
 	maxComparisons = 300_000
 )
 
-// Viewer is the principal that gets warnings. They treat an entity that it may not see as missing,
-// so they reveal nothing.
+// Viewer is the principal that receives the warnings. An entity that the viewer may not see is reported as missing, so
+// the warnings don't reveal it.
 type Viewer struct {
 	Principal authz.Principal
 	// May reports whether the principal has a permission.
 	May func(authz.Action, authz.Resource) bool
 }
 
-// Warnings are about the ids of a valid text that match nothing, and policies that reach less than it seems.
-// Such a text is accepted, because policies are often written before the things that they name exist.
+// Warnings lists the likely mistakes in a valid policy text: ids that match nothing, and policies that have less effect than they
+// appear to. Such a text is accepted, because policies are often written before the objects that they name exist.
 type Warnings struct {
 	// List has at most maxProblems entries, in the order of the policies.
 	List []Problem
@@ -43,7 +43,7 @@ type lookup struct {
 	view  *state.View
 	opts  Options
 	scope string
-	// comparisons is the rest of maxComparisons.
+	// comparisons is the remaining budget of name comparisons. It starts at maxComparisons.
 	comparisons int
 	// keys is nil until an id needs it.
 	keys *keyIndex

@@ -17,7 +17,7 @@ const (
 	maxEvaluations = 150_000
 	// maxOtherSets is the number of other policy sets that are compiled.
 	maxOtherSets = 16
-	// maxMembers is the number of keys with different groups that stand for a group or tenant.
+	// maxMembers limits how many API keys, each with different groups, are tested as sample members of a group or tenant.
 	maxMembers = 8
 )
 
@@ -30,7 +30,7 @@ type reach struct {
 	budget int
 	// visible has the warehouses that the viewer sees; nil until a permit needs it.
 	visible []string
-	// permitted has the results for a probe, an action and the id of a resource.
+	// permitted caches the results of the method may, keyed by probe, action and resource id.
 	permitted map[stepOf]bool
 	// keyless has the probes for holders without a known key.
 	keyless map[entity]*cedar.Probe
@@ -48,7 +48,7 @@ type stepOf struct {
 	id     string
 }
 
-// reachWarnings returns at most limit warnings about policies that reach less than their author probably thinks.
+// reachWarnings returns at most limit warnings about policies that have less effect than their author probably intends.
 func (l *lookup) reachWarnings(ctx context.Context, set *cedar.Set, text string, limit int) (out []Problem, _ error) {
 	for m := range set.ShallowForbids(text) {
 		if len(out) == limit {
@@ -141,8 +141,9 @@ func (r *reach) warehousesOf(permit cedar.Permit) []string {
 	return r.visible
 }
 
-// probes returns the principals that stand for a holder: its keys, which may have permissions from other groups, or
-// else a principal that is nothing but the holder.
+// probes returns the principals with which to test a holder's access. These are the holder's API keys, which may have
+// further permissions from other groups. If it has no keys, the result is a synthetic principal with only the holder's
+// id, group or tenant.
 func (r *reach) probes(holder entity) []*cedar.Probe {
 	if keys := r.keyIndex().members[holder]; len(keys) > 0 {
 		return keys
@@ -207,7 +208,8 @@ func (r *reach) may(probe *cedar.Probe, s step) bool {
 	return result
 }
 
-// otherSet returns the set in force of a scope, or nil if the warehouse has none. It returns false beyond the limit.
+// otherSet returns the active policy set of a scope, or nil if the warehouse has none. It returns false if compiling
+// the set would exceed maxOtherSets.
 func (r *reach) otherSet(scope string) (*cedar.Set, bool) {
 	if set, ok := r.others[scope]; ok {
 		return set, true

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/spelling"
 )
 
-// Each slip between an id and an entity has a cost. The entity with the lowest sum is suggested.
+// Each kind of difference between a mistyped id and an existing entity has a cost. The entity with the lowest total
+// cost is suggested.
 const (
 	costCase      = 1
 	costWarehouse = 1 // the id lacks the warehouse
@@ -23,11 +24,11 @@ const (
 const (
 	// maxScanned is the number of names that one scan reads.
 	maxScanned = 2000
-	// maxWords is the number of names in the longest id that gets a suggestion.
+	// maxWords limits the path components of an id. No correction is suggested for a longer id.
 	maxWords = 32
 )
 
-// slipCost returns the cost of writing one name for another; above maxCost if they are not alike.
+// slipCost returns the cost of the typos that turn name into written. The result exceeds maxCost if the two are not similar.
 func slipCost(written, name string) int {
 	allowed := min(len(written)/3, 2)
 	switch {
@@ -62,7 +63,8 @@ func (l *lookup) resource(r authz.Resource) finding {
 	switch {
 	case meant.Kind != "" && policySet == (meant.Kind == authz.KindPolicySet):
 		f.meant = []string{cedar.ResourceEntity(meant)}
-	// Labels can hide a table, so the permission to load it would reveal whether it exists.
+	// Check the permission to list. The permission to load can depend on the table's labels, and would thus reveal
+	// whether it exists.
 	case r.Kind == authz.KindTable:
 		f.unchecked = !l.May(authz.ActionListTables, place)
 	case r.Kind == authz.KindView:
@@ -140,7 +142,7 @@ func (l *lookup) scan(in state.KeyRange, prefix string) (names []string) {
 // search looks for the resource that an id was meant to name.
 type search struct {
 	*lookup
-	// kind is the one that the id has.
+	// kind is the kind of resource that the mistyped id names.
 	kind authz.Kind
 	// typos is true if names may be misspelled. That needs scans.
 	typos bool
@@ -177,7 +179,7 @@ func (l *lookup) nearest(r authz.Resource) authz.Resource {
 	return s.best
 }
 
-// walk tries each way to read words as a path below a place.
+// walk tries each way to group words into a path below place, and records the visible match with the lowest cost in s.best.
 func (s *search) walk(place authz.Resource, words []string, cost int) {
 	kinds := []authz.Kind{authz.KindNamespace}
 	if place.Kind == "" {
@@ -206,8 +208,8 @@ func (s *search) walk(place authz.Resource, words []string, cost int) {
 	}
 }
 
-// candidates returns names of a range that a written one may stand for. Of a large range it reads
-// only the names that begin alike.
+// candidates returns the names in a key range that the author might have meant by written. If the range is large, it
+// reads only its first names and the names that share a prefix with written.
 func (s *search) candidates(in state.KeyRange, written string) []string {
 	if s.comparisons--; s.comparisons <= 0 {
 		return nil

@@ -108,8 +108,8 @@ func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, 
 	return []types.Column{*c}, nil
 }
 
-// columnsAnywhere returns the fields of a nested mask. Readers can't mask a part of a list or map, so the whole list or
-// map is returned.
+// columnsAnywhere returns the fields that a mask with Nested covers, at any depth. For a field inside a list or map it
+// returns the whole list or map, because readers can't mask a part of one.
 func (m *Mask) columnsAnywhere(l *types.SchemaHistory) (out []types.Column, _ error) {
 	for _, field := range l.IDsAnywhere(m.Column) {
 		for _, id := range l.Maskable(field) {

@@ -52,15 +52,17 @@ func (r *Restriction) ForStaging() *Restriction {
 type Mask struct {
 	// Column is the full path of the column, with dots.
 	Column string
-	// Label masks all columns that have it, as KEY or KEY=VALUE. After Resolve, Column or Field may name one of them.
+	// Label selects all columns with this label, written as KEY or KEY=VALUE. After Resolve, Column or Field may
+	// identify one such column.
 	Label  string
 	Field  int
 	Action Action
-	// Nested adds the nested fields whose path ends in Column. One in a list or map hides all of that.
+	// Nested extends the mask to the nested fields whose path ends in Column. If such a field is inside a list or map,
+	// the whole list or map is masked.
 	Nested bool
 }
 
-// Parse parses the annotations of a policy; nil is a missing one.
+// Parse parses the @row_filter and @column_mask annotations of a policy. A nil argument means that the annotation is absent.
 func Parse(rowFilter, columnMask *string) (r Restriction, err error) {
 	if rowFilter != nil {
 		if r.Filter, err = parseFilter(*rowFilter); err != nil {
@@ -108,11 +110,11 @@ func parseMasks(text string) ([]Mask, error) {
 	return out, nil
 }
 
-// labelsField has the masks by label in an object: {"labels":{"pii":"replace-with-null"}}. With a text as its value, it
-// is a column.
+// labelsField is the JSON key for masks that select columns by label: {"labels":{"pii":"replace-with-null"}}. If its
+// value is a string instead of an object, it masks a column named "labels".
 const labelsField = "labels"
 
-// readMasks appends the masks of the rest of an object.
+// readMasks parses the remaining members of a JSON object as masks, and appends them to out.
 func readMasks(in *json.Decoder, out []Mask, byLabel bool) ([]Mask, error) {
 	for in.More() {
 		name, err := in.Token()

@@ -58,7 +58,8 @@ func (s Set) Split(versions ...*types.SchemaHistory) (applying, inapplicable Set
 	return applying, inapplicable
 }
 
-// FilterFor returns the filter with the names and types of a table or view, or nil if there is none for it.
+// FilterFor returns the row filter for a table or view, or nil if no filter applies. With IfPresent, it adapts the
+// filter to the object's column names and types.
 func (r *Restriction) FilterFor(l *types.SchemaHistory) (*types.Predicate, error) {
 	switch {
 	case r.Filter == nil || !r.IfPresent:

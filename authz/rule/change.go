@@ -121,8 +121,9 @@ func noSuchPlace(on authz.Resource) error {
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(nameOf(on)))
 }
 
-// Create adds a rule to a name. It never replaces another rule, because that could reveal data. If the
-// rule exists, only its choice for definer views changes, and an older mask is extended to nested fields.
+// Create adds a mask or filter to a resource. It never replaces a different rule, because that could reveal data. If
+// the same rule already exists, Create only updates whether it allows definer views, and extends a mask from an older
+// release to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
 	// The report comes first, so that its failure can't hide a successful change.
 	out, wanted, err := s.report(ctx, &q)
@@ -139,7 +140,7 @@ func (s *Rules) Preview(ctx context.Context, q Change) (*Result, error) {
 	return out, err
 }
 
-// report returns the effect of a create by the current state, and the record that the request describes.
+// report computes the result that Create would have in the current state. It also returns the record of the requested rule.
 func (s *Rules) report(ctx context.Context, q *Change) (*Result, *state.Rule, error) {
 	if err := q.check(true); err != nil {
 		return nil, nil, err
@@ -174,7 +175,8 @@ func (s *Rules) report(ctx context.Context, q *Change) (*Result, *state.Rule, er
 	return out, wanted.Record, nil
 }
 
-// addTo adds a rule to those of a name, or updates its earlier version. It notes the outcome in the result.
+// addTo appends the wanted rule to rec, or updates the rule if rec already contains it. It sets out.Unchanged and
+// out.Updated accordingly.
 func (q *Change) addTo(rec *state.Rules, wanted *state.Rule, out *Result) error {
 	out.Unchanged, out.Updated = false, false
 	if i := slices.IndexFunc(rec.Rules, func(r *state.Rule) bool { return idOf(r) == out.Rule.ID }); i >= 0 {
@@ -225,7 +227,8 @@ func (s *Rules) Drop(ctx context.Context, ch ledger.Change, q Change) (*Result, 
 	return out, err
 }
 
-// selected returns the rule that the same request would create, or else all that agree with the given fields.
+// selected returns the rules that a drop request matches. If a rule equals the one that Create would make from q, it
+// returns only that rule. Otherwise it returns all rules that match the fields set in q.
 func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rule) {
 	same := func(given, stored string) bool { return given == "" || given == stored }
 	sameList := func(given, stored []string) bool { return len(given) == 0 || slices.Equal(given, stored) }
@@ -283,7 +286,8 @@ func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, c
 	return res.Index, nil
 }
 
-// MarkHeld sets Held on each interpretation of a path that has rules.
+// MarkHeld sets Held on each reading that has masks or filters. A reading is one interpretation of a path, such as a
+// namespace or a table.
 func (s *Rules) MarkHeld(ctx context.Context, read ledger.Read, readings []grant.Reading) error {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	// maxLoads and maxSteps limit the report of one request: the objects whose schemas it reads, and its decisions.
+	// maxLoads limits the number of objects whose schemas one coverage report reads. maxSteps limits the report's
+	// authorization decisions.
 	maxLoads, maxSteps = 2000, 50_000
 	// viewOwnerProperty names the user as whom Trino runs a view.
 	viewOwnerProperty = "trino.run-as-owner"
@@ -27,11 +28,13 @@ const (
 
 // Coverage is the effect of a rule on the tables and views that the caller may load.
 type Coverage struct {
-	// Denied objects have the column, but the rule does not fit it. OwnerViews are the Uncovered views that run as their owner.
+	// Covered objects have the rule's column, and Uncovered objects lack it. Denied objects have the column, but can't
+	// be read because the rule can't be applied to it. OwnerViews are the Uncovered views that run as their owner.
 	Covered, Uncovered, Denied, OwnerViews Sample
 	// NestedFields are covered by a mask. MissedFields are not, because the mask is from an older release.
 	NestedFields, MissedFields Sample
-	// StoppedViews and BypassingViews run as their creator and read a restricted object. Only a create looks for them.
+	// These views run as their creator and read a restricted object. They are in StoppedViews if the rule denies such
+	// views, and otherwise in BypassingViews. Only Create and Preview fill in these fields.
 	StoppedViews, BypassingViews Sample
 	// Revealing objects are partitioned, sorted or filtered by a masked column.
 	Revealing Sample
@@ -56,7 +59,7 @@ func (s *Sample) add(name string, limit int) {
 	}
 }
 
-// String returns the names, and the number of the others.
+// String lists the sampled names, followed by the number of objects that are not named.
 func (s Sample) String() string {
 	switch text := strings.Join(s.Names, ", "); {
 	case s.Count == len(s.Names):
@@ -78,7 +81,7 @@ type coverageScan struct {
 	view    *state.View
 	objects map[string]object
 	keys    []*state.APIKey
-	// named is the number of affected objects or keys that a sample names.
+	// named is the maximum number of names in a Sample of affected objects or keys.
 	named int
 	steps int
 	err   error
@@ -101,7 +104,7 @@ func (s *coverageScan) step(ctx context.Context) bool {
 	return s.err == nil && s.steps <= maxSteps
 }
 
-// cover returns the coverage of a rule within parts of its scope.
+// cover computes the coverage of a rule. It scans only the tables and views at or below the given resources.
 func (s *coverageScan) cover(ctx context.Context, r *Rule, within ...authz.Resource) *Coverage {
 	c, rule := &Coverage{}, authz.Rule{Rule: r.Record, On: r.On.Resource}
 	visit := func(on authz.Resource) {
@@ -163,7 +166,7 @@ func (s *coverageScan) addNestedFields(c *Coverage, r *Rule, on authz.Resource, 
 	}
 }
 
-// walk visits the views, and optionally the tables, that have a name or are below it.
+// walk calls visit for each view at or below a resource, and also for each table if withTables is set.
 func (s *coverageScan) walk(ctx context.Context, in authz.Resource, withTables bool, visit func(authz.Resource)) {
 	each := func(all state.KeyRange, do func(name string)) {
 		keys := all
@@ -235,8 +238,8 @@ func (s *coverageScan) validKeys() []*state.APIKey {
 	return s.keys
 }
 
-// restrictedKeys returns the keys that a rule restricts on one of the objects. An owner learns the names of her readers,
-// because she needs them for --except.
+// restrictedKeys returns the API keys that the rule restricts and that may load at least one of the objects. An object's owner
+// sees the names of these keys even without the permission to list keys, because --except needs the names.
 func (s *coverageScan) restrictedKeys(ctx context.Context, rule authz.Rule, objects []authz.Resource) (out Sample) {
 	listsKeys := s.listsKeys()
 	for _, key := range s.validKeys() {

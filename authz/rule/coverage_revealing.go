@@ -35,7 +35,8 @@ func sourcesOf(all []transforms) (ids []int) {
 	return ids
 }
 
-// revealingUses returns the uses of a masked column that let readers infer its values. The rule is the mask, or such a filter.
+// revealingUses returns the uses of a masked column that let readers infer its values: "partitioned", "sorted" or
+// "filtered". r is either the mask, or a row filter whose column another rule may mask.
 func (s *coverageScan) revealingUses(r *state.Rule, on authz.Resource, o object) (uses []string) {
 	l := o.schemaHistory
 	hides := func(mask *state.Rule, fields []int) bool {

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// addDefinerViews adds the views of the whole warehouse that run as their creator, and whose query names a restricted
-// object or another such view. It only counts those that the caller may not load.
+// addDefinerViews adds to r's coverage the views that run as their creator and read a restricted object, directly or through
+// other such views. It searches the whole warehouse. Views that the caller may not load are counted, but not named.
 func (s *coverageScan) addDefinerViews(ctx context.Context, r *Rule) {
 	c := r.Coverage
 	if len(c.restricted) == 0 {

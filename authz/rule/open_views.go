@@ -92,7 +92,8 @@ func (s *openSearch) inWarehouse(warehouse string) error {
 	return cmp.Or(errTables, errViews, err)
 }
 
-// definerViews returns the definer views of a warehouse, by the other names in their queries.
+// definerViews maps each name that appears in the query of a definer view to the views that mention it. It scans one
+// warehouse, and ignores a view's references to itself.
 func (s *openSearch) definerViews(warehouse string) (namedBy map[string][]string, _ error) {
 	namedBy = map[string][]string{}
 	for e, err := range state.All[state.ViewEntry](s.view, state.ViewsIn(warehouse)) {
@@ -117,7 +118,8 @@ func (s *openSearch) definerViews(warehouse string) (namedBy map[string][]string
 	return namedBy, nil
 }
 
-// check adds the open restrictions of a table or view that some definer views name.
+// check records in s.found the restrictions on a table or view that definer views bypass without an explicit opt-in.
+// views lists the definer views whose queries name that object.
 func (s *openSearch) check(on authz.Resource, sets cedar.Sets, views []string) error {
 	rules, _, errRules := authz.RulesOver(s.view, on)
 	_, errLabels := on.ReadLabels(s.view)

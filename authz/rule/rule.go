@@ -114,8 +114,8 @@ type List struct {
 	Index    uint64
 }
 
-// List returns the rules of a type, or of both for "", that are on, above or below the meanings of a name. The caller sees those
-// on and above the names on which it has ShowGrants.
+// List returns the rules on, above or below the resources in asked, which are the interpretations of one name. ofType selects
+// masks or filters, and "" selects both. The caller sees only the rules on and above the resources on which it has ShowGrants.
 func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resource, ofType string, page ledger.Page) (*List, error) {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {
@@ -178,7 +178,8 @@ func rangesAround(names []authz.Resource) (ranges []state.KeyRange) {
 	return ranges
 }
 
-// shownParts returns the overlaps of a scope with the asked names, if the caller may see their rules.
+// shownParts intersects a rule's scope with each requested resource, and returns the intersections on which the caller
+// has ShowGrants.
 func (s *Rules) shownParts(scope authz.Resource, asked []authz.Resource) (parts []authz.Resource) {
 	for _, part := range asked {
 		if part.Covers(scope) {
@@ -191,7 +192,8 @@ func (s *Rules) shownParts(scope authz.Resource, asked []authz.Resource) (parts 
 	return parts
 }
 
-// RenameWarnings names the rules that end if a table or view gets another name. The columns of a dropped one are not checked.
+// RenameWarnings returns a warning for each rule that no longer applies after a table or view is renamed. A dropped
+// object is assumed to have the columns of all rules.
 func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to authz.Resource, dropped bool) (warnings []string, _ error) {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {

@@ -74,7 +74,8 @@ func (s *Rules) listsKeys() bool {
 	return s.May(authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster})
 }
 
-// othersOnColumn returns a warning for each of the first other rules of the same type and column, on the same name or above it.
+// othersOnColumn returns up to maxNamed warnings about other rules that have the same type and column as r, and are on
+// the same resource or above it.
 func (s *Rules) othersOnColumn(v *state.View, r *Rule) (warnings []string, _ error) {
 	all, _, err := authz.RulesOver(v, r.On.Resource)
 	if err != nil {

@@ -15,8 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// noRowsWarnings warns if a new filter and others on its column have no value in common for someone. It checks the known
-// keys and users. The groups of Trino's users are unknown, so it also checks the holders that the filters name.
+// noRowsWarnings warns if some reader would see no rows, because a new filter and the other filters on its column have
+// no value in common. It checks the known keys and users. The groups of Trino's users are unknown, so it also checks
+// the holders that the filters name.
 func (s *coverageScan) noRowsWarnings(ctx context.Context, r *Rule) ([]string, error) {
 	if r.Type != Filter {
 		return nil, nil
@@ -70,7 +71,8 @@ func (s *coverageScan) sampleOf(names map[string]bool) (out Sample) {
 	return out
 }
 
-// knownReaders returns the valid keys, and the users as of their last sign-in, by their names as holders.
+// knownReaders returns the principals of the valid API keys, and of the users as of their last sign-in. The map's keys
+// are holder names such as "key:etl".
 func (s *coverageScan) knownReaders() (map[string]authz.Principal, error) {
 	readers := map[string]authz.Principal{}
 	for _, key := range s.validKeys() {
@@ -89,7 +91,8 @@ func (s *coverageScan) knownReaders() (map[string]authz.Principal, error) {
 	return readers, nil
 }
 
-// leavesNoRows reports whether a filter reaches a principal, and none of its values passes the other filters that reach it.
+// leavesNoRows reports whether p would see no rows: filter applies to p, and each of its values is rejected by another
+// filter that applies to p.
 func leavesNoRows(filter authz.Rule, others []authz.Rule, p *authz.Principal) bool {
 	return filter.Reaches(p) && !slices.ContainsFunc(filter.Values, func(value string) bool {
 		return !slices.ContainsFunc(others, func(o authz.Rule) bool {

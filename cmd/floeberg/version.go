@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/rootcmd"
 )
 
-// release is the number of the release that this source becomes. The first section of CHANGELOG.md has it too.
+// release is the version under which this source will be released. It matches the first section of CHANGELOG.md.
 const release = "0.7"
 
 // version has the commit, its time and the version of the source. The linker sets it if the binary is built with make.
@@ -26,7 +26,7 @@ func binaryVersion() string {
 	return release + "-dev+" + strings.TrimPrefix(name, untaggedModule)
 }
 
-// untaggedModule begins the version that Go records for a commit without a tag before it.
+// untaggedModule is the prefix of Go's pseudo-version for a commit that has no tagged ancestor.
 const untaggedModule = "v0.0.0-"
 
 // sourceVersion returns the name that git or Go has for the binary's source, and its commit. Each is "" if it is unknown.

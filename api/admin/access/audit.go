@@ -19,14 +19,14 @@ type Audit interface {
 	Find(ctx context.Context, q audit.Query, after audit.Position, most int) (*audit.Page, error)
 	// Nodes returns the ids of the nodes whose logs are searched.
 	Nodes() []string
-	// Heads returns up to which record the log of each node is known to be complete.
+	// Heads returns, for each node, the record up to which its audit log is known to be complete.
 	Heads(ctx context.Context, read ledger.Read) ([]audit.Head, error)
 	// VerifyAll makes every node check its own files against the heads.
 	VerifyAll(ctx context.Context) ([]audit.NodeVerification, error)
 }
 
 const (
-	// verifyAuditTimeout allows for gigabytes of records.
+	// verifyAuditTimeout is long enough to verify gigabytes of records.
 	verifyAuditTimeout = 10 * time.Minute
 	// Default and maximum page size.
 	defaultRecords, maxRecords = 100, 1000
@@ -77,8 +77,8 @@ func (a *API) listAudit(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 	return route.JSON(0, out)
 }
 
-// defaultWarehouseIn returns the name of the default warehouse if the records have it anyway, and otherwise "": the
-// caller may have no permission to see that warehouse.
+// defaultWarehouseIn returns the name of the default warehouse if one of the records already reveals it. Otherwise it
+// returns "", because the caller may have no permission to see that warehouse.
 func defaultWarehouseIn(c *serve.Call, records []management.AuditRecord) string {
 	name := c.AuditResource(authz.Resource{Kind: authz.KindWarehouse}).Warehouse
 	for i := range records {

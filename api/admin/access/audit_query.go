@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// AuditActions returns the values of the filter action in order: the operations, and the actions of policies.
+// AuditActions returns the valid values of the "action" filter, sorted. They are the audit log's operations and the
+// Cedar actions.
 func AuditActions() []string {
 	out := audit.Operations()
 	for _, action := range cedar.Actions() {
@@ -98,8 +99,8 @@ func checkCombination(q *audit.Query) error {
 	return serve.BadRequest("Invalid query: %s", problem)
 }
 
-// keyOwner returns the principal of the key with an id, or "" if there is no such key. Older versions recorded only the
-// principal, which a rotation keeps.
+// keyOwner returns the principal of the API key with the given id, or "" if there is no such key. The audit records of
+// older versions name only the principal, which stays the same when a key is rotated.
 func (a *API) keyOwner(ctx context.Context, c *serve.Call, id string) (string, error) {
 	if !authn.IsKeyID(id) {
 		return "", nil
@@ -114,7 +115,7 @@ func (a *API) keyOwner(ctx context.Context, c *serve.Call, id string) (string, e
 	return key.Principal, nil
 }
 
-// lastMarkAge is how much newer than the position that the cluster remembers a node's last records usually are.
+// lastMarkAge is the usual lag between a node's newest audit record and the head that the cluster has stored for that node.
 const lastMarkAge = 2 * time.Minute
 
 // formerNodes returns a warning for each node that has left the cluster with records that the filter may select.

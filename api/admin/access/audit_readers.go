@@ -17,7 +17,7 @@ import (
 
 const (
 	defaultReadersAge = 7 * 24 * time.Hour
-	// A search for readers ends early after this time, or with this many entries.
+	// A search for readers stops after readersSearchTime, or when it has found maxReaders entries.
 	readersSearchTime, maxReaders = 5 * time.Second, 10_000
 )
 
@@ -31,7 +31,7 @@ func (a *API) listReaders(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	if err != nil {
 		return nil, err
 	}
-	on, _ := chooseReading(ctx, c, readings, false) // The name of both a namespace and a table means both.
+	on, _ := chooseReading(ctx, c, readings, false) // If a namespace and a table share the name, the search covers both.
 	if err := c.Authorize(ctx, authz.ActionManageGrants, on); err != nil {
 		return nil, err
 	}
@@ -54,8 +54,8 @@ func (a *API) listReaders(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	return route.JSONReply(&out, err)
 }
 
-// findReaders adds the last read of each principal and table that the caller owns. It returns no page token, which
-// would have the time of an unrelated record.
+// findReaders adds to out the last read by each principal of each table that the caller owns. It returns no page token,
+// because the token would reveal the time of an unrelated record.
 func (a *API) findReaders(ctx context.Context, c *serve.Call, out *management.ReaderList, q audit.Query) error {
 	seen, incomplete, start := map[string]bool{}, len(a.formerNodes(ctx, &q)) > 0, time.Now()
 	for after := new(audit.Position); after != nil; {

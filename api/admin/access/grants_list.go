@@ -60,7 +60,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 	}
 	own, holder, hides := c.Holders(), c.Query.Get("holder"), false
 	if out.OnlyOwn = len(shown) == 0; out.OnlyOwn && holder != "" {
-		// The search for a holder would reveal the names of keys.
+		// Filtering by holder would let this caller probe for the names of API keys.
 		return nil, &authz.Denial{Action: authz.ActionShowGrants, Resource: authz.GrantedOn(asked[0].GrantName(""))}
 	}
 	list, err := a.Grants.List(ctx, c.Read, grant.Query{
@@ -126,7 +126,8 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	return route.JSONReply(&out, err)
 }
 
-// LiftedRestrictions warns about the masks and row filters, also those of policies, that end if a table or view gets another name.
+// LiftedRestrictions returns warnings about the masks and row filters that no longer apply after a table or view is
+// renamed. This includes the masks and filters that policies define.
 func (a *API) LiftedRestrictions(ctx context.Context, c *serve.Call, from, to authz.Resource, dropped bool) ([]string, error) {
 	ofRules, err := a.rules(ctx, c).RenameWarnings(ctx, c.Read, from, to, dropped)
 	if err != nil {
@@ -137,7 +138,7 @@ func (a *API) LiftedRestrictions(ctx context.Context, c *serve.Call, from, to au
 		ShowsPolicies: c.Sees(ctx, authz.ActionShowGrants, from) || c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: from.Warehouse}),
 	}
 	if from.Kind == authz.KindView && !dropped {
-		move.ViewColumns, _ = c.SchemaHistory(ctx, from) // A damaged view gets all warnings.
+		move.ViewColumns, _ = c.SchemaHistory(ctx, from) // If the columns are unreadable, warn about every policy.
 	}
 	ofPolicies, err := a.Policies.RenameWarnings(ctx, c.Read, move)
 	return append(ofRules, ofPolicies...), err

@@ -61,7 +61,8 @@ func (a *API) revocable(ctx context.Context, c *serve.Call, holder string) (*gra
 	}
 	defer v.Close()
 	manages := func(r authz.Resource) bool { return c.May(ctx, authz.ActionManageGrants, r) }
-	// A caller that has no grant to revoke must manage the grants of this resource. Otherwise it could probe for names.
+	// If the caller can revoke none of the holder's grants, it needs ManageGrants on the resource in managed. Otherwise
+	// any caller could probe for the names of holders.
 	managed, warehouses := route.OnCluster(c), []string(nil)
 	for _, wh := range list.Warehouses {
 		if warehouses = append(warehouses, wh.Name); manages(route.OnWarehouseNamed(wh.Name)) {
@@ -95,7 +96,7 @@ func (a *API) revocable(ctx context.Context, c *serve.Call, holder string) (*gra
 		held.Warnings = append(held.Warnings, "no tokens were revoked: the upgrade from 0.4 is not final, or the user has not signed in to your tenant")
 	}
 	remaining, err := leftovers(ctx, c, v, held, warehouses)
-	if err != nil { // advice must not prevent a revocation
+	if err != nil { // a failure to compute the warnings must not block the revocation
 		remaining = append(remaining, "could not check all keys, policies, masks and views for access that remains")
 	}
 	held.Warnings = append(held.Warnings, remaining...)

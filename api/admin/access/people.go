@@ -90,7 +90,8 @@ func (a *API) showPersonAccess(ctx context.Context, c *serve.Call, _ route.NoBod
 	return route.JSON(v.Index, out)
 }
 
-// findUserOrKey returns the principal with an id. A rotated key may have other groups than its successor, so the newest valid key decides.
+// findUserOrKey returns the principal with the given id. For an API key it uses the groups of the principal's newest
+// valid key, because a rotated key and its successor may have different groups.
 func findUserOrKey(v *state.View, by authz.Principal, id string, nowMs uint64) (authz.Principal, error) {
 	user, seen, err := v.Person(id)
 	if err != nil {
@@ -110,7 +111,7 @@ func findUserOrKey(v *state.View, by authz.Principal, id string, nowMs uint64) (
 	return identity.PrincipalOf(keys[max(valid, 0)]), nil
 }
 
-// keysOfPrincipal returns the newest key first.
+// keysOfPrincipal returns a principal's API keys that the caller may see, newest first.
 func keysOfPrincipal(v *state.View, by authz.Principal, id string) ([]*state.APIKey, error) {
 	all, err := identity.VisibleKeys(v, by)
 	keys := slices.DeleteFunc(slices.Clone(all), func(k *state.APIKey) bool { return k.PrincipalID() != id })

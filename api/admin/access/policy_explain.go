@@ -160,7 +160,8 @@ func (a *API) explainPolicies(
 	return route.JSON(e.Index, shown)
 }
 
-// authorizeExplanation requires the permission to see the policies, or else the grants of the resource in the body.
+// authorizeExplanation requires either ShowPolicies, or ShowGrants on the resource that the request body names. asOwner
+// is true if the caller has only ShowGrants.
 func authorizeExplanation(ctx context.Context, c *serve.Call) (asOwner bool, _ error) {
 	if !c.Sees(ctx, authz.ActionShowPolicies, onPolicies(c)) {
 		body := route.LenientBody[management.ExplainPolicies](c)

@@ -20,8 +20,8 @@ import (
 const (
 	defaultDecisions = 1000
 	maxDecisions     = 10_000
-	// maxTrialPages limits how far back the search goes: the nodes may read many files
-	// for a page without finding anything.
+	// maxTrialPages limits how many pages of the audit log a trial reads. Even an empty page may require the nodes to
+	// read many files.
 	maxTrialPages = 20
 )
 

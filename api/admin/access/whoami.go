@@ -16,7 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxLevels limits the decisions of one request. Names in a catalog have fewer levels.
+// maxLevels limits the levels of the name parameter, and thus the authorization work for one request. Real names in a
+// catalog have fewer levels.
 const maxLevels = 32
 
 // localState reads this node's state, which authorization uses too. It needs no leader.
@@ -74,8 +75,8 @@ func (a *API) asHolder(p authz.Principal) string {
 	return "key:" + p.Name
 }
 
-// connectable returns the warehouses that the caller may connect to, or nil if it has not asked for them: they
-// cost a decision each.
+// connectable returns the warehouses that the caller may connect to. It returns nil unless the request sets
+// warehouses=true, because each warehouse costs an authorization decision.
 func (a *API) connectable(ctx context.Context, c *serve.Call) ([]string, error) {
 	if asked, err := route.BoolParam(c, "warehouses"); err != nil || !asked {
 		return nil, err

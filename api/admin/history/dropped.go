@@ -66,7 +66,8 @@ func (a *API) listDropped(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	return route.JSON(0, out)
 }
 
-// findDropped returns the visible dropped object that a request means, or nil, and the resource that policies see.
+// findDropped returns the dropped object that a request names, or nil if the caller can see none. It also returns the
+// resource to use for authorization.
 func (a *API) findDropped(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path, id string) (*catalog.Dropped, authz.Resource, error) {
 	name := catalog.LabelledName{Path: path, Labels: &state.Labels{}}
 	d, err := a.History.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.Permissions())
@@ -74,7 +75,7 @@ func (a *API) findDropped(ctx context.Context, c *serve.Call, kind catalog.Objec
 		name = d.Names[0]
 	}
 	on := serve.Resource(kind, c.Param("warehouse"), name)
-	if err != nil { // which may reveal the warehouse
+	if err != nil { // authorize first, because err may reveal whether the warehouse exists
 		err = cmp.Or(c.Authorize(ctx, authz.ActionLoadDropped, on), err)
 	}
 	return d, on, err

@@ -15,8 +15,8 @@ import (
 
 // Histories provides the operations on the catalog's history.
 type Histories interface {
-	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil. FindEnded
-	// does the same for tables that can't come back.
+	// ListDropped lists the dropped objects of a kind. FindDropped returns the last dropped object with a given name,
+	// or nil. FindEnded is like FindDropped for tables that still have files but can't be undropped.
 	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
 	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
 	FindEnded(ctx context.Context, warehouse string, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
 
-// undoTimeout allows for the files of a thousand tables in a distant store.
+// undoTimeout is long enough to check the files of a thousand tables in a high-latency object store.
 const undoTimeout = 5 * time.Minute
 
 // undone returns the audit target of an undo. It treats the request's path as a namespace until the handler has found

@@ -30,7 +30,7 @@ type Backups interface {
 // defaultBackups is the default page size.
 const defaultBackups = 1000
 
-// requireStore returns the handler, or without a snapshot store one that says so.
+// requireStore returns handle if a snapshot store exists. Otherwise it returns a handler that fails with backup.ErrNoStore.
 func requireStore[Request, Response any](exists bool, handle route.Handler[Request, Response]) route.Handler[Request, Response] {
 	if exists {
 		return handle
@@ -70,7 +70,7 @@ func (a *API) listBackups(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	return route.JSON(0, body)
 }
 
-// backupsAfter returns the snapshots after one in a listing.
+// backupsAfter returns the part of list that follows the backup with the given id.
 func backupsAfter(list []*management.Backup, id string) ([]*management.Backup, error) {
 	for i, m := range list {
 		if m.ID == id {
@@ -107,7 +107,7 @@ func operationReply(c *serve.Call, op *backup.Operation, err error) (*route.Repl
 	reply, err := route.JSONReply(op, err)
 	if err == nil {
 		reply.Status = http.StatusAccepted
-		// A new backup has no id yet, so the record has that of the operation.
+		// A new backup has no id yet, so the audit record uses the operation's id.
 		object := &c.Target().Object
 		object.Name, object.ID = cmp.Or(op.Backup, object.Name), op.ID
 	}

@@ -54,8 +54,8 @@ func showProfile(_ context.Context, c *serve.Call, _ route.NoBody) (*route.Reply
 	return &route.Reply[[]byte]{Status: http.StatusOK, Body: [][]byte{out.Bytes()}, ContentType: profileType}, err
 }
 
-// recordProfile returns a reply that records for some seconds, or until the client disconnects. It is a
-// stream because a handler has less time.
+// recordProfile returns a reply that records a profile for the given seconds, or until the client disconnects. The
+// reply is a stream, because the timeout for handlers is shorter than the timeout for writing a response.
 func recordProfile(c *serve.Call, seconds int, start func(io.Writer) error, stop func()) (*route.Reply[[]byte], error) {
 	if seconds < 1 || seconds > maxProfileSeconds {
 		return nil, serve.BadRequest("Invalid query: seconds must be from 1 to %d", maxProfileSeconds)

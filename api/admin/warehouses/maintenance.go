@@ -83,7 +83,8 @@ func parseMaintenance(text *string) (*string, error) {
 	return new(worker.FormatParts(parts)), nil
 }
 
-// checkEngine checks a new URL of an engine. The nodes connect to it and send their secret, so a warehouse's owner alone may not set it.
+// checkEngine validates a new maintenance engine URL, and requires ManageCluster to set it. Owning the warehouse is not
+// enough, because the nodes connect to this URL and send their secret to it.
 func checkEngine(ctx context.Context, c *serve.Call, url *string) error {
 	const maxBytes = 1024
 	if url == nil || *url == "" {

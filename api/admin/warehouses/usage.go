@@ -95,7 +95,7 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 	out, index, may := &management.Usage{}, uint64(0), c.Permissions()
 	for _, warehouse := range warehouses {
 		manages, prefilter := c.Sees(ctx, authz.ActionManageWarehouse, route.OnWarehouseNamed(warehouse)), may
-		if manages { // The hidden tables must be counted.
+		if manages { // Read all tables, so that the check below can detect hidden ones.
 			prefilter = nil
 		}
 		usage, err := a.Maintenance.Usage(ctx, c.Read, warehouse, below, prefilter)
@@ -112,8 +112,8 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 			return nil, err
 		}
 		addReclaimable(out, warehouse, reclaimable)
-		// The unowned prefixes reveal the names and sizes of former tables. Policies can't be evaluated for a prefix
-		// without a claim.
+		// Unowned prefixes reveal the names and sizes of former tables, and policies can't be evaluated for a prefix
+		// that no table claims. So they are shown only to a manager who may see all tables without a row filter.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
 		if hasUnowned && manages && len(visible) == len(usage.Tables) && !slices.ContainsFunc(visible, visibleTable.filtered) {
 			if err := addUnowned(out, usage, may); err != nil {
@@ -170,7 +170,7 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 	visible, byNamespace := make([]visibleTable, 0, len(tables)), c.ByNamespace()
 	for _, usage := range tables {
 		var err error
-		t := visibleTable{TableUsage: usage, visibility: catalog.WithoutFiles} // A mask matters only for messages, which may name files.
+		t := visibleTable{TableUsage: usage, visibility: catalog.WithoutFiles} // Enough unless there are messages, which may name files.
 		table := t.resource(warehouse)
 		switch {
 		case t.Dropped != nil && (t.HasMessages() || !byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped)):
@@ -200,7 +200,8 @@ func visibilityOf(ctx context.Context, c *serve.Call, table authz.Resource) (cat
 	return serve.VisibilityUnder(set), err
 }
 
-// addWarehouse adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
+// addWarehouse adds the usage of a warehouse's tables to u, with a total for each child of the requested namespace.
+// depth is the number of levels of that namespace, or 0 for the whole warehouse.
 func addWarehouse(u *management.Usage, page *usagePage, warehouse string, depth int, tables []visibleTable) {
 	whole, namespaces := management.UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
 	for _, t := range tables {

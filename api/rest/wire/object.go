@@ -12,7 +12,8 @@ type object struct{ dst []byte }
 func (o *object) begin() { o.dst = append(o.dst, '{') }
 func (o *object) end()   { o.dst = append(o.dst, '}') }
 
-// separate appends a comma unless a member is the first. At the start of the text, the object has others before it.
+// separate appends a comma, unless the next member is the first of its object. An empty buffer also gets a comma,
+// because it continues an object whose first members were written elsewhere.
 func (o *object) separate() {
 	if len(o.dst) == 0 || o.dst[len(o.dst)-1] != '{' {
 		o.dst = append(o.dst, ',')

@@ -19,12 +19,12 @@ type PlanScan struct {
 	UseSnapshotSchema bool              `json:"use-snapshot-schema,omitempty"`
 	StatsFields       []string          `json:"stats-fields,omitempty"`
 	Select            []string          `json:"select,omitempty"`
-	// MinRows is only checked: the files of a scan don't depend on it.
+	// MinRows is validated and then ignored. It does not affect which files a scan returns.
 	MinRows *jsonbody.Integer `json:"min-rows-requested,omitempty"`
 	// SchemaIDs is set in plan ids and plan tasks, in place of Select.
 	SchemaIDs []int `json:"schema-ids,omitempty"`
-	// Unfiltered is set in a plan id that lacks the filter because of its length. The client must apply the filter, so
-	// the response has none.
+	// Unfiltered is set in a plan id if the filter was too long to include. The response then has no residual filters,
+	// and the client must apply its own filter.
 	Unfiltered bool `json:"unfiltered,omitempty"`
 }
 
@@ -120,7 +120,7 @@ func status(planID string) string {
 	return "completed"
 }
 
-// hexText appends bytes as a string, as Java clients expect bounds of all types.
+// hexText appends bytes as a hex string. Java clients expect this encoding for column bounds of every type.
 func (o *object) hexText(value []byte) {
 	o.dst = fmt.Appendf(o.dst, `"%X"`, value)
 }

@@ -92,13 +92,13 @@ type Identifier struct {
 type Access struct {
 	// Config has settings for the client's file access.
 	Config map[string]string `json:"config"`
-	// StorageCredentials are the credentials in Config once more, for clients that prefer them.
+	// StorageCredentials repeats the credentials from Config, for clients that prefer this field.
 	StorageCredentials []StorageCredential `json:"storage-credentials,omitempty"`
-	// Signing is for clients whose requests the catalog signs. Config has the same for older ones.
+	// Signing configures remote signing. Config repeats these settings for older clients.
 	Signing *SigningConfig `json:"remote-signing-config,omitempty"`
 }
 
-// SigningConfig has what clients add to each request for a signature.
+// SigningConfig contains the properties that clients must add to each remote signing request.
 type SigningConfig struct {
 	Properties map[string]string `json:"properties,omitempty"`
 }
@@ -122,7 +122,7 @@ type Loaded struct {
 	// MetadataLocation is "" for a staged table.
 	MetadataLocation string
 	Metadata         [][]byte
-	// Access is nil in responses to commits and removals. Clients keep their settings then.
+	// Access is nil in responses to commits and removals. Clients then continue to use their previous storage settings.
 	Access *Access
 	// Restrictions are the ones that a reader must apply, or nil.
 	Restrictions []byte

@@ -49,8 +49,8 @@ func Translate(set restriction.Set, l *types.SchemaHistory) (*Restrictions, erro
 	return out, nil
 }
 
-// forms has the SQL of each predicate. The arguments are its operands, or the column and the values. A comparison with
-// null is never true, also below NOT: no engine keeps fewer rows.
+// forms maps each predicate to its SQL format string. The format's arguments are the operands, or the column and the values. A
+// comparison with null is never true, even inside NOT, so these filters are at least as strict as in any other engine.
 var forms = map[string]string{
 	"true": "true", "false": "false", "and": "(%s AND %s)", "or": "(%s OR %s)", "not": "(NOT %s)",
 	"is-null": "(%s IS NULL)", "not-null": "(%s IS NOT NULL)", "is-nan": "is_nan(%s)", "not-nan": "(NOT is_nan(%s))",
@@ -97,8 +97,8 @@ func (r *Restrictions) condition(c types.Condition) (string, error) {
 	return fmt.Sprintf(form, column, strings.Join(values, ", ")), nil
 }
 
-// reference returns the SQL of a field. Trino looks the names up in the schema of the snapshot that it reads, so they must
-// mean this field or none in each schema.
+// reference returns the SQL expression for the field at the end of path. Trino resolves names in the schema of the
+// snapshot that it reads. So reference fails if the names resolve to a different field in any of the table's schemas.
 func (r *Restrictions) reference(path []types.Field) (string, error) {
 	for _, fields := range r.schemas {
 		if meansOther(fields, path) {
@@ -107,7 +107,7 @@ func (r *Restrictions) reference(path []types.Field) (string, error) {
 	}
 	sql := identifier(path[0].Name)
 	if len(path) > 1 {
-		sql = "IF(true, " + sql + ")" // Trino reads a.b as a column of the table if that is named a.
+		sql = "IF(true, " + sql + ")" // If the table is also named a, Trino would resolve a plain a.b to its column b.
 	}
 	for _, f := range path[1:] {
 		sql += "." + identifier(f.Name)
@@ -115,7 +115,8 @@ func (r *Restrictions) reference(path []types.Field) (string, error) {
 	return sql, nil
 }
 
-// meansOther reports whether the names of a path lead to another field than its last.
+// meansOther reports whether the names in path, looked up in fields, can resolve to a field with a different id than
+// the last element of path. This happens if a name was reused, or if two names collide after case folding.
 func meansOther(fields, path []types.Field) bool {
 	name := types.FoldName(path[0].Name)
 	return slices.ContainsFunc(fields, func(f types.Field) bool {

@@ -32,11 +32,11 @@ type Mapping struct {
 	// Type is the claim that distinguishes users from services. If it is empty, Kubernetes service accounts are
 	// services, and all other subjects are users.
 	Type string
-	// Types maps values of the claim to types, besides the names of the types themselves.
-	// Tokens with another value are refused.
+	// Types maps values of the Type claim to principal types. The names of the principal types need no mapping. Tokens
+	// with any other value are refused.
 	Types map[string]authz.PrincipalType
-	// Names maps a provider's groups, or ids of single principals, which start with IDPrefix,
-	// to groups of this cluster. This is the only way into the built-in groups.
+	// Names maps a provider's groups to groups of this cluster. A map key that starts with IDPrefix names a single
+	// principal instead. A provider's user can join a built-in group only through this mapping.
 	Names map[string][]string
 }
 
@@ -69,7 +69,7 @@ func (c claims) with(info claims) claims {
 	all := claims{}
 	maps.Copy(all, info)
 	if email := c.name("email"); email != "" && email != info.name("email") {
-		delete(all, "email_verified") // it is about another address
+		delete(all, "email_verified") // UserInfo's flag refers to a different address than the token's
 	}
 	maps.Copy(all, c)
 	return all
@@ -118,12 +118,12 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 	return p, nil
 }
 
-// lacking returns the claims for the groups and the verified name that are absent.
+// lacking returns the names of the missing claims among those that supply the groups and the verified name.
 func (m Mapping) lacking(all claims) []string {
 	return all.lacking(m.Groups, cmp.Or(m.Name, "email"), cmp.Or(m.Name, "email_verified"))
 }
 
-// lacking returns those of the claims that are absent. It ignores empty names.
+// lacking returns the given names for which c has no claim. It ignores empty names.
 func (c claims) lacking(names ...string) []string {
 	return slices.DeleteFunc(names, func(name string) bool {
 		_, ok := c.find(name)

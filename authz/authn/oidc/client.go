@@ -77,8 +77,8 @@ func (c *Client) Trust(caPool *x509.CertPool) {
 		ResponseHeaderTimeout:  5 * time.Second,
 		MaxResponseHeaderBytes: 64 << 10,
 		ForceAttemptHTTP2:      true,
-		// Requests are minutes apart, and connections must not outlive the trust in their
-		// certificate.
+		// Don't reuse connections. Requests are minutes apart, and an open connection would still work after its
+		// certificate is no longer trusted.
 		DisableKeepAlives: true,
 	})
 }

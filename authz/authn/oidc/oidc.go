@@ -143,7 +143,7 @@ func New(opts Options) (*Tokens, error) {
 		keys := &keySet{issuer: name, opts: &t.opts, fetches: &t.fetches, probeRequests: make(chan struct{}, 1)}
 		t.issuers[name] = &issuer{keys: keys, verifier: oidc.NewVerifier(name, keys, &oidc.Config{
 			SupportedSigningAlgs: algorithms,
-			// Tokens.check does both, because it allows several audiences and clock skew.
+			// Tokens.check verifies the audience and the expiry instead, because it supports several audiences and clock skew.
 			SkipClientIDCheck: true, SkipExpiryCheck: true,
 		})}
 	}
@@ -253,8 +253,8 @@ func (t *Tokens) check(token *oidc.IDToken, all claims) (expires time.Time, err 
 	return expires.Add(t.opts.Skew), nil
 }
 
-// audiencesOf returns the audiences of a token. By default, Keycloak's access tokens name no service but its own account page.
-// Such a token is for the client that got it.
+// audiencesOf returns the audiences of a token. By default, Keycloak's access tokens have no audience other than
+// "account". For such a token, the client that it was issued to (the azp claim) is also treated as an audience.
 func audiencesOf(token *oidc.IDToken, all claims) []string {
 	if all.name("typ") == "Bearer" && (len(token.Audience) == 0 || slices.Equal(token.Audience, []string{"account"})) {
 		return append([]string{all.name("azp")}, token.Audience...)

@@ -51,7 +51,8 @@ func (s *SignIn) Begin(ctx context.Context, redirect, state, verifier string) (s
 	return config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier)), nil
 }
 
-// Finish returns the sign-in for a code. Tokens verifies it. The error is authn.ErrUnavailable if the issuer does not respond.
+// Finish exchanges an authorization code for the ID token and, if needed, the UserInfo claims. The caller must verify
+// the result with Tokens. The error is authn.ErrUnavailable if the issuer does not respond.
 func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (out authn.SignIn, err error) {
 	provider, config, err := s.discover(ctx, redirect)
 	if err != nil {
@@ -78,7 +79,8 @@ func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (o
 		return authn.SignIn{}, fmt.Errorf("reading the ID token: %w", err)
 	}
 	if out.UserInfo, err = s.userInfo(ctx, provider, token, own); err != nil {
-		// Without her groups, a person would escape their masks. Without a verified address, she only lacks the grants to it.
+		// Fail if a configured claim is missing: without the groups claim, the masks for those groups would not apply
+		// to the user. A missing verified email address only costs the user the grants to that address.
 		if required := own.lacking(s.Mapping.Groups, s.Mapping.Name); len(required) > 0 {
 			return authn.SignIn{}, fmt.Errorf("UserInfo: %w; let the nodes call that endpoint, or make the provider put %q into the ID token", err, required)
 		}

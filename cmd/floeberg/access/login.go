@@ -62,7 +62,8 @@ var (
 // loginTarget returns the context to log in to, without credentials.
 func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 	if len(args) > 0 {
-		// People paste the console's address, and a token must not travel without TLS by mistake.
+		// Strip the /ui path, because people paste the console's URL. Default to HTTPS, so that a token is not sent in
+		// plain text by mistake.
 		addresses := strings.Split(consolePath.ReplaceAllString(args[0], "$1"), ",")
 		for i, address := range addresses {
 			if !strings.Contains(address, "://") {
@@ -92,7 +93,8 @@ func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 	scheme, host, _ := strings.Cut(old.Addresses[0], "://")
 	host = notInNames.ReplaceAllString(host, "_")
 	c := contexts.Context{Name: cmp.Or(name, old.Name, host), Addresses: old.Addresses}
-	// Running notebooks follow their context, and must not become another principal.
+	// Use a separate context when switching between an API key and single sign-on. Running notebooks read their token
+	// from the old context, and must not switch to another principal.
 	switch withKey := cmd.Flags().Changed("key"); {
 	case name != "":
 	case hasKey(old) && !withKey:
@@ -142,8 +144,8 @@ func login(cmd *cobra.Command, p *cli.Printer, args []string) error {
 
 func hasKey(c contexts.Context) bool { return c.Token != "" && !authn.IsLoginToken(c.Token) }
 
-// keepKey refuses to replace a context whose API key may still work, because it may be the only copy. successor is the
-// principal of the new key, which a rotation keeps.
+// keepKey refuses to overwrite a context whose API key may still be valid, because it may be the only copy of the key. successor
+// is the principal id of the new key. If the old key has the same principal, as after a rotation, it may be overwritten.
 func keepKey(cmd *cobra.Command, old contexts.Context, successor string) error {
 	if !hasKey(old) {
 		return nil

@@ -51,8 +51,8 @@ func confirmPolicies(cmd *cobra.Command, p *policySet, confirm func(prompt strin
 	return confirm("Replace the policies?")
 }
 
-// test returns the number of policies in a text, -1 if it is unknown, and their effect on
-// recent requests.
+// test validates a policy text and replays recent requests against it. It returns the number of policies (-1 if
+// unknown) and the result of the replay.
 func (p *policySet) test(ctx context.Context, load func() (string, error)) (policies int, trial management.PolicyTrial, err error) {
 	text, err := load()
 	if err != nil {

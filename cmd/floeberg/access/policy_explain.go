@@ -79,8 +79,8 @@ and the tenant of the API key with this name or id, or of the user's last sign-i
 	return cmd
 }
 
-// resourceKinds maps the kinds of resources to their name in the schema, whether they are
-// in a warehouse, and the least number of levels of their names.
+// resourceKinds describes each kind of resource: its type in the Cedar schema, whether it belongs to a warehouse, and
+// the minimum number of levels in its name.
 var resourceKinds = map[string]struct {
 	schema      string
 	inWarehouse bool

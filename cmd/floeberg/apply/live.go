@@ -27,7 +27,8 @@ type live struct {
 
 func (l *live) fail(err error) { l.err = cmp.Or(l.err, err) }
 
-// cached returns the first result of a request. A response with one of the ignored statuses gives the zero value.
+// cached runs request once for each key, and returns the cached result afterwards. If the response has one of the
+// ignored HTTP statuses, the result is the zero value.
 func cached[T any](l *live, key string, request func() (T, error), ignored ...int) T {
 	if _, known := l.cache[key]; !known && l.err == nil {
 		result, err := request()
@@ -202,7 +203,8 @@ func (l *live) restrictions(ctx context.Context, on place) []management.Restrict
 	})
 }
 
-// decide evaluates policies for the caller, without grants. A policy that needs an address or labels fails here, so it counts as allowing.
+// decide evaluates policies for the caller locally, ignoring grants. A policy that needs the client's address or labels
+// can't be evaluated here. In that case, decide assumes that the request is allowed.
 func (l *live) decide(ctx context.Context, sets cedar.Sets, action authz.Action, on authz.Resource) cedar.Result {
 	c := l.caller(ctx)
 	who := authz.Principal{ID: c.ID, Name: c.Name, Tenant: c.Tenant, Groups: c.Groups, AuthMethod: authz.AuthMethod(c.Authentication), Type: authz.TypeService}

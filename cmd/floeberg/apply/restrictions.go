@@ -16,7 +16,7 @@ import (
 
 var ruleTypes = []string{management.TypeMask, management.TypeFilter}
 
-// rule is a mask or a filter as a file has it.
+// rule is a mask or a filter that a TOML file declares.
 type rule struct {
 	management.ChangeRestriction
 	at value
@@ -69,7 +69,7 @@ func (r rule) sameColumn(other rule) bool {
 	return r.Type == other.Type && types.FoldName(r.Column) == types.FoldName(other.Column)
 }
 
-// same reports whether two rules are written alike, apart from their choice for definer views.
+// same reports whether two rules are declared identically, ignoring AllowDefinerViews.
 func (r rule) same(other rule) bool {
 	return r.sameColumn(other) && r.With == other.With && slices.Equal(r.In, other.In) && slices.Equal(r.For, other.For) && slices.Equal(r.Except, other.Except)
 }
@@ -86,7 +86,8 @@ func (l *live) ruleOf(ctx context.Context, r management.Restriction) rule {
 	}}
 }
 
-// planRestrictions compares the masks and filters that a section claims with it and with the sections below it.
+// planRestrictions plans the changes to the masks and filters that the section top manages. It compares the cluster's
+// rules with the rules declared in claimed, which lists top and the sections below it.
 func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*section) {
 	if top.kind == kindWarehouse {
 		return
@@ -158,7 +159,8 @@ func (p *plan) createRule(ctx context.Context, top, on place, r rule) *step {
 // check the rule and compute its id and its coverage.
 func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) (int, *management.Coverage) {
 	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
-	// Without the list of keys, an equal name may be that of an earlier key.
+	// Trust a match by name only if the caller can list keys. Otherwise the stored rule may refer to an earlier API key
+	// with the same name.
 	if i >= 0 && p.validKeys(ctx) != nil {
 		return i, current[i].Coverage
 	}
@@ -191,7 +193,8 @@ func (l *live) preview(ctx context.Context, on place, r rule) (*management.Restr
 	return client.Send(ctx, l.client, management.OpPreviewRestriction.In(on.warehouse), r.ChangeRestriction)
 }
 
-// updateRule changes the choice for definer views, and extends a mask of release 0.5 to nested fields.
+// updateRule plans the updates of an existing rule: it changes AllowDefinerViews, and extends a mask created by release
+// 0.5 to nested fields.
 func (p *plan) updateRule(ctx context.Context, on place, r rule, old management.Restriction) {
 	lacksNested := old.Type == management.TypeMask && !old.Nested
 	if ended := p.endedKeys(ctx, on, r); len(ended) > 0 { // The nodes refuse to update such a rule.
@@ -222,7 +225,7 @@ func (p *plan) sendsRule(s *step, op management.Operation[management.ChangeRestr
 	body.Path, body.Kind = s.on.path, s.on.kind
 	s.send = func(ctx context.Context) ([]string, error) {
 		done, err := client.Send(ctx, p.client, op.In(s.on.warehouse), body)
-		if err != nil || s.phase == phaseLift { // A drop only warns that its successor applies.
+		if err != nil || s.phase == phaseLift { // Discard a drop's warnings, which only say that the replacing rule still applies.
 			return nil, err
 		}
 		return done.Warnings, nil

@@ -25,12 +25,13 @@ type section struct {
 	grants       []grant
 	restrictions []rule
 	policies     *policies // nil leaves them unchanged
-	// dropped is true for a namespace that is not created. Grants and restrictions outlive their namespace.
+	// dropped is true if the file marks the namespace as dropped, so apply does not create it. The section is still
+	// needed, because grants and restrictions outlive their namespace.
 	dropped bool
 }
 
-// claimsProperties reports whether the section manages properties. A section with only permissions does not, because it
-// must not shorten a retention.
+// claimsProperties reports whether the section manages properties. A section that declares only permissions leaves the
+// properties alone, because removing one could shorten a retention.
 func (s *section) claimsProperties() bool { return s.kind != "" && s.at.get("properties").raw != nil }
 
 // readFiles returns the sections of all files, parents first.

@@ -64,7 +64,7 @@ type run struct {
 	head     *manifest.List // the shared table's manifest list, as last read
 	response []byte         // the last decoded response for the shared table
 	latest   *table         // the table in that response
-	spare    []string       // paths that the create requests leave to the drop requests
+	spare    []string       // paths of created objects, for the drop requests to consume
 }
 
 // Run measures a catalog. It creates namespaces and tables of its own, and removes them at the
@@ -139,8 +139,8 @@ func (r *run) measureAll(ctx context.Context, phases []phase, workers int) (*Rep
 	return report, nil
 }
 
-// dropSpare drops the tables and namespaces that are left after an operation. Otherwise the next one would find more
-// of them on one server than on another. After an error, cleanUp removes them.
+// dropSpare drops the tables and namespaces that an operation has left behind. Otherwise the next operation would start
+// with a different number of objects on each benchmarked server. If a drop fails, cleanUp removes the rest.
 func (r *run) dropSpare(ctx context.Context) {
 	var group sync.WaitGroup
 	for _, w := range r.workers[:min(setupRequests, len(r.workers))] {

@@ -19,7 +19,7 @@ import (
 // cleanupTime limits the removal, which must outlast the election of a leader.
 const cleanupTime = 2 * time.Minute
 
-// cleanUp removes everything that the run created. It looks until nothing is left, because a
+// cleanUp removes everything that the run created. It lists and drops repeatedly until nothing is left, because a
 // server can finish a request after the client gave up.
 func (r *run) cleanUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTime)
@@ -61,7 +61,7 @@ func (r *run) removeFiles(location string) error {
 	return err
 }
 
-// left returns the tables that are left. If there are none, it returns the namespaces.
+// left returns the run's remaining tables or, once they are all gone, its remaining namespaces.
 func (r *run) left(ctx context.Context) (names []client.Name, err error) {
 	for name, err := range r.Client.Entries(ctx, client.KindTable, []string{r.namespace}) {
 		if err != nil && !client.IsNotFound(err) {

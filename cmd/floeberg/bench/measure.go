@@ -34,7 +34,7 @@ func (s *schedule) next(ctx context.Context) (due time.Time, ok bool) {
 	}
 	if wait := time.Until(due); wait > 0 {
 		backoff.Sleep(ctx, wait)
-		due = time.Now() // a timer's delay is not the server's
+		due = time.Now() // exclude the timer's lateness from the server's latency
 	}
 	return due, ctx.Err() == nil
 }
@@ -72,7 +72,7 @@ func (c *recorder) add(took time.Duration, at time.Time, err error) {
 	}
 }
 
-// measure sends the requests of a part with a number of connections. It returns a result for each
+// measure sends the requests in part repeatedly, over the given number of connections. It returns a result for each
 // kind of request.
 func (r *run) measure(ctx context.Context, part []*request, connections int) []Result {
 	before, _ := r.usage(ctx) // nil if the server does not show it
@@ -101,7 +101,7 @@ func (r *run) measure(ctx context.Context, part []*request, connections int) []R
 			all += res.Requests + res.Failed
 		}
 	}
-	// A server that was restarted has used less than before.
+	// Omit the resource usage if the CPU counter has decreased, which means that the server was restarted.
 	if before != nil && after != nil && after.cpuSeconds >= before.cpuSeconds && all > 0 {
 		cpu, memory := math.Round((after.cpuSeconds-before.cpuSeconds)*1e6/float64(all))/1000, rounded(after.memoryBytes/1e6)
 		for i := range results {

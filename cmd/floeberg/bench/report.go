@@ -24,7 +24,7 @@ type Result struct {
 	Write       bool    `json:"write"`
 	Connections int     `json:"connections"`
 	Seconds     float64 `json:"seconds"`
-	// Requests is the number of successful requests. The times are theirs.
+	// Requests is the number of successful requests. The latencies below cover only these requests.
 	Requests  int64   `json:"requests"`
 	PerSecond float64 `json:"per_second"`
 	MeanMs    float64 `json:"mean_ms"`
@@ -34,7 +34,7 @@ type Result struct {
 	P999Ms    float64 `json:"p999_ms"`
 	// GapMs is the longest time without a successful request.
 	GapMs float64 `json:"longest_gap_ms"`
-	// Errors counts the failed requests by status code, or by the reason for none.
+	// Failed is the number of failed requests. Errors counts them by HTTP status, or by cause if there was no response.
 	Failed     int64          `json:"failed"`
 	Errors     map[string]int `json:"errors"`
 	FirstError string         `json:"first_error,omitempty"`
@@ -56,7 +56,7 @@ type Table struct {
 	Rows    [][]string `json:"rows"`
 }
 
-// The service level objectives. The last one is the share of requests that may fail.
+// The service level objectives. maxFailed is the fraction of requests that may fail.
 const (
 	maxReadMs, maxWriteMs, maxGapMs = 50.0, 200.0, 5000.0
 	maxFailed                       = 0.001

@@ -30,8 +30,8 @@ var schema = object{"type": "struct", "schema-id": 0, "fields": []object{
 // during the whole run.
 const maxSnapshots = 20
 
-// maxManifests is the number of manifests from which the first worker merges them. Iceberg's Java library
-// has the same limit.
+// maxManifests is the length of the manifest list at which the first worker merges the manifests. Iceberg's Java
+// library has the same threshold.
 const maxManifests = 100
 
 // table is a table as a server last returned it.
@@ -102,7 +102,7 @@ func (w *worker) createTable(ctx context.Context, enabled ...string) (*table, er
 
 func (t *table) assertUUID() object { return object{"type": "assert-table-uuid", "uuid": t.UUID} }
 
-// commit changes a table, and returns it as it is then.
+// commit sends a commit, and returns the updated table.
 func (w *worker) commit(ctx context.Context, t *table, updates []object, requirements ...object) (*table, error) {
 	return w.sendTable(ctx, http.MethodPost, w.tablePath(t.name), t.name, object{"requirements": append(requirements, t.assertUUID()), "updates": updates})
 }
@@ -141,8 +141,8 @@ func (t *table) manifestList(id any) string {
 // existing file.
 func localPath(location string) string { return strings.TrimPrefix(location, "file://") }
 
-// writeList writes the manifest of an append, and its list with the manifests of the table's snapshot. A
-// catalog that rebases appends reads them. Nothing is written if the table is on another machine.
+// writeList writes the manifest of an append, and a manifest list that adds it to the current snapshot's manifests. A
+// catalog that rebases appends reads these files. Nothing is written if the table's files are on another machine.
 func (w *worker) writeList(t *table, id int64) error {
 	if !w.local {
 		return nil

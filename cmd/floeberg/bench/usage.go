@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// usage is what all processes of the server have used together.
+// usage is the total CPU time and memory of the server's processes.
 type usage struct{ cpuSeconds, memoryBytes float64 }
 
 var (

@@ -19,8 +19,8 @@ type worker struct {
 	sent         int
 	lastResponse time.Time // when the last response ended
 
-	// Only reads use the first table, so that its size stays the same. After a change with an
-	// unknown outcome, new tables replace the others.
+	// The table in read is never changed, so that its size is constant. The tables in write and second are replaced
+	// with new ones after a change with an unknown outcome.
 	read, write, second *table
 	shared              *table // as this worker last saw it
 }

@@ -31,7 +31,8 @@ type Choice struct {
 	partial bool
 }
 
-// Source returns the choices for the word that the user is typing. It may return others too.
+// Source returns the completions for the word that the user is typing. The result may include choices that don't match
+// the typed text.
 type Source func(cmd *cobra.Command, typed string) []Choice
 
 // argumentSources returns the sources of a command's arguments, by position.

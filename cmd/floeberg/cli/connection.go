@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// SavedContext returns the context of --context, or the one for the addresses of --addr or its variable, or the current one. If none
-// is saved, the result has only addresses.
+// SavedContext returns the saved context that --context names. Without that flag, it returns the context for the addresses in
+// --addr or its environment variable, or else the current context. If no context matches, only the result's Addresses are set.
 func SavedContext(cmd *cobra.Command) (c contexts.Context, err error) {
 	source, text := FlagOrEnv(cmd, "addr", AddrEnv)
 	addresses, err := ParseAddresses(source, text)

@@ -47,7 +47,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 		if confirms := name == "y" || name == "yes"; confirms && cmd.Flag("yes") == nil && !cmd.HasSubCommands() {
 			return Usagef("%w; %s asks for no confirmation, so remove the flag", err, cmd.CommandPath())
 		}
-		// Cobra compares only names of commands.
+		// Cobra can suggest only command names, so wrap each flag in a dummy command.
 		flags := &cobra.Command{}
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
 			flags.AddCommand(&cobra.Command{Use: f.Name, Hidden: f.Hidden, Run: func(*cobra.Command, []string) {}})

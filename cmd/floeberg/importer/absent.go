@@ -35,7 +35,7 @@ func (i *Import) followAbsent(ctx context.Context) error {
 	if !slices.ContainsFunc(i.absent, func(it *Item) bool { return it.Status == Removed }) {
 		return nil
 	}
-	// The removed objects may have had the names or the directories of skipped ones.
+	// Examine the skipped items again, because a removed object may have occupied their name or directory.
 	return eachWithProgress(ctx, i, "tables and views checked again", i.items, func(ctx context.Context, it *Item) error {
 		if it.Status != Skipped || it.Kind == client.KindNamespace {
 			return nil
@@ -45,7 +45,7 @@ func (i *Import) followAbsent(ctx context.Context) error {
 }
 
 // listCandidates returns the warehouse's objects that the source does not list, with the status Absent. It also returns
-// those whose names may now belong to other objects in the source.
+// the objects that have the name of a skipped item, because the source may have reused that name for another object.
 func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 	listed := map[string]*Item{}
 	key := func(kind client.Kind, name client.Name) string { return string(kind) + " " + name.String() }
@@ -76,7 +76,8 @@ func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 	return all, nil
 }
 
-// covers reports whether the import includes a namespace. A list says nothing about the namespaces that it lacks.
+// covers reports whether the import includes a namespace. If the source is a list of tables, it covers only the
+// namespaces that appear in the list.
 func (i *Import) covers(namespace client.Name) bool {
 	if list, ok := i.Source.(listSource); ok && list[namespace.String()] == nil {
 		return false
@@ -86,7 +87,8 @@ func (i *Import) covers(namespace client.Name) bool {
 	})
 }
 
-// removeAbsent removes an unchanged object if its files are gone, or if a skipped item has them under another name.
+// removeAbsent removes an imported object that the source no longer lists, provided that it was not changed in the warehouse. It
+// requires evidence of a drop or a rename: the object's files are gone, or a skipped item uses them under another name.
 func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[string]*Item) error {
 	var origin management.ImportState
 	if err := i.Target.Origin(ctx, old.Kind, old.Name, &origin); err != nil && !isRefusal(err) {
@@ -132,7 +134,8 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	return i.Target.RemoveAt(ctx, old.Kind, old.Name, origin.MetadataLocation)
 }
 
-// isRenamed reports whether the source certainly has a table under another name, and nobody has renamed it here.
+// isRenamed reports whether it is certain that the source has renamed the table old to successor. It returns false if
+// the names differ because someone renamed the table in the warehouse.
 func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *loaded) bool {
 	if old.Kind != client.KindTable || byName(old, successor) == 0 {
 		return false

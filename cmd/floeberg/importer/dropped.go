@@ -10,11 +10,11 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// mayHaveLeft reports whether an item is missing here, although an earlier import has fenced it.
+// mayHaveLeft reports whether an item is missing from the warehouse, although an earlier import has fenced it.
 func (i *Item) mayHaveLeft() bool { return i.wasFenced() && i.here == "" }
 
-// checkNotDropped returns an error for a fenced table that was dropped here, under any name. The metastore's version may lack
-// its commits.
+// checkNotDropped returns an error if a fenced table was dropped from the warehouse, under any name. The metastore's
+// version may lack the commits that were made in the warehouse.
 func (i *Import) checkNotDropped(ctx context.Context, it *Item, raw json.RawMessage) error {
 	if !it.mayHaveLeft() || raw == nil {
 		return nil

@@ -21,7 +21,8 @@ func (i *Import) plan(ctx context.Context, it *Item) (err error) {
 	return i.checkMayAdopt(ctx, it)
 }
 
-// examine compares an entry with the warehouse. It returns an error unless the item is then Importable or Present.
+// examine compares a source entry with the warehouse, and sets the item's status to Importable or Present. It returns
+// an error if the item can't be imported.
 func (i *Import) examine(ctx context.Context, it *Item, e *entry) error {
 	it.Status, it.Reason, it.Fenced, it.file, it.here = Importable, "", e.fenced, e.file, ""
 	if e.file == "" && (it.Kind == client.KindTable || e.metadata == nil && e.unconvertible == nil) {
@@ -42,7 +43,7 @@ func (i *Import) examine(ctx context.Context, it *Item, e *entry) error {
 	return err
 }
 
-// onlyCurrent is the note at a view that can't be registered.
+// onlyCurrent is the Reason for a view that is recreated because it can't be registered.
 const onlyCurrent = "created from its current version: the source names no metadata file"
 
 func (i *Import) examineNew(ctx context.Context, it *Item, e *entry) error {
@@ -87,7 +88,7 @@ func (i *Import) examinePresent(ctx context.Context, it *Item, e *entry, have *l
 	return i.locatePresent(ctx, it)
 }
 
-// examineBehind checks that the source's version can replace the one here.
+// examineBehind checks that the source's newer version can replace the version in the warehouse.
 func (i *Import) examineBehind(ctx context.Context, it *Item, e *entry, have *loaded) error {
 	it.Status, it.Reason = Importable, errBehind.Error()
 	if len(labelsMissing(have.Labels, e.labels)) > 0 { // The source's labels must not overwrite those that were set here.

@@ -21,7 +21,8 @@ func (i *Import) isMetastore() bool {
 
 func (i *Import) metastore() *hive.Client { return i.Source.(metastoreSource).Client }
 
-// destination is the end of a fence's text. It names the warehouse by its root, because a cluster has many addresses.
+// destination returns the suffix of the fence message, which says where the table has moved. It identifies the
+// warehouse by its storage root, because a cluster has many addresses.
 func (i *Import) destination() string { return fmt.Sprintf(" (warehouse in %s)", i.Warehouse.Root) }
 
 // checkMovedHere returns an error for an entry that was moved to another warehouse.
@@ -54,8 +55,8 @@ func (i *Import) checkMayAdopt(ctx context.Context, it *Item) error {
 // wasFenced reports whether the item had a fence before this import.
 func (i *Item) wasFenced() bool { return i.listed != nil && i.listed.fenced }
 
-// hasMoved reports whether an earlier import has completed an item's move to this warehouse, and commits here have followed.
-// The adoption alone does not prove that: a user may have adopted the table before its fence.
+// hasMoved reports whether an earlier import has completed the item's move to this warehouse, and the item has received
+// commits since. It is not enough that the table is adopted, because a user may have adopted it before it was fenced.
 func (i *Import) hasMoved(ctx context.Context, it *Item, e *entry, have *loaded) bool {
 	if !it.wasFenced() || !isLater(have.MetadataLocation, e.file) {
 		return false
@@ -67,7 +68,8 @@ func (i *Import) hasMoved(ctx context.Context, it *Item, e *entry, have *loaded)
 	return err == nil && !needed
 }
 
-// holdBack skips the tables that clients could read neither in the metastore nor here after a fence.
+// holdBack skips the tables whose files clients could not read through the warehouse. Fencing such a table would make
+// it unreadable in both catalogs.
 func (i *Import) holdBack() {
 	for _, it := range i.items {
 		if problem := i.unreadable(it); i.Fence && !it.Fenced && it.isWanted() && problem != "" {
@@ -76,7 +78,7 @@ func (i *Import) holdBack() {
 	}
 }
 
-// move fences an item in the metastore, and brings its last version here.
+// move fences an item in the metastore, and imports its final version into the warehouse.
 func (i *Import) move(ctx context.Context, it *Item) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -120,7 +122,7 @@ func (i *Import) warnOfMaintenance() {
 	}
 }
 
-// errUnknownOutcome marks a register that may yet succeed. The fence then stays.
+// errUnknownOutcome marks a register request that may still succeed. The fence must not be lifted in that case.
 var errUnknownOutcome = errors.New("it may be missing here")
 
 // arrive makes sure that the warehouse has all commits of a fenced entry.

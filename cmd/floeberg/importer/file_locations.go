@@ -21,8 +21,8 @@ type fileLocations struct {
 	management.OutsideFiles
 }
 
-// preview returns the error that a register of the source's file would get, or else the metadata. An older node has no
-// preview: the metadata is then nil.
+// preview asks a node for a dry run of registering the source's metadata file. It returns the metadata, or the error
+// that the registration would fail with. It returns nil, nil if the node is too old to support previews.
 func (i *Import) preview(ctx context.Context, it *Item, overwrite bool) (json.RawMessage, error) {
 	var found management.RegisterPreview
 	err := i.Target.PreviewRegister(ctx, it.Name, it.file, client.PreviewOptions{Overwrite: overwrite, FindLater: it.mayHaveLeft()}, &found)

@@ -56,20 +56,21 @@ type Item struct {
 	// OutsideFolders contain files of the table, but were not among its directories before the import.
 	OutsideFolders []string
 
-	// listed is the entry from the listing, or nil if that has only names.
+	// listed is the item's entry from the source's listing. It is nil if the listing returns only names.
 	listed *entry
-	// file is the metadata file at the source. The field here is the metadata file in the warehouse, if any.
+	// The field "file" is the item's metadata file at the source. The field "here" is its metadata file in the warehouse, or "".
 	file, here    string
 	fileLocations *fileLocations
-	// laterCommit is the last metadata file that the table had here, if it got commits after its move and has left since.
+	// laterCommit is the table's last metadata file in the warehouse. It is set only if the table received commits
+	// after its move, and was then dropped or unregistered.
 	laterCommit string
-	// folders are the location and the paths in a metastore's entry.
+	// folders are the table's location and its data paths, according to the metastore's entry.
 	folders []string
 	// rivals maps a directory to another table of the source that has files there.
 	rivals map[string]*Item
-	// neighbour is a table that has files in this one's folders, and stays in the source.
+	// neighbour is a table that remains in the source catalog and has files in this item's directories.
 	neighbour *Item
-	// lender is a table that stays in the source, and has a folder that is added to this one.
+	// lender is a table that remains in the source catalog and owns a directory that the import adds to this item.
 	lender *Item
 	// keepsFiles is true if the table has gc.enabled=false.
 	keepsFiles bool
@@ -84,15 +85,16 @@ type Import struct {
 	Target *client.Client
 	// Warehouse has only a name if the caller lacks the permission ShowWarehouse.
 	Warehouse management.Warehouse
-	// Namespaces limits the import to these and those in them. Default all.
+	// Namespaces limits the import to these namespaces and their descendants. The default is all namespaces.
 	Namespaces []client.Name
-	// Exclude names tables and views that stay out.
+	// Exclude names the tables and views that must not be imported.
 	Exclude []client.Name
 	// DryRun changes nothing.
 	DryRun bool
 	// AddFolders adds to each table the outside directories in which it has files.
 	AddFolders bool
-	// Fence makes the move from a metastore final, and Unfence takes it back.
+	// Fence blocks further commits through the metastore, which makes the migration final. Unfence returns the fenced
+	// items to the metastore.
 	Fence, Unfence bool
 	// Progress is called after each step of a phase, one call at a time.
 	Progress func(what string, done, total int)
@@ -218,7 +220,8 @@ func (i *Import) warn(text string) {
 	}
 }
 
-// exclude leaves out the items that the user has named. A misspelled name would let its table in, so it is an error.
+// exclude marks the items in Exclude as Omitted. An unknown name is an error, because after a typo the intended table
+// would be imported.
 func (i *Import) exclude() error {
 	for _, name := range i.Exclude {
 		at := slices.IndexFunc(i.items, func(it *Item) bool { return slices.Equal(it.Name, name) })
@@ -230,7 +233,7 @@ func (i *Import) exclude() error {
 	return nil
 }
 
-// pass does a step for each item that has no final status.
+// pass calls step for each item that has no final status yet.
 func (i *Import) pass(ctx context.Context, what string, step func(context.Context, *Item) error) error {
 	return eachWithProgress(ctx, i, what, i.items, func(ctx context.Context, it *Item) error {
 		if it.Status != "" && !it.isWanted() {
@@ -240,7 +243,7 @@ func (i *Import) pass(ctx context.Context, what string, step func(context.Contex
 	})
 }
 
-// isWanted reports whether the item is in the warehouse, or may get there.
+// isWanted reports whether the item is already in the warehouse or can be imported.
 func (i *Item) isWanted() bool { return i.Status == Importable || i.Status == Present }
 
 func eachWithProgress[T any](ctx context.Context, i *Import, what string, all []T, do func(context.Context, T) error) error {
@@ -311,7 +314,8 @@ func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 	return nil
 }
 
-// omitInherited removes the properties of a namespace that other catalogs ignore, and that would apply to its tables here.
+// omitInherited removes the namespace properties that have no effect in other catalogs, but that tables would inherit
+// in floeberg.
 func (i *Import) omitInherited(namespace client.Name, properties map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		value := properties[name]

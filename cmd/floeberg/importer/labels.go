@@ -36,8 +36,8 @@ func labelsMissing(wanted, has client.LoadedLabels) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(labelSet(wanted))), func(label string) bool { return set[label] })
 }
 
-// checkMayLabel returns an error if the cluster would refuse labels for an item that it does not
-// have yet. The request changes nothing.
+// checkMayLabel returns an error if the cluster would refuse to set labels on an item, which need not be registered
+// yet. It tests this with an empty label change.
 func (i *Import) checkMayLabel(ctx context.Context, it *Item) error {
 	if err := i.Target.ChangeLabels(ctx, it.Kind, it.Name, struct{}{}); err != nil && !client.IsNotFound(err) {
 		return fmt.Errorf("its labels can't be set: %w", err)
@@ -68,8 +68,8 @@ func (i *Import) labelNew(ctx context.Context, it *Item, source *entry) error {
 	return fmt.Errorf("it was removed again because its labels can't be set: %w", err)
 }
 
-// completeLabels skips an item that the warehouse had before if it lacks labels of the
-// source. It sets them if the item has neither labels nor commits here, as after a killed import.
+// completeLabels handles an item that is already in the warehouse but lacks some of the source's labels. If the item has no
+// labels and no new commits, as after a killed import, it sets the labels. Otherwise it marks the item as Skipped.
 func (i *Import) completeLabels(ctx context.Context, it *Item, source *entry, have *loaded) error {
 	names := labelsMissing(source.labels, have.Labels)
 	if len(names) == 0 {

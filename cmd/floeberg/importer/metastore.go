@@ -101,7 +101,8 @@ func itemOf(name client.Name, t *hive.Table) *Item {
 	return it
 }
 
-// foldersOf returns the canonical folders for a table's new data files. Iceberg's libraries copy its properties into the parameters.
+// foldersOf returns the canonical directories to which a table's new data files are written. It reads them from the
+// metastore's entry, because Iceberg's libraries copy the table properties into the entry's parameters.
 func foldersOf(t *hive.Table) (folders []string) {
 	for _, path := range []string{t.Location, t.Parameters["write.data.path"], t.Parameters["write.object-storage.path"], t.Parameters["write.folder-storage.path"]} {
 		if folder, err := storepath.CanonicalFile(path); err == nil {

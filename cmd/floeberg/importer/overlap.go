@@ -36,7 +36,8 @@ func separate(items []*Item) {
 	for _, it := range items {
 		claims = append(claims, it.claims()...)
 	}
-	// Two claims for each use are enough for every other claim to find an overlap. More would only take time.
+	// Index at most two claims for each directory and use. Two are enough for every claim to find an overlapping one,
+	// and more would only cost time.
 	const most = 2
 	byFolder := map[string]*[uses][]claim{}
 	for _, c := range claims {
@@ -117,7 +118,7 @@ func (i *Item) hasAdded(folder string) bool {
 	return slices.ContainsFunc(i.fileLocations.folders, func(f management.Folder) bool { return f.Added && f.Location == folder })
 }
 
-// meet records in this claim's item that it overlaps with another table's directory.
+// meet records in c's item that its directory overlaps with the claim of another table.
 func (c claim) meet(other claim) {
 	it := c.item
 	switch {

@@ -29,7 +29,7 @@ type entry struct {
 	labels   client.LoadedLabels
 	// unconvertible is the reason why a view has neither a file nor metadata.
 	unconvertible error
-	// movedTo is the text of a fence.
+	// movedTo is the fence's message, which says where the table has moved.
 	movedTo string
 	fenced  bool
 }
@@ -62,7 +62,7 @@ func skipped(err error) error {
 // sourceFailure is an error of the source that ends the import.
 type sourceFailure struct{ error }
 
-// ofSource marks an error of the source, so that it does not count as one of the cluster.
+// ofSource wraps an error from the source catalog, so that it is not mistaken for an error from the cluster.
 func ofSource(err error) error {
 	if _, ok := errors.AsType[*itemError](err); ok || err == nil {
 		return err

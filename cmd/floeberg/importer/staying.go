@@ -44,8 +44,9 @@ func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 	return others, err
 }
 
-// locateStaying finds the folders in which the excluded tables and those of other databases have files. A node refuses to look
-// into a table that it would not register. Only the folders in the metastore's entry count then.
+// locateStaying finds the directories that contain files of the tables that remain in the metastore: excluded tables,
+// and tables of other databases. A node refuses to inspect a table that it would not register. For such a table, only
+// the directories in its metastore entry are considered.
 func (i *Import) locateStaying(ctx context.Context, all []*Item) error {
 	var staying, unchecked []*Item
 	for _, it := range all {

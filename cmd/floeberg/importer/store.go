@@ -87,7 +87,8 @@ func (i *Import) checkStored(ctx context.Context, it *Item, e *entry, failed err
 // create registers an item, or creates a view of which the source has no metadata file.
 func (i *Import) create(ctx context.Context, it *Item, e *entry) error {
 	if it.Kind == client.KindView && it.here != "" {
-		// If the view has changed, it stays, and the next request finds its name taken.
+		// Remove the old view first. If it has changed meanwhile, it is not removed, and the next request fails with a
+		// name conflict.
 		if err := i.Target.RemoveAt(ctx, it.Kind, it.Name, it.here); err != nil && !client.IsNotFound(err) {
 			return err
 		}

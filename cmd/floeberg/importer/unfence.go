@@ -15,7 +15,7 @@ import (
 // item here if it still has that file, and lift the fence. So the two catalogs never both accept commits, and one of
 // them always has the last one.
 
-// maxReturns limits the attempts to return an item between the commits of its writers.
+// maxReturns limits the attempts to return an item to the metastore while writers are still committing to it.
 const maxReturns = 20
 
 // unfence gives an item back to the metastore.
@@ -47,7 +47,8 @@ func (i *Import) unfence(ctx context.Context, it *Item) error {
 	return nil
 }
 
-// planReturn sets it.file to the metadata file that the metastore gets. It returns the item in the warehouse, or nil.
+// planReturn sets it.file to the metadata file that the metastore's entry will point to. It returns the item as loaded
+// from the warehouse, or nil if it is missing there.
 func (i *Import) planReturn(ctx context.Context, it *Item) (*loaded, error) {
 	it.file = it.listed.file
 	have, err := client.Load[metadata](ctx, i.Target, it.Kind, it.Name)
@@ -103,7 +104,7 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 		return err
 	}
 	if !descendsFrom(have, it.file) {
-		raw, err := i.preview(ctx, it, true) // The node refuses the file of a table that was replaced or cleaned up here.
+		raw, err := i.preview(ctx, it, true) // This is refused if the table was replaced or cleaned up in the warehouse.
 		if err != nil && (!isRefusal(err) || client.IsForbidden(err)) {
 			return err
 		}
@@ -165,7 +166,7 @@ func (i *Import) handOver(ctx context.Context, it *Item, have *loaded) error {
 		} else if err != nil {
 			return err
 		}
-		if it.file != it.here { // The new commit is on a version that lacks those of the metastore.
+		if it.file != it.here { // The new commit is based on a version that lacks the metastore's commits.
 			break
 		}
 		it.file, it.here = have.MetadataLocation, have.MetadataLocation
@@ -173,7 +174,8 @@ func (i *Import) handOver(ctx context.Context, it *Item, have *loaded) error {
 	return &itemError{Skipped, "it keeps changing here: stop its writers, and repeat the command"}
 }
 
-// listLeftBehind adds an item for each table and view that the warehouse has in some databases, and the metastore lacks.
+// listLeftBehind adds an Omitted item for each table and view of the given databases that exists in the warehouse but
+// not in the metastore.
 func (i *Import) listLeftBehind(ctx context.Context, databases []string) error {
 	known := map[string]client.Kind{}
 	for _, it := range i.items {

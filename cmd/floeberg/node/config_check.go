@@ -64,7 +64,8 @@ also in the ways that clients do.`,
 	return cmd
 }
 
-// sourcesToCheck returns the sources of the installed service, unless another file is named, and the files among them.
+// sourcesToCheck returns the configuration sources to check, and the paths of their files. It uses the installed
+// service's configuration, unless the user has named a different file.
 func sourcesToCheck(given map[string]string) (from config.Sources, files []string, err error) {
 	from = config.Sources{Flags: given, Environ: os.Environ(), MemoryLimitMB: config.MemoryLimitMB()}
 	named := from.File()

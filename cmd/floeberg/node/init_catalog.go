@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/ops/todo"
 )
 
-// completeInit sets up or restores the catalog of a node that is ready, lets clients in, and reports.
+// completeInit runs once the node is ready. It sets up or restores the catalog, starts the proxies for clients, and
+// prints the result.
 func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installation, recoveryFile string) error {
 	r, err := operate.LocalNode(cmd, in.Bundle)
 	if err != nil {
@@ -47,7 +48,7 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 			in.NodeURL(), install.AdminFile, install.RemoveDrill)
 		return nil
 	}
-	if status, err = client.Call(ctx, r.Client, management.OpShowCluster); err != nil { // the proxies count now
+	if status, err = client.Call(ctx, r.Client, management.OpShowCluster); err != nil { // the status now includes the proxies
 		return err
 	}
 	return reportInit(ctx, r, in, status.FailureTolerance, recoveryFile)
@@ -127,7 +128,7 @@ func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation
 	if err != nil {
 		return err
 	}
-	// init writes the backup itself, and its admin key is new.
+	// Omit two steps from the to-do list: init creates the first backup itself, and has just created a new admin key.
 	left := slices.DeleteFunc(done.LeftToDo, func(step string) bool {
 		return step == todo.FirstBackup(clusterID) || step == todo.CheckAdminKey
 	})

@@ -81,7 +81,7 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 	return cmd
 }
 
-// printChoices repeats the command line with each cluster that an error offers.
+// printChoices prints a command line to retry with for each --cluster-id that the error suggests.
 func printChoices(cmd *cobra.Command, r *cli.Remote, args []string, err error) {
 	line := strings.Join(append([]string{cmd.CommandPath()}, args...), " ")
 	cmd.Flags().Visit(func(f *pflag.Flag) {
@@ -158,7 +158,7 @@ func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequ
 		}
 		next, err := client.Call(ctx, r.Client, management.OpShowRestore.At(body.ID))
 		if err == nil && next.Status == "interrupted" {
-			// The node that worked on it is gone; the called node continues.
+			// The node that ran the restore is gone. Resending the request makes the receiving node resume it.
 			next, err = client.Send(ctx, r.Client, management.OpStartRestore, *body)
 		}
 		switch {

@@ -43,7 +43,8 @@ error says what else to do. Every key that may connect to the warehouse can run 
 			return cli.AsUsage(err)
 		}
 		addresses := r.Addresses()
-		// admin.env names this machine's node, but an engine must survive its loss.
+		// Prefer the proxy's address. admin.env points to this machine's node, but an engine must continue to work if
+		// that node fails.
 		var proxy string
 		var companyCertificate bool
 		if len(addresses) == 1 && !cmd.Flags().Changed("addr") {

@@ -131,7 +131,8 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	return err
 }
 
-// newlyDropped returns the dropped object of a name that an earlier list lacks, or an empty one.
+// newlyDropped returns the dropped object that has the given name and is not in the list before. It returns the zero
+// value if there is none.
 func newlyDropped(ctx context.Context, r *cli.Remote, kind client.Kind, name client.Name, before []management.Dropped) management.Dropped {
 	after, _ := r.Dropped(ctx, kind, name) // the drop was made in any case
 	for _, d := range after {

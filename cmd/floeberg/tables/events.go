@@ -48,8 +48,8 @@ func EventsCommand() *cobra.Command {
 	return cmd
 }
 
-// feedFrom returns the query for the changes since a point in time. If since is empty, it selects only new changes if
-// now is true, and otherwise all changes.
+// feedFrom returns the query for the changes since a point in time. With an empty since, the feed starts at the oldest
+// change, or at the present if now is true.
 func feedFrom(since string, now bool) client.EventQuery {
 	q := client.EventQuery{Size: 1000, After: since}
 	if at, err := timetext.ParsePointInTime(since, time.Now()); err == nil {
@@ -60,8 +60,8 @@ func feedFrom(since string, now bool) client.EventQuery {
 	return q
 }
 
-// readFeed calls fn for each event until it returns false. Without a wait, it ends with the last event. With a wait, it
-// retries after failures of the cluster, once it has a position in the feed.
+// readFeed calls fn for each event until fn returns false. If q.Wait is 0, it returns after the last existing event.
+// Otherwise it follows the feed, and retries after cluster failures once it has a continuation token.
 func readFeed(ctx context.Context, r *cli.Remote, q client.EventQuery, fn func(*client.Event) (bool, error)) error {
 	wait := q.Wait
 	for q.Wait = 0; ; {

@@ -45,7 +45,7 @@ func totalsOf(s *client.Summary) totals {
 	return t
 }
 
-// hiddenText stands for what a mask or filter hides.
+// hiddenText is printed in place of a value that a mask or filter hides.
 const hiddenText = "hidden"
 
 var hiddenTotals = totals{rowsText: hiddenText, sizeText: hiddenText}

@@ -18,11 +18,12 @@ import (
 
 const (
 	maxOffers = 10
-	// maxOfferedChanges bounds the changes that are read, and maxOfferLines those that are printed for one command.
+	// maxOfferedChanges limits how many changes are read from the history. maxOfferLines limits how many are printed
+	// for each suggested command.
 	maxOfferedChanges, maxOfferLines = 10_000, 6
 )
 
-// undoOffer is an offer with the command that goes back to before its changes.
+// undoOffer is a group of changes that can be undone, with the command line that undoes them.
 type undoOffer struct {
 	management.UndoOffer
 	Command string `json:"command"`
@@ -63,7 +64,7 @@ func undoOffers(ctx context.Context, r *cli.Remote, name client.Name) (offers []
 		}
 	}
 	if len(changes) == 0 {
-		// A preview refuses a name that nothing has.
+		// Request a preview to detect an unknown name, for which it fails with "not found".
 		_, err = client.Call(ctx, r.Client, management.OpPreviewUndo.With(url.Values{"path": {cli.PathParam(name)}, "to": {"0s"}}))
 		if client.IsNotFound(err) {
 			err = errors.New("no table, view or namespace that you may see has the name " + name.String() + ", or had it within the history")

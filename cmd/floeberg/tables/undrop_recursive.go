@@ -18,7 +18,8 @@ const statementGap = 2 * time.Second
 
 // recursion has the options of a recursive undrop.
 type recursion struct {
-	// since is the time of the oldest drop to undo. If it is zero, only earlier purges are left out.
+	// since is the time of the oldest drop to undo. If it is zero, all drops are undone, except purges from before the
+	// last statement (see lastStatement).
 	since   time.Time
 	dryRun  bool
 	confirm func(prompt string) error
@@ -36,8 +37,9 @@ func lastStatement(drops []management.Dropped) (began time.Time) {
 	return began
 }
 
-// choose takes the newest dropped object of each name below a namespace, parents first, and splits them into those to
-// undrop and those that stay dropped. A purge before the last statement was intentional, and an undrop would cancel it.
+// choose splits the dropped objects below a namespace into those to undrop and those to leave dropped, parents first.
+// It considers only the last drop of each name. By default, an object that was purged before the last statement is left
+// dropped, because that purge was intentional and an undrop would cancel it.
 func (r recursion) choose(top client.Name, drops []management.Dropped) (back, stay []management.Dropped) {
 	began, seen := lastStatement(drops), map[string]bool{}
 	for _, d := range slices.SortedStableFunc(slices.Values(drops), func(a, b management.Dropped) int {
@@ -56,7 +58,8 @@ func (r recursion) choose(top client.Name, drops []management.Dropped) (back, st
 	return back, stay
 }
 
-// all brings a namespace back, unless it exists, and then the dropped objects below it. It goes on after a refusal.
+// all undrops a namespace if it is missing, and then the dropped objects below it. If the node refuses one of those
+// objects, it continues with the next.
 func (u *undropping) all(ctx context.Context, top management.Undrop, r recursion) error {
 	if top.As == nil {
 		top.As = top.Path
@@ -70,7 +73,7 @@ func (u *undropping) all(ctx context.Context, top management.Undrop, r recursion
 		drops = append(drops, list...)
 	}
 	_, missing := u.Namespace(ctx, top.As)
-	// A table beside the namespace may have its name.
+	// Ignore a sibling table or view that has the same name as the namespace.
 	drops = slices.DeleteFunc(drops, func(d management.Dropped) bool { return len(d.Path) == len(top.Path) && d.Kind != top.Kind })
 	known := slices.ContainsFunc(drops, func(d management.Dropped) bool { return len(d.Path) == len(top.Path) })
 	if missing != nil && !known {

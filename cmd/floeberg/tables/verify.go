@@ -258,8 +258,8 @@ func (r verifier) verifyAll(ctx context.Context, names []client.Name) ([]*Verifi
 	return found, nil
 }
 
-// verifyTogether verifies tables concurrently. The result is nil for each table whose comparison has failed. It may
-// succeed on its own, if the node was short of memory.
+// verifyTogether verifies tables concurrently. The result is nil for each table whose verification returned an error.
+// Retrying such a table alone may succeed, because the node may have been short of memory.
 func (r verifier) verifyTogether(ctx context.Context, names []client.Name) []*Verification {
 	found, _ := parallel.Map(ctx, parallel.AtOnce(len(names)), names, func(ctx context.Context, name client.Name) (*Verification, error) {
 		v, _ := r.verify(ctx, name)

@@ -114,7 +114,7 @@ func getUsage(ctx context.Context, r *cli.Remote, at usageScope, order string, l
 	return all, nil
 }
 
-// refreshUsage measures each warehouse of a scope. Among all warehouses, it passes over those that the caller may not manage.
+// refreshUsage measures each warehouse in a scope. If the scope is all warehouses, it skips those that the caller may not manage.
 func refreshUsage(ctx context.Context, r *cli.Remote, at usageScope) error {
 	if at.warehouse != "" {
 		return measure(ctx, r, at)

@@ -26,7 +26,8 @@ func getForecast(ctx context.Context, r *cli.Remote, warehouse, setting string) 
 	return client.Call(ctx, r.Client, management.OpShowForecast.In(warehouse).With(url.Values{"maintenance": {setting}}))
 }
 
-// previewMaintenance measures a warehouse, and prints the forecast of the first runs with a setting.
+// previewMaintenance measures a warehouse, and prints a forecast of the first maintenance runs under the given
+// maintenance setting.
 func previewMaintenance(ctx context.Context, r *cli.Remote, warehouse, setting string) error {
 	if _, err := getForecast(ctx, r, warehouse, setting); err != nil { // An invalid setting must not cost a measurement.
 		return err
@@ -41,7 +42,8 @@ func previewMaintenance(ctx context.Context, r *cli.Remote, warehouse, setting s
 	return r.Print(f, func(w io.Writer) error { return writeForecast(w, f) })
 }
 
-// announceMaintenance prints one line about the first runs of a warehouse. The setting is changed by then, so it returns no error.
+// announceMaintenance prints a one-line forecast of a warehouse's first maintenance runs. It returns no error, because
+// the setting has already been changed.
 func announceMaintenance(ctx context.Context, r *cli.Remote, wh *management.Warehouse) {
 	if !strings.Contains(wh.Maintenance, "expire") && !strings.Contains(wh.Maintenance, "orphans") && wh.Maintenance != "all" {
 		return

@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// childFlag is the hidden flag with which a parent starts a run, and gives it its memory in MB.
+// childFlag is the hidden flag with which a parent process starts a child for one maintenance run. Its value is the
+// child's memory in MB.
 const childFlag = "run-with-mb"
 
 // WorkerArgs are the arguments that make this binary do one maintenance run for its parent process.

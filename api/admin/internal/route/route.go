@@ -5,5 +5,5 @@ import (
 	"time"
 )
 
-// VerifyTimeout allows for reading whole disks. It is below the time limit for writing a response.
+// VerifyTimeout is long enough to read an entire disk, but shorter than the timeout for writing a response.
 const VerifyTimeout = 4 * time.Minute

@@ -28,7 +28,8 @@ type Client struct {
 	addresses []string
 	catalog   string // empty for the default catalog
 	timeout   time.Duration
-	// comparesNoPointers is remembered, because the metastore needs 20 seconds to find that out.
+	// comparesNoPointers is set once the metastore has proved unable to compare and swap the metadata pointer. The
+	// result is cached, because each failed attempt takes 20 seconds.
 	comparesNoPointers atomic.Bool
 
 	mu     sync.Mutex
@@ -97,7 +98,8 @@ type request struct {
 	args   thrift.Struct
 	// result is the type of the result, or zero if there is none.
 	result thrift.Type
-	// notFound is the field of the response that has a NoSuchObjectException or the like, or zero.
+	// notFound is the Thrift field id of the response's "not found" exception, such as NoSuchObjectException. It is
+	// zero if the method has none.
 	notFound int16
 	// once forbids a second attempt, because the first one may still take effect.
 	once bool
@@ -148,7 +150,7 @@ func (c *Client) callOn(ctx context.Context, conn *connection, r request) (thrif
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.idle = append(c.idle, conn)
-	if c.closed || err != nil && !IsRefusal(err) { // the other connections lead to the same server
+	if c.closed || err != nil && !IsRefusal(err) { // close all idle connections, because they go to the same server
 		c.closeIdle()
 	}
 	return result, err

@@ -20,7 +20,7 @@ import (
 // greetingTimeout limits the time to connect, and that of the first call.
 const greetingTimeout = 10 * time.Second
 
-// useList ends the errors for a metastore that this client can't talk to.
+// useList is the advice that is appended to the errors about an unsupported metastore.
 const useList = "export its tables with an SQL query, and import them with --list"
 
 // connection is a connection to one server. It makes one call at a time.

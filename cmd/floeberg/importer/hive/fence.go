@@ -9,12 +9,12 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// maxWrites limits the attempts to change an entry beside writers that take no locks.
+// maxWrites limits the attempts to change an entry while racing with writers that acquire no locks.
 const maxWrites = 20
 
-// Fence stops all commits to an Iceberg table or view through the metastore, and returns it. Its
-// MetadataLocation is final, and has each acknowledged commit. Clients get movedTo in their errors.
-// An existing fence stays, but loses its seal.
+// Fence blocks all further commits to an Iceberg table or view through the metastore, and returns the fenced entry. Its
+// MetadataLocation is final, and includes every acknowledged commit. The metastore's clients see movedTo in their error messages.
+// An existing fence is left in place, but a fence from release 0.4 is converted to the current form (see isSealed).
 func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Table, error) {
 	return c.change(ctx, database, name, func(e *entry) (*entry, error) {
 		switch t := e.table(); {
@@ -31,11 +31,12 @@ func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Ta
 	})
 }
 
-// probeDirectory ends a location that has no files, so an entry can have it without harm.
+// probeDirectory is appended to a location to test whether the metastore accepts it. That subdirectory contains no
+// files, so it is harmless for an entry to point to it.
 const probeDirectory = "/floeberg-probe"
 
-// SetReturn sets the metadata file and the directory that Unfence gives to a fenced table or view. The fence stays.
-// It first tries a new directory, because the metastore refuses one in a store that it can't open.
+// SetReturn stores in a fenced entry the metadata file and the location that Unfence will restore. The entry remains fenced. If
+// the location has changed, SetReturn first tests it, because the metastore rejects a location in a store that it can't access.
 func (c *Client) SetReturn(ctx context.Context, database, name, file, location string) error {
 	_, err := c.change(ctx, database, name, func(e *entry) (*entry, error) {
 		switch t := e.table(); {
@@ -71,8 +72,8 @@ func (c *Client) Unfence(ctx context.Context, database, name string) (*Table, er
 	})
 }
 
-// change locks a table, and writes the entries that next returns. It ends when next returns nil for
-// the entry that it has read back.
+// change locks a table and updates its entry in a loop: it reads the entry, passes it to next, and writes the result.
+// The loop ends when next returns nil.
 func (c *Client) change(ctx context.Context, database, name string, next func(*entry) (*entry, error)) (*Table, error) {
 	var held *lock
 	defer func() { held.release(ctx) }()
@@ -95,7 +96,7 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 			return nil, err
 		case changed == nil:
 			return e.table(), nil
-		case refused != nil && e.parameters[pointerKey] == pointer: // the cause was no commit
+		case refused != nil && e.parameters[pointerKey] == pointer: // no concurrent commit caused the refusal, so don't retry
 			return nil, refused
 		}
 		if err := held.renew(ctx); errors.Is(err, ErrNotFound) {
@@ -108,15 +109,15 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 		if refused = c.alter(ctx, database, name, pointer, changed); errors.Is(refused, errNoComparison) {
 			refused = nil
 		} else if refused != nil && !IsRefusal(refused) {
-			held = nil // the write may still arrive, and would overwrite a commit after the lock
+			held = nil // don't unlock: the write may still arrive, and would overwrite a later commit
 			return nil, fmt.Errorf("%w. %s.%s may be fenced or not, and stays locked", refused, database, name)
 		}
 	}
 	return nil, refuse("%s.%s has changed in the metastore during each of %d attempts: stop its writers, and repeat the command", database, name, maxWrites)
 }
 
-// alter replaces an entry. Hive 2.3.10 and 4 refuse that if the entry has another pointer, which protects the commits
-// of writers without locks. An interruption waits for the response.
+// alter replaces an entry. Hive 2.3.10 and 4 reject the write if the entry's metadata pointer differs from pointer,
+// which protects the commits of writers that acquire no locks. alter waits for the response even if ctx is cancelled.
 func (c *Client) alter(ctx context.Context, database, name, pointer string, e *entry) error {
 	environment := map[string]string{"DO_NOT_UPDATE_STATS": "true"} // or the metastore lists the table's folder
 	compares := !c.comparesNoPointers.Load()
@@ -135,8 +136,9 @@ func (c *Client) alter(ctx context.Context, database, name, pointer string, e *e
 // errNoComparison asks for another attempt, in which the metastore does not compare the pointer.
 var errNoComparison = errors.New("the metastore can't compare pointers")
 
-// failsAllComparisons recognizes a metastore without direct SQL, or with the schema for Derby or Oracle, whose column
-// can't be compared. Writers without locks can't commit there either, so the lock is enough.
+// failsAllComparisons reports whether err shows that the metastore can't compare and swap the metadata pointer. This
+// happens without direct SQL, and on Derby or Oracle, whose CLOB column can't be compared. Writers without locks can't
+// commit to such a metastore either, so the lock is enough.
 func failsAllComparisons(err error) bool {
 	r, ok := errors.AsType[*Refusal](err)
 	return ok && (strings.Contains(r.whole, "Cannot update parameter with JDO") ||

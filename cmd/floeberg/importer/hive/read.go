@@ -31,7 +31,7 @@ func (c *Client) Databases(ctx context.Context) ([]string, error) {
 		}
 		return names, err
 	}
-	// An unknown catalog would have no databases.
+	// Check that the catalog exists, because an unknown catalog would look like an empty one.
 	_, err := c.call(ctx, request{method: "get_catalog", args: thrift.Struct{1: thrift.Struct{1: thrift.Text(c.catalog)}.Value()}, notFound: 1})
 	switch {
 	case errors.Is(err, errUnknownMethod):

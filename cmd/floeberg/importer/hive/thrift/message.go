@@ -79,7 +79,8 @@ func (s *scanner) advance(n int64) bool {
 	return s.err == nil
 }
 
-// number reads an unsigned number of up to four bytes. So a negative length is too long.
+// number reads a big-endian unsigned integer of up to four bytes. A negative length thus becomes a huge one, and fails
+// the size limit.
 func (s *scanner) number(bytes int) (n int64) {
 	if s.advance(int64(bytes)) {
 		for _, b := range s.buf[s.at-bytes : s.at] {
@@ -120,7 +121,8 @@ func (s *scanner) value(t Type, depth int) Value {
 	return Value{t, s.buf[start:s.at:s.at]}
 }
 
-// elements reads a count, and as many values of each type in turn.
+// elements reads the element count of a container, and then the elements. Each element consists of one value for each
+// of the given types.
 func (s *scanner) elements(depth int, types ...Type) {
 	n := s.number(4)
 	if n > maxBytes {
