@@ -30,8 +30,8 @@ const (
 	exitDone   = 0
 	exitFailed = 1
 	exitUsage  = 2
-	// exitConfig is exitUsage for serve; the name is from sysexits.h. A supervisor must restart a
-	// node after a panic, for which the Go runtime exits with 2, but not if the settings are invalid.
+	// exitConfig replaces exitUsage for "floeberg serve"; the name is from sysexits.h. The Go runtime also exits with 2 after a
+	// panic. A supervisor needs different codes, because it must restart a node after a panic, but not after invalid settings.
 	exitConfig = 78
 )
 
