@@ -62,7 +62,7 @@ func refuseDirectories(t *testing.T, leave func(*lake)) {
 	l.create("n.mine", "")
 	l.hide("n.pay")
 	leave(l)
-	l.do(204, "DELETE", labelsAt("n.pay"), nil) // The name is free again, and the files keep the label.
+	l.do(204, "DELETE", labelsAt("n.pay"), nil) // Unlabel the name. The label still protects the table's files.
 
 	refused := func(path string, body client.Object) {
 		t.Helper()

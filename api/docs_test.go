@@ -20,9 +20,8 @@ import (
 // row is a row of a table whose first cell is code.
 var row = regexp.MustCompile("(?m)^\\| `(/[^`]*)` \\| (.*) \\|$")
 
-// TestDocsListWhatIsServed holds the table of paths in docs/api.md to the routes:
-// each path with its methods, none more, none less. What is refused stands below
-// the table, in words.
+// TestDocsListWhatIsServed checks that the table of paths in docs/api.md lists exactly the served routes and their
+// methods. The page describes refused operations in the text below the table.
 func TestDocsListWhatIsServed(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile("../docs/api.md")
@@ -65,8 +64,7 @@ func TestDocsListWhatIsServed(t *testing.T) {
 	}
 }
 
-// TestDocsListTheStatuses holds the table of statuses in docs/api.md to those that
-// the operations are said to have.
+// TestDocsListTheStatuses checks that the table of statuses in docs/api.md matches the statuses that the operations declare.
 func TestDocsListTheStatuses(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/api.md")
@@ -77,7 +75,7 @@ func TestDocsListTheStatuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := map[string]bool{"405": true} // of no operation: there is none
+	said := map[string]bool{"405": true} // no operation declares 405, which means that none matched
 	for _, line := range strings.Split(string(facts), "\n") {
 		if at := strings.LastIndexByte(line, '|'); at >= 0 && line[0] != '#' {
 			for _, status := range strings.Fields(line[at+1:]) {
@@ -148,7 +146,7 @@ func TestDocsListTheHeaders(t *testing.T) {
 	} {
 		for name := range a.Want(t, h, a.status).Header() {
 			if name == "Content-Type" || name == "Content-Length" {
-				continue // of HTTP itself
+				continue // a standard HTTP header
 			}
 			if !listed[name] {
 				t.Errorf("%s %s is answered with %s, which docs/api.md does not list", a.Method, a.Path, name)
@@ -156,7 +154,7 @@ func TestDocsListTheHeaders(t *testing.T) {
 			delete(told, name)
 		}
 	}
-	// What only clients send.
+	// These headers occur only in requests.
 	for _, name := range []string{"Authorization", "X-Api-Key", "Idempotency-Key", "Floeberg-Consistency", "Floeberg-Expected-Metadata", "Floeberg-Expected-Uuid", "Floeberg-Lift-Restrictions", "Floeberg-Outline", "Floeberg-Rebase-Appends", "Floeberg-View-As", "Accept-Encoding", "X-Iceberg-Access-Delegation", "X-Iceberg-Client-Capabilities", "If-None-Match", "Origin"} {
 		if !listed[name] {
 			t.Errorf("docs/api.md does not list %s", name)

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// Only a name that was in use has labels, so a response that depends on them would reveal it.
-// Each route is called while a table and a view are hidden, and again after they and their labels are gone.
+// A response that depends on a name's labels would reveal that the name has been used. The test calls each route while
+// labels hide a table and a view, and again after the objects and their labels are deleted. The responses must match.
 func TestHiddenByLabelsLooksMissing(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -31,7 +31,7 @@ func TestHiddenByLabelsLooksMissing(t *testing.T) {
 			for _, body := range sent {
 				inPath := strings.Contains(r.Path, "{table}") || strings.Contains(r.Path, "{view}")
 				inBody := strings.Contains(body, `"source":{"namespace":["NS"]`) || strings.Contains(body, `{"namespace":["NS"],"name":"t"},"requirements"`)
-				// The manual lists the creation of a table as a way to learn that its name is taken.
+				// Skip a writer's request to create the table. It reveals that the name is taken, as the manual documents.
 				if (inPath || inBody) && (as == "acme" || !strings.Contains(body, "assert-create")) {
 					asks = append(asks, s.ask(as, r.Method, fill.Replace(r.Path), fill.Replace(body)))
 				}
@@ -56,7 +56,7 @@ func TestHiddenByLabelsLooksMissing(t *testing.T) {
 	}
 	for i, a := range asks {
 		missing := seen(a.Of(s))
-		// The manual names this limit: a handler checks a permitted request before it looks for the table.
+		// The manual documents this exception: a handler validates a permitted request before it looks up the table.
 		faulty := strings.HasPrefix(missing, "400") || strings.HasPrefix(missing, "406")
 		if missing != hidden[i] && (!faulty || !strings.HasPrefix(hidden[i], "404")) {
 			t.Errorf("%s: %s %s %s: hidden:\n%s\nmissing:\n%s", a.As, a.Method, a.Path, a.Body, hidden[i], missing)

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// changesAt reads all pages of a listing of changes, whose address ends with a parameter.
+// changesAt reads all pages of a listing of changes. The URL must already have a query.
 func (l *lake) changesAt(as, address string) (all []management.Change) {
 	l.t.Helper()
 	for token := ""; ; {

@@ -20,7 +20,7 @@ func (l *lake) touch(name string) string {
 	return l.tableIn(l.do(200, "POST", tableAt(name), commitOf(client.SetProperty("a", uuid.NewString())))).MetadataLocation
 }
 
-// loseCommit leaves the metadata file of a commit that the state does not have, and returns it.
+// loseCommit simulates a lost commit: its metadata file exists, but the state does not refer to it. It returns the file.
 func (l *lake) loseCommit(name string) string {
 	l.t.Helper()
 	v, err := l.Log.State()

@@ -142,7 +142,7 @@ func content(t *testing.T, responses map[string]string) map[string]string {
 		}
 		for _, s := range view.Metadata.Schemas {
 			if s.ID == view.Metadata.Schema && view.Metadata.Versions == nil {
-				out[path] += fmt.Sprint(s.Fields) // without their types, which stay wide
+				out[path] += fmt.Sprint(s.Fields) // ignore the types, because an undo does not narrow them
 			}
 		}
 		for _, v := range view.Metadata.Versions {

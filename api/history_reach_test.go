@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// noise returns a text that shares nothing with those of other seeds.
+// noise returns pseudo-random text that has nothing in common with the text for another seed.
 func noise(seed, size int) string {
 	r := rand.New(rand.NewPCG(uint64(seed), 1))
 	text := make([]byte, size)

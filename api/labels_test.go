@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// policiesByLabel hide a table from readers, mask its columns for them, and keep everyone from dropping it.
+	// policiesByLabel hide a table from readers, mask its columns for them, and forbid everyone to drop it.
 	policiesByLabel = `permit (principal in Floeberg::Group::"admin", action, resource);
 		permit (principal in Floeberg::Group::"writer", action in [Floeberg::Action::"Read", Floeberg::Action::"Write"], resource);
 		@column_mask("{\"labels\":{\"secret=yes\":\"replace-with-null\"}}")
@@ -363,7 +363,7 @@ func TestLabelsOfAbsentColumnsAndVacantNames(t *testing.T) {
 	f.wantRead("t", "masked:")
 }
 
-// The next build of the table would be in a directory that the reader has chosen.
+// A reader that could move the namespace would choose the directory in which the labeled table is rebuilt.
 func TestLabelsGuardTheLocationOfTheirNamespace(t *testing.T) {
 	t.Parallel()
 	f := newLabelFixture(t)

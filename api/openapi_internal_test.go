@@ -70,7 +70,7 @@ properties:
 	}
 }
 
-// TestKeywordsOfSchemas finds misspelled keywords, and texts that a comma has cut in YAML.
+// TestKeywordsOfSchemas finds misspelled keywords, and unquoted YAML strings that were truncated at a comma.
 func TestKeywordsOfSchemas(t *testing.T) {
 	t.Parallel()
 	var check func(path string, schema any)

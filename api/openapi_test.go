@@ -30,7 +30,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// operation is what is read of the description of one.
+// operation has the fields of an OpenAPI operation that the tests read.
 type operation struct {
 	Parameters  []parameter
 	Responses   map[string]json.RawMessage
@@ -60,7 +60,7 @@ func described(t *testing.T) (doc document, raw []byte) {
 	return doc, raw
 }
 
-// operations are those of the description, by method and path.
+// operations returns the operations of the OpenAPI document, by method and path.
 func operations(t *testing.T) map[string]operation {
 	t.Helper()
 	doc, _ := described(t)
@@ -101,7 +101,7 @@ func managed(t *testing.T) []serve.Route {
 	return routes
 }
 
-// node is the handler of all that a node serves.
+// node returns a handler with all routes of a node.
 func node(t *testing.T) *gin.Engine {
 	t.Helper()
 	protocol, err := rest.Routes(rest.Options{Catalog: struct{ rest.Catalog }{}})
@@ -118,14 +118,13 @@ func node(t *testing.T) *gin.Engine {
 	return h.(*gin.Engine)
 }
 
-// TestWhatIsServedIsDescribed holds the description to the routes: none more,
-// none less.
+// TestWhatIsServedIsDescribed checks that the OpenAPI document lists exactly the served routes.
 func TestWhatIsServedIsDescribed(t *testing.T) {
 	t.Parallel()
 	var served, told []string
 	braces := regexp.MustCompile(`:([a-z]+)`)
 	for _, r := range node(t).Routes() {
-		// HEAD is GET without its body. The protocol has a description of its own.
+		// Skip HEAD, which mirrors GET, and the Iceberg protocol, which has its own OpenAPI document.
 		if r.Method == http.MethodHead || strings.HasPrefix(r.Path, "/v1/") {
 			continue
 		}
@@ -141,7 +140,7 @@ func TestWhatIsServedIsDescribed(t *testing.T) {
 	}
 }
 
-// TestOperatorsRoutesAreDescribedWhole checks that the description has the parameters, bodies and statuses of each
+// TestOperatorsRoutesAreDescribedWhole checks that the OpenAPI document has the parameters, bodies and statuses of each
 // management route.
 func TestOperatorsRoutesAreDescribedWhole(t *testing.T) {
 	t.Parallel()
@@ -219,8 +218,7 @@ func sorted(in []string) []string {
 	return out
 }
 
-// TestReferencesOfTheDescription lead somewhere, and all that can be referred to
-// is.
+// TestReferencesOfTheDescription checks that each $ref in the OpenAPI document resolves, and that each component is referenced.
 func TestReferencesOfTheDescription(t *testing.T) {
 	t.Parallel()
 	_, raw := described(t)
@@ -250,7 +248,7 @@ func TestReferencesOfTheDescription(t *testing.T) {
 	}
 }
 
-// Everybody gets the description, without a key.
+// The OpenAPI document is served without authentication.
 func TestTheDescriptionIsServed(t *testing.T) {
 	t.Parallel()
 	w := httptest.NewRecorder()

@@ -18,7 +18,8 @@ const lent = tenantPolicies + `
 // No route returns a table to a restricted caller unless the client enforces restrictions. The response then includes them.
 func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 	t.Parallel()
-	// The marker is the value of a property. Its name would not do, because restricted callers may see the list of changes.
+	// The marker is the value of a property. A property's name would be unsuitable, because restricted callers may see
+	// it in the list of changes.
 	const marker = "only-in-the-metadata"
 	const commit = `{"requirements":[],"updates":[{"action":"set-properties","updates":{"p":"` + marker + `"}}]}`
 	shown := 0

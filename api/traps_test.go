@@ -124,7 +124,7 @@ func TestTrapPropertiesThatGivePermissions(t *testing.T) {
 }
 
 // The source of a request is the address that a trusted proxy saw. If it is unknown, no other address replaces it: a
-// permit that depends on the source does not apply, and such a forbid does.
+// permit that depends on the source does not apply, but a forbid that depends on the source applies.
 func TestTrapSourceAddresses(t *testing.T) {
 	t.Parallel()
 	behind := newTenants(t, func(o *serve.Options) {

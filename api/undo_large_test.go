@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// The undo's first transaction changes the table, but the table still differs from its state at the point in time.
+// An undo can't revert a format upgrade, so after the first transaction the table still differs from its target state.
+// That must not block the undo's second transaction.
 func TestWhatAnUndoKeepsDoesNotStopItsNextTransaction(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

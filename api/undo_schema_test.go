@@ -40,7 +40,7 @@ func (l *lake) undo(name, to string) {
 	l.do(200, "POST", ownPath+"/undo", l.undoOf(name, to))
 }
 
-// layout is the part of a table's metadata that must fit together.
+// layout has the parts of a table's metadata that must be consistent with each other.
 type layout struct {
 	SchemaID int `json:"current-schema-id"`
 	Schemas  []struct {
@@ -155,7 +155,7 @@ func TestUndoRemovesWhatDoesNotFitAndCanBeUndone(t *testing.T) {
 	asDate := removeMain + setSchema(structOf(field(1, "date", false)))
 	for name, tc := range map[string]struct {
 		change          string
-		fields, ordered int // of all specs and sort orders that stay
+		fields, ordered int // numbers of fields in the remaining partition specs and sort orders
 		snapshots       int
 	}{
 		"month of a text":  {asDate + "," + fmt.Sprintf(layoutBy, 1, "month"), 0, 0, 1},

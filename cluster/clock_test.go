@@ -115,8 +115,8 @@ func TestWrongClock(t *testing.T) {
 	})
 }
 
-// A single node has only its own clock. After that was ahead, replicated time stays ahead, and the
-// status says so until the clock has caught up.
+// A single node has only its own clock. If that clock runs ahead and is then corrected, replicated time stays ahead. The
+// status warns about this until the clock has caught up.
 func TestClockOfSingleNode(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -88,7 +88,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 	})
 }
 
-// TestIdleDiskHangs has no writes that would show the hang.
+// TestIdleDiskHangs checks that a hanging disk is detected even without writes.
 func TestIdleDiskHangs(t *testing.T) {
 	for role, pick := range map[string]func(*clustertest.Cluster) int{
 		"leader": (*clustertest.Cluster).Leader, "follower": (*clustertest.Cluster).Follower,
@@ -150,7 +150,7 @@ func TestNodeWithHangingFileIsNotElected(t *testing.T) {
 				return "there is none"
 			})
 			c.Heal(leader)
-			time.Sleep(time.Second) // wait until the old leader knows
+			time.Sleep(time.Second) // wait until the old leader learns of the new one
 		}
 		end()
 		c.WaitReady()

@@ -83,7 +83,7 @@ func TestAdvertisedNameResolvesLater(t *testing.T) {
 		names.refused.Store(0)
 	}
 	refusedAgain := func() string {
-		if names.refused.Load() < 5 { // A and AAAA each time
+		if names.refused.Load() < 5 { // each lookup sends an A and an AAAA query
 			return "the name was looked up only at the start"
 		}
 		return ""

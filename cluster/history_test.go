@@ -112,7 +112,7 @@ type response struct {
 	unknown bool
 }
 
-// register is one key with compare-and-set between unique values, and reads.
+// register is the model for the linearizability check: one key with reads and compare-and-set. All written values are unique.
 var register = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		byKey := make(map[string][]porcupine.Operation)

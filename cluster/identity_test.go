@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// dropNote deletes a note from the files of a stopped node. Older binaries write none.
+// dropNote deletes a note from the Raft stable store of a stopped node. This simulates older binaries, which write no notes.
 func dropNote(t *testing.T, c *clustertest.Cluster, i int, name string) {
 	t.Helper()
 	db, err := bbolt.Open(filepath.Join(c.Dir(i), "raft", raftstore.LogFile), 0o600, nil)
@@ -29,8 +29,8 @@ func dropNote(t *testing.T, c *clustertest.Cluster, i int, name string) {
 	}
 }
 
-// Two nodes of a young cluster crash, and the third is recovered. The two know their cluster when they return, although
-// their states were never flushed, and keep the changes that the third node lacks.
+// Two nodes of a new cluster crash before their first flush, and a new cluster is recovered from the third node. After a
+// restart, the two still know their cluster's id, and still have the changes that the third node lacks.
 func TestMajorityReturnsFromACrashAfterARecovery(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -49,8 +49,8 @@ func flipByte(t *testing.T, path, mark string) {
 	}
 }
 
-// inDatabase returns nil if a log's database has an entry with the mark. While a transaction writes the entry, the file
-// has it too, but the node still reads it from its journal.
+// inDatabase returns nil if a log's database has an entry with the mark. Searching the file is not enough: the bytes
+// appear there before the transaction commits, while the node still reads the entry from its journal.
 func inDatabase(t *testing.T, file []byte, mark string) error {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "copy")
@@ -139,7 +139,8 @@ func TestDamagedLogDoesNotStart(t *testing.T) {
 	})
 }
 
-// Raft gets a large entry without its data, but the damage is found before it is applied again.
+// The log store passes a large entry to Raft without its data. Damage to that data must still be detected before the
+// entry is replayed.
 func TestDamagedLargeEntryIsNotApplied(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -195,7 +196,7 @@ func TestDamagedSnapshotIsReplaced(t *testing.T) {
 			}
 			return "none is"
 		})
-		mustPropose(t, c.Node(c.Leader()), put("a", "last")) // without anything new there is nothing to take a snapshot of
+		mustPropose(t, c.Node(c.Leader()), put("a", "last")) // a snapshot needs a new entry
 		c.Await("the node to get another one", func() string {
 			got, _, err := read(t.Context(), c.Node(away), cluster.Stale, "a")
 			if err != nil || got != "last" {
@@ -212,8 +213,7 @@ func TestDamagedSnapshotIsReplaced(t *testing.T) {
 	})
 }
 
-// A node without its state and with a damaged newest snapshot restores the one before and applies
-// the log.
+// A node without its state and with a damaged newest snapshot restores the previous snapshot and applies the log.
 func TestOlderSnapshotIsUsed(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -232,7 +232,7 @@ func TestClock(t *testing.T) {
 			t.Errorf("it went back to %d", got)
 		}
 
-		// A leader continues from there until it knows the clocks of a majority.
+		// A leader continues from the last replicated time until it has compared its clock with those of a majority.
 		if got := c.stamp(); got != 9_001 {
 			t.Errorf("stamp without other clocks: %d, want 9001", got)
 		}
@@ -292,7 +292,7 @@ func TestPauseIsNoWrongClock(t *testing.T) {
 	})
 }
 
-// clocksOf returns the responses of voters whose clocks are wrong by these times.
+// clocksOf returns the responses of voters whose clocks are off by the given offsets.
 func clocksOf(off ...time.Duration) []memberStatus {
 	out := make([]memberStatus, len(off))
 	for i, o := range off {

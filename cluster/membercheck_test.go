@@ -90,7 +90,7 @@ func TestRemovedNodes(t *testing.T) {
 				if got := termOf(t, c); got != term {
 					t.Errorf("there were elections: term %d, it was %d", got, term)
 				}
-				// It knows it again after a restart, and comes back with an empty folder.
+				// After a restart, the node again detects its removal. It can rejoin with an empty directory.
 				c.StopNode(gone)
 				c.StartNode(gone)
 				awaitRemoved(t, c, gone)
@@ -133,7 +133,7 @@ func TestNoRemovalWithoutALeader(t *testing.T) {
 	})
 }
 
-// The cluster adopts the new addresses of restarted nodes, also of all at once.
+// The cluster adopts the new addresses of restarted nodes, even if all addresses change at once.
 func TestChangedAddresses(t *testing.T) {
 	t.Parallel()
 	for _, all := range []bool{false, true} {
@@ -180,7 +180,7 @@ func TestChangedAddresses(t *testing.T) {
 	}
 }
 
-// A voter that restarts with an empty disk loses its vote until it has all entries again.
+// A voter that restarts with an empty disk is demoted to nonvoter until it has caught up.
 func TestVoterWithAnEmptyDisk(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -192,7 +192,7 @@ func TestVoterWithAnEmptyDisk(t *testing.T) {
 		if err := os.RemoveAll(c.Dir(wiped)); err != nil {
 			t.Fatal(err)
 		}
-		// As long as there is no quorum without it, nobody may elect with its help.
+		// The wiped node must not vote, even if the other nodes have no quorum without it.
 		c.KillNode(other)
 		c.StartNode(wiped)
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -291,8 +291,8 @@ func (m *namelessMachine) View() (*state.View, error) {
 	return m.Machine.View()
 }
 
-// A node that has lost its leader does not believe the new leader of another cluster, which has no
-// id yet, that it is no member.
+// A node without a leader reaches the leader of another cluster, which has no id yet. That leader does not list the node
+// as a member. The node must not conclude that it was removed.
 func TestNoRemovalByAnotherCluster(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -324,7 +324,7 @@ func TestNoRemovalByAnotherCluster(t *testing.T) {
 	})
 }
 
-// A removed node gets no more entries, so a request that waits for one ends with the removal.
+// A removed node gets no more entries, so a request that waits for one fails when the node is removed.
 func TestRemovalEndsWaits(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -165,7 +165,8 @@ func TestChangesKeepTheQuorum(t *testing.T) {
 	})
 }
 
-// An isolated leader reaches no voters. The change must not be refused for that reason: the next leader makes it.
+// An isolated leader reaches no voters. A membership change must not be refused for that reason, because the next leader
+// can apply it.
 func TestChangeDuringAnElection(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// A node that was removed while it was down still takes the others for voters. One of them has lost its disk since, and
-// has been admitted again, but has no entry yet. Its vote would make a second history.
+// A node that was removed while it was down still has the old voter configuration. One of those voters has since lost
+// its disk and rejoined, but has no log entry yet. If it voted for the removed node, the log would fork.
 func TestRemovedNodeGetsNoVoteFromAnEmptiedOne(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -23,7 +23,7 @@ func TestRemovedNodeGetsNoVoteFromAnEmptiedOne(t *testing.T) {
 		mustPropose(t, c.Node(leader), put("a", "1"))
 		c.EmptyNode(emptied)
 		c.StartNode(emptied)
-		// The leader demotes it, and sends entries only after its next heartbeat.
+		// The leader demotes the emptied node, and sends entries only after its next heartbeat.
 		for before := c.Node(leader).Status().CommitIndex; c.Node(leader).Status().CommitIndex == before; {
 			time.Sleep(time.Millisecond)
 		}

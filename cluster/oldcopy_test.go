@@ -153,7 +153,8 @@ func TestNodeWithLostChangesStops(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		// elections is how many terms only the lost side has seen; later is how many changes the other side makes.
+		// elections is the number of terms that only the node with the lost changes has seen. later is the number of
+		// changes that the other nodes commit afterwards.
 		elections, later int
 		snapshot, cutOff bool
 	}{
@@ -257,8 +258,8 @@ func TestAdviceForTwoHistories(t *testing.T) {
 	})
 }
 
-// The only voter returns as a copy from before another node joined. The other node must stop, because it was forgotten
-// rather than removed.
+// The only voter restarts from a copy of its directory that predates the join of a second node. The second node must
+// stop, because its membership was lost and not removed.
 func TestForgottenNodeStops(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ elections, later int }{
@@ -322,7 +323,8 @@ func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 	}
 }
 
-// A node of the old cluster still runs during a recovery, and remembers how far an emptied member had come there.
+// A node of the old cluster still runs during a recovery, and remembers the log position that a member had reached
+// before it was emptied. It must not mark that member as an old copy.
 func TestOldClusterDoesNotMarkRecoveredNodesAsOldCopies(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

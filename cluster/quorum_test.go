@@ -9,8 +9,8 @@ func TestQuorumArithmetic(t *testing.T) {
 	ids := func(n int) []string { return []string{"n1", "n2", "n3", "n4", "n5", "n6"}[:n] }
 	for _, tc := range []struct {
 		voters, responding []string
-		loss               string // expected refusal if n1 loses its vote
-		gain               string // expected refusal if the node "new" gets a vote
+		loss               string // expected refusal if n1 stops being a voter
+		gain               string // expected refusal if the node "new" is promoted to voter
 	}{
 		{ids(1), ids(1), "removing n1 would leave no voter: it is the only one", ""},
 		{ids(2), ids(2), "", ""},

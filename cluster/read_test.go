@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// Every node immediately reads what was written through another one, with many writers and readers.
+// A write through one node is immediately visible on every other node, even with many writers and readers.
 func TestLinearizableReads(t *testing.T) {
 	t.Parallel()
 	for name, newest := range map[string]uint32{"": 0, "before an upgrade is complete": command.TermStreamsVersion - 1} {

@@ -145,8 +145,8 @@ func leaveOneUntold(t *testing.T, c *clustertest.Cluster, name string) int {
 	}
 }
 
-// A leader that was cut off has a change that the majority dropped. The majority gave its revision to another change,
-// which clients saw. A recovery from that leader applies the first change, with another revision.
+// An isolated leader has an uncommitted change. The majority has used the same revision for another change, which
+// clients have seen. A recovery from the isolated leader applies the uncommitted change under a new revision.
 func TestRecoverWithUncommittedChanges(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -288,8 +288,8 @@ func awaitReady(c *clustertest.Cluster, i int) {
 	})
 }
 
-// A cluster is recovered from a node that was only cut off, or whose majority comes back. Whatever the
-// order, no side loses what it acknowledged, and both report the other.
+// A cluster is recovered from a node that was only cut off, or whose majority comes back. In any order of events,
+// neither cluster loses an acknowledged write, and each reports that the other exists.
 func TestRecoverWhileTheMajorityLives(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -48,7 +48,7 @@ func TestAskService(t *testing.T) {
 	})
 }
 
-// The errors of a request to the leader say whether it may have arrived.
+// The error of a request to the leader shows whether the leader may have received the request.
 func TestAskLeader(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

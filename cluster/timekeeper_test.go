@@ -90,7 +90,7 @@ func TestTimeFollowsOnlyALeapThatLasts(t *testing.T) {
 	})
 }
 
-// The node that has kept running knows the time, whichever node leads next.
+// Nodes restart with wrong clocks. The node that stayed up provides the correct time, whichever node leads next.
 func TestStartWithWrongClocksBesideARunningNode(t *testing.T) {
 	inLeaping(t, func(_ *testing.T, c *leaping) {
 		c.leap(2, 2*time.Hour)
@@ -133,7 +133,8 @@ func TestTimeGoesBackOnlyOnAnOperatorsWord(t *testing.T) {
 	})
 }
 
-// One node waits long for the others after its start, and then follows. The time that it has counted is part of the gap.
+// After a full stop, one node starts long before the others, and later becomes a follower. Its waiting time is part of
+// the cluster's downtime, and must not be added to replicated time twice.
 func TestNodeThatStartsEarlyIsNotAhead(t *testing.T) {
 	inLeaping(t, func(_ *testing.T, c *leaping) {
 		for i := range c.Len() {
@@ -150,7 +151,7 @@ func TestNodeThatStartsEarlyIsNotAhead(t *testing.T) {
 	})
 }
 
-// A node that was cut off has counted the time during which the others were off.
+// An isolated node's time advances while the other nodes are down. It must not be ahead of replicated time after it reconnects.
 func TestNodeThatMissesAStartIsNotAhead(t *testing.T) {
 	inLeaping(t, func(_ *testing.T, c *leaping) {
 		c.StopNode(0)

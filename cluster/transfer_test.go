@@ -131,8 +131,8 @@ func TestTransferWithALostResponse(t *testing.T) {
 	}
 }
 
-// A voter with an empty directory responds to status requests and takes no entries. A transfer to it must not stop the
-// writes.
+// A voter with an empty directory responds to status requests but accepts no entries. A leadership transfer to it must
+// not block writes.
 func TestTransferToAVoterThatTakesNoEntries(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

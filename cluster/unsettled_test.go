@@ -30,8 +30,8 @@ func keyOn(t *testing.T, n *cluster.Node, name string) (string, error) {
 	return string(value.Data), err
 }
 
-// After a crash, a node serves all the data that it served before, even without a quorum and even if it has lost its
-// state.
+// After a crash, a node serves a state at least as new as the one that it served before, even without a quorum and even
+// if it has lost its state.
 func TestCrashDoesNotGoBack(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -102,8 +102,8 @@ func TestPowerCutDoesNotGoBack(t *testing.T) {
 	})
 }
 
-// A node that was stopped gracefully knows that it has not applied the end of its log. After a crash, a new leader
-// settles entries also by dropping them.
+// After a clean stop, a node knows that it never applied the tail of its log, so it can serve stale reads. After a
+// crash, those entries are in doubt until a new leader commits or discards them.
 func TestEntriesThatWereNeverCommitted(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -70,8 +70,8 @@ func awaitVersion(c *clustertest.Cluster, version uint32) {
 	})
 }
 
-// While one member runs the older binary, even a stopped one, the version does not change and each node can go back.
-// After the last upgrade the version is raised.
+// While one member runs the older binary, even a stopped one, the command version does not change and each node can be
+// downgraded. After the last upgrade the version is raised.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -96,7 +96,7 @@ func TestRollingUpgrade(t *testing.T) {
 		awaitWaits(t, c, "n3 knows command versions up to 1")
 		write("b")
 		c.StopNode(2)
-		// For a stopped node, the version that it last gossiped counts.
+		// For a stopped node, the leader uses the version that the node last gossiped.
 		awaitWaits(t, c, "n3 knows command versions up to 1")
 		awaitVersion(c, older)
 		p[2].Store(newer)
@@ -178,8 +178,8 @@ func TestNewClusterWithManualUpgrade(t *testing.T) {
 	})
 }
 
-// One node with ManualUpgrade holds the version: as a follower, as the leader, while it is down, and after a crash of
-// all nodes. FinishUpgrade needs a response from all members, and can be repeated.
+// One node with ManualUpgrade blocks the raise of the command version: as a follower, as the leader, while it is down,
+// and after a crash of all nodes. FinishUpgrade needs a response from all members, and can be repeated.
 func TestManualUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestManualUpgrade(t *testing.T) {
 	})
 }
 
-// A node with ManualUpgrade and an empty disk joins a cluster of any version that its binary applies.
+// A node with ManualUpgrade and an empty disk joins a cluster at any command version that its binary supports.
 func TestManualUpgradeWithANewDisk(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -256,7 +256,7 @@ func TestManualUpgradeWithANewDisk(t *testing.T) {
 	})
 }
 
-// The version also waits for nonvoters. A node that does not know the version in use is not added.
+// The command version is not raised until nonvoters support it too. A node that does not support the version in use can't join.
 func TestUpgradeWithNonvoters(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// rowsIn counts the stored rows of a keyspace, of the machine's own too.
+// rowsIn counts the stored rows of a keyspace, which may be one of the machine's internal keyspaces.
 func rowsIn(t *testing.T, m *fsm.Machine, space state.Space) int {
 	t.Helper()
 	n := 0
@@ -29,7 +29,7 @@ func rowsIn(t *testing.T, m *fsm.Machine, space state.Space) int {
 	return n
 }
 
-// A value is gone from its expiry time on, for preconditions and for reads, and its key is free again.
+// From its expiry time on, a value is absent for both preconditions and reads, and its key can be reused.
 func TestExpiredValueIsAbsentAtOnce(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -61,8 +61,7 @@ func TestExpiredValueIsAbsentAtOnce(t *testing.T) {
 	}
 }
 
-// Whatever happens to a key that expires, one row of the index belongs to it at
-// most, and none is left behind.
+// After any change, an expiring key has at most one row in the expiry index, and no stale row remains.
 func TestExpiryIndexFollowsItsKey(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -90,7 +89,7 @@ func TestExpiryIndexFollowsItsKey(t *testing.T) {
 	verify(t, m)
 }
 
-// Sweeping is bounded, and catches up.
+// Each sweep deletes a limited number of expired keys. Later sweeps delete the rest.
 func TestSweepIsBounded(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -108,7 +107,7 @@ func TestSweepIsBounded(t *testing.T) {
 			t.Errorf("expired values are seen: %v", got)
 		}
 	}
-	// A restarted machine has to find out anew what is due next.
+	// A restarted machine must look up the next expiry time again.
 	applyTransaction(t, m, 10, 2_000, transaction(2, putUntil("b", "1", 3_000), putUntil("c", "1", 4_000)))
 	if err := restore(m, dump(t, m)); err != nil {
 		t.Fatal(err)

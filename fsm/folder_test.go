@@ -45,7 +45,7 @@ func readFile(t *testing.T, fs vfs.FS, path string) []byte {
 	return data
 }
 
-// usedFolder is a folder in which a machine has been, closed in order.
+// usedFolder returns a file system with the state of a machine that was closed cleanly.
 func usedFolder(t *testing.T) *vfs.MemFS {
 	t.Helper()
 	fs := vfs.NewCrashableMem()
@@ -107,7 +107,7 @@ func TestFolderIsLocked(t *testing.T) {
 	}
 }
 
-// All of it on a real disk, with all the defaults.
+// This test runs the machine on a real disk, with the default options.
 func TestOnDisk(t *testing.T) {
 	t.Parallel()
 	opts := fsm.Options{Dir: t.TempDir() + "/var/state", Halt: func(err error) { t.Error(err) }}
@@ -135,7 +135,7 @@ func TestOnDisk(t *testing.T) {
 	}
 }
 
-// A start clears away what an interrupted restore has left, and nothing else.
+// A start deletes the leftovers of an interrupted restore, and no other files.
 func TestLeftoversAreRemoved(t *testing.T) {
 	t.Parallel()
 	fs := usedFolder(t)
@@ -158,8 +158,7 @@ func TestLeftoversAreRemoved(t *testing.T) {
 	}
 }
 
-// A state that is gone is one at the beginning, and the next start knows that it
-// needs the snapshot.
+// If the state directory is lost, the machine starts at index 0 and reports that it needs a snapshot restore.
 func TestLostStateNeedsRestore(t *testing.T) {
 	t.Parallel()
 	fs := usedFolder(t)
@@ -172,8 +171,7 @@ func TestLostStateNeedsRestore(t *testing.T) {
 	}
 }
 
-// readAll opens and reads a state; it returns the damage that is reported, and
-// complains about damage that is not.
+// readAll opens and reads a state. It returns the error for detected damage, and fails the test on silent corruption.
 func readAll(t *testing.T, fs vfs.FS, want map[string]string) (found error) {
 	t.Helper()
 	var mu sync.Mutex
@@ -192,15 +190,15 @@ func readAll(t *testing.T, fs vfs.FS, want map[string]string) (found error) {
 		defer mu.Unlock()
 		return errors.Join(err, halted)
 	}
-	// A damaged end of the engine's own log takes the state back to an earlier index. That is harmless: the log, or a
-	// restore, goes on from there.
+	// Damage at the end of Pebble's WAL rolls the state back to an earlier index. This is harmless, because replaying
+	// the Raft log or restoring a snapshot catches up.
 	if !m.NeedsRestore(200) && !cmp.Equal(want, contents(t, m)) {
 		t.Errorf("silent damage: %v", contents(t, m))
 	}
 	return nil
 }
 
-// hook calls before ahead of every operation that changes the file system.
+// hook wraps a file system. It calls the function "before" ahead of every operation that changes a file.
 func hook(fs vfs.FS, before func(op errorfs.Op) error) vfs.FS {
 	return errorfs.Wrap(fs, errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if op.Kind.ReadOrWrite() == errorfs.OpIsRead {
@@ -267,8 +265,8 @@ func TestPowerLossWhileRestoring(t *testing.T) {
 	}
 }
 
-// An operation that fails makes the restore fail and leaves the old state; only
-// where it is not known which of both counts does the machine stop.
+// A failed file operation fails the restore and preserves the old state. The machine halts only if it can't know whether
+// the old or the new state is current on disk.
 func TestFailureWhileRestoring(t *testing.T) {
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "cluster-1"))
@@ -283,8 +281,8 @@ func TestFailureWhileRestoring(t *testing.T) {
 		m, err := fsm.Open(options(hook(fs, func(op errorfs.Op) error {
 			mu.Lock()
 			defer mu.Unlock()
-			// Where the engine can't write its own files it ends the process, which is one
-			// of the power losses above.
+			// Don't fail Pebble's own writes, because Pebble would exit the process. TestPowerLossWhileRestoring covers
+			// that case.
 			engines := strings.HasPrefix(op.Path, "data/state-000002") && !strings.Contains(op.Path, "restore-")
 			if !counting || op.Kind == errorfs.OpFileClose || engines {
 				return nil
@@ -331,5 +329,5 @@ func TestFailureWhileRestoring(t *testing.T) {
 	}
 }
 
-// closeQuietly closes a machine whose disk has failed it.
+// closeQuietly closes a machine after a disk failure.
 func closeQuietly(m *fsm.Machine) { _ = m.Close() }

@@ -25,7 +25,7 @@ const (
 	goldenSnapshot = "testdata/snapshot.v1.bin"
 )
 
-// script is a history that uses everything, for the golden files.
+// script applies the fixed entries of the golden files, and returns the results and checksums as text.
 func script(t *testing.T, m *fsm.Machine) string {
 	t.Helper()
 	var out strings.Builder

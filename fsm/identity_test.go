@@ -63,8 +63,8 @@ func TestLateCopy(t *testing.T) {
 	}
 }
 
-// Expired promises that nothing took effect, so it is returned only while an earlier duplicate would still be
-// remembered.
+// The outcome Expired guarantees that the transaction had no effect. So the machine returns it only while it would still
+// have the record of an earlier duplicate.
 func TestExpired(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -93,8 +93,7 @@ func TestExpired(t *testing.T) {
 	}
 }
 
-// Even a rejected transaction advances replicated time; a leader's clock that
-// goes back does not.
+// Even a rejected transaction advances replicated time. Replicated time never decreases, even if the leader's clock does.
 func TestReplicatedTime(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

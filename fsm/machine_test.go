@@ -247,7 +247,7 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// Transactions of one entry, and entries of one batch, see the ones before them.
+// A transaction sees the writes of earlier transactions in the same entry, and of earlier entries in the same batch.
 func TestLaterSeesEarlier(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

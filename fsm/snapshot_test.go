@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// machineWithHistory is a machine with a little of everything, and a cluster's identity.
+// machineWithHistory returns a machine with a cluster id and a few rows of each kind.
 func machineWithHistory(t testing.TB, clusterID string) *fsm.Machine {
 	t.Helper()
 	m := open(t, vfs.NewMem())
@@ -115,7 +115,7 @@ func TestRestoreReplacesEverything(t *testing.T) {
 	if index, term := to.Applied(); index != 6 || term != 1 {
 		t.Errorf("applied %d, term %d", index, term)
 	}
-	// Both go on alike.
+	// The original and the restored machine apply the next entry identically.
 	next := transaction(8, present("c"), put("d", "1"), delRange("a", "b"))
 	if a, b := applyTransaction(t, from, 7, 2_500, next), applyTransaction(t, to, 7, 2_500, next); a != b || a.Outcome != command.Applied {
 		t.Errorf("%+v and %+v", a, b)
@@ -152,7 +152,7 @@ func TestRestoreNeverGoesBack(t *testing.T) {
 	}
 }
 
-// An empty state is a state too.
+// An empty state can be written to a snapshot and restored.
 func TestSnapshotOfNothing(t *testing.T) {
 	t.Parallel()
 	to := machineWithHistory(t, "")
@@ -164,7 +164,7 @@ func TestSnapshotOfNothing(t *testing.T) {
 	}
 }
 
-// withHeaderChecksum gives a stream's header a checksum that fits it again.
+// withHeaderChecksum recomputes the checksum of a stream's header after the test has changed the header.
 func withHeaderChecksum(stream []byte) []byte {
 	length := int(binary.BigEndian.Uint32(stream[10:]))
 	end := 14 + length
@@ -218,7 +218,7 @@ func TestBadSnapshotsAreRefused(t *testing.T) {
 	}
 }
 
-// No flipped bit and no cut goes unnoticed.
+// Every flipped bit and every truncation of a snapshot is detected.
 func TestDamageIsNoticed(t *testing.T) {
 	t.Parallel()
 	good := dump(t, machineWithHistory(t, "cluster-1"))
@@ -245,7 +245,7 @@ func FuzzReadSnapshot(f *testing.F) {
 	f.Add(dump(f, machineWithHistory(f, "cluster-1")))
 	f.Add([]byte("floesnap\x00\x01"))
 	f.Fuzz(func(t *testing.T, stream []byte) {
-		// Whatever it is, it is read or refused, and what is read is in order.
+		// Any input is either rejected, or yields keys in ascending order.
 		var last []byte
 		_, err := fsm.ReadSnapshot(bytes.NewReader(stream), func(key, _ []byte) error {
 			if bytes.Compare(last, key) >= 0 {

@@ -28,8 +28,8 @@ func restoreTransaction(n uint64, parts ...any) *command.Transaction {
 	return tx
 }
 
-// The whole state gives way to the restored one, but for what the log itself
-// needs; writes and events of the same transaction come on top.
+// A restore replaces the whole state, except for the records that the log itself needs. The writes and events of the
+// restore's transaction are applied afterwards.
 func TestRestoreByEntry(t *testing.T) {
 	t.Parallel()
 	theirs := machineWithHistory(t, "their cluster")
@@ -86,7 +86,7 @@ func TestRestoreByEntry(t *testing.T) {
 	verify(t, m)
 }
 
-// What can't be restored is rejected on every node alike and changes nothing.
+// An invalid restore is rejected deterministically on every node, and changes nothing.
 func TestRestoreByEntryRefused(t *testing.T) {
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "c"))
@@ -116,7 +116,7 @@ func TestRestoreByEntryRefused(t *testing.T) {
 	if got := applyTransaction(t, m, 3, 2, restoreTransaction(102, present("missing"))); got.Outcome != command.Rejected || got.Failed != 0 {
 		t.Errorf("a precondition that does not hold: %+v", got)
 	}
-	// Not alone in its entry, which only a faulty proposer could write.
+	// A restore that shares its entry with another command is malformed. Only a faulty proposer could write such an entry.
 	logs := []*raft.Log{{Index: 4, Term: 1, Type: raft.LogCommand, Data: rawEntry(t, at(3, transaction(103, put("x", "1"))), at(3, restoreTransaction(104)))}}
 	results, ok := m.ApplyBatch(logs)[0].([]command.Result)
 	if !ok || results[0].Outcome != command.Applied || results[1].Failed != command.Malformed {
@@ -130,8 +130,8 @@ func TestRestoreByEntryRefused(t *testing.T) {
 	}
 }
 
-// The command version in use is the cluster's own: a restore does not lower it, and
-// can't raise it past a member that does not know the newer one.
+// A restore preserves the cluster's command version. It must not lower the version, nor raise it to one that a member
+// may not support.
 func TestRestoreByEntryKeepsTheCommandVersion(t *testing.T) {
 	t.Parallel()
 	theirs := machineWithHistory(t, "c")
@@ -210,8 +210,7 @@ func TestRestoreByEntryOfNewerFormat(t *testing.T) {
 	}
 }
 
-// A crash at any write to the disk leaves the state before, to which the log is
-// applied again, or the one after.
+// A crash at any disk write leaves either the restored state or the previous state. In the second case, the log is replayed.
 func TestRestoreByEntryCrash(t *testing.T) {
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "c"))
@@ -250,7 +249,7 @@ func TestRestoreByEntryCrash(t *testing.T) {
 	}
 }
 
-// Replay gives the state of every index, as the machine that applied it had it.
+// Replay reproduces the machine's state at every index.
 func TestReplay(t *testing.T) {
 	t.Parallel()
 	original := open(t, vfs.NewMem())

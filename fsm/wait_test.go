@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// Everybody is woken by the entry they wait for, whatever the order they came in.
+// Each waiter wakes when its index is applied, regardless of the order in which the waiters arrived.
 func TestWaitApplied(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -108,7 +108,7 @@ func TestViewsAmongWritesAndRestores(t *testing.T) {
 				if got["a"] != got["b"] {
 					t.Errorf("half a transaction: %v", got)
 				}
-				// Index and time belong to the values: transaction n is entry n at n ms.
+				// The view's index and time must match its values: transaction n is entry n, applied at n ms.
 				if v.Index != v.TimeMs {
 					t.Errorf("index %d, time %d", v.Index, v.TimeMs)
 				}

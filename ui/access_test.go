@@ -52,7 +52,7 @@ func TestAccessShowsLevelsAndOrigins(t *testing.T) {
 	if got := n.linkTo(w, "namespace sales"); got != salesAccess {
 		t.Errorf("a grant from above leads to %s", got)
 	}
-	// A grant on a table gives its holder no level on the namespaces above the table.
+	// A grant on a table gives its holder no access level on the namespaces above the table.
 	wantNoText(t, withoutSuggestions(n.open("admin", salesAccess)), "Zoe", "carl")
 	wantWords(t, n.open("admin", salesAccess+"&list=grants"), "cert:cn:carl | user | read | table sales.eu.neighbour Revoke |")
 

@@ -114,7 +114,7 @@ func (n *node) submit(as, path string, form url.Values) *httptest.ResponseRecord
 	if w.Code == http.StatusSeeOther {
 		return n.open(as, w.Header().Get("Location"))
 	}
-	if w.Body.Len() > 60_000 { // the files have the rest of 100 kB
+	if w.Body.Len() > 60_000 { // static files use the rest of a page's budget of 100 kB
 		n.t.Errorf("%s has %d bytes", path, w.Body.Len())
 	}
 	w.Body = bytes.NewBuffer(columnName.ReplaceAll(w.Body.Bytes(), nil))
@@ -138,7 +138,7 @@ var (
 	inputs = regexp.MustCompile(`<input type="hidden" name="([^"]*)" value="([^"]*)"`)
 )
 
-// filled returns the hidden fields of a page, and further names and values.
+// filled returns form values with a page's hidden fields, plus the given pairs of name and value.
 func filled(w *httptest.ResponseRecorder, more ...string) url.Values {
 	form := url.Values{}
 	for _, input := range inputs.FindAllStringSubmatch(w.Body.String(), -1) {
@@ -150,7 +150,8 @@ func filled(w *httptest.ResponseRecorder, more ...string) url.Values {
 	return form
 }
 
-// crawl opens all pages that a user can reach by links, and returns their addresses. None may fail or have a hidden name.
+// crawl opens all pages that a user can reach by links, and returns their addresses. No page may fail or show the name
+// of a hidden object.
 func (n *node) crawl(as string, hidden ...string) string {
 	n.t.Helper()
 	queue := []string{"/ui/", "/ui/catalog/search?q=e", "/ui/catalog/search?q=s"}

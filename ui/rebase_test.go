@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The page of a table warns if its property rebases the appends of all writers.
+// A table's page shows a warning if a table property enables rebasing for the appends of all writers.
 func TestWarningOfRebases(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]bool{"true": true, "false": false} {

@@ -13,7 +13,7 @@ import (
 
 var rowHeads = regexp.MustCompile(`(?s)<th scope="row"[^>]*>(.*?)</th>`)
 
-// wantRows checks the number of rows in a list, and the first word of the first ones.
+// wantRows checks the number of rows in a list, and the first word of each leading row.
 func wantRows(t *testing.T, w *httptest.ResponseRecorder, count int, first string) {
 	t.Helper()
 	var names []string

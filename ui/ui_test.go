@@ -182,7 +182,7 @@ func TestSignIn(t *testing.T) {
 	for _, elsewhere := range []string{"https://other.test/", `/ui/../\other.test`, "/ui/../other", "/ui/%2e%2e/other"} {
 		wantSeeOther(t, post(key, elsewhere, nil), "/ui/")
 	}
-	// Over plain HTTP, browsers send an Origin only.
+	// Over plain HTTP, browsers send Origin, but no Sec-Fetch-Site header.
 	wantSeeOther(t, post(key, "", map[string]string{"Origin": "http://example.com"}), "/ui/")
 	for name, value := range map[string]string{"Origin": "http://other.test", "Sec-Fetch-Site": "cross-site"} {
 		if w := post(key, "", map[string]string{name: value}); w.Code != http.StatusForbidden {

@@ -20,7 +20,7 @@ func TestClientInAnotherModule(t *testing.T) {
 	root, errRoot := filepath.Abs("../..")
 	mod, errMod := os.ReadFile("../../go.mod")
 	sum, errSum := os.ReadFile("../../go.sum")
-	// With our requirements and checksums, the build needs no network.
+	// Reuse this module's go.mod requirements and go.sum, so that the build needs no network.
 	text := strings.Replace(string(mod), module, "example.com/operator", 1) + fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", module, root)
 	dir := t.TempDir()
 	if err := errors.Join(errRoot, errMod, errSum, os.CopyFS(dir, os.DirFS("../client/testdata/operator")),

@@ -90,8 +90,8 @@ func (o *operationsTest) must(as, request string) *httptest.ResponseRecorder {
 	return w
 }
 
-// withholding returns policies that each take one permission from ann. The permission is written as "ACTION KIND NAME",
-// or as "unrestricted TABLE".
+// withholding returns alternative policies, each of which denies ann the given permission. The permission is written as
+// "ACTION KIND NAME", or as "unrestricted TABLE".
 func withholding(permission string) []string {
 	const ann = `principal in Floeberg::Group::"staff"`
 	words := strings.Fields(permission)

@@ -30,7 +30,7 @@ var (
 	gossipID     = cluster.GossipKeyID([]byte("0123456789abcdef"))
 )
 
-// recordedChanges has requests to each changing route, in an order in which most of them succeed.
+// recordedChanges has requests to each route that changes state, in an order in which most of them succeed.
 var recordedChanges = []struct {
 	route, query, body string
 	status             int
@@ -125,7 +125,8 @@ var recordedChanges = []struct {
 	{"POST /management/v1/tasks/{task}/cancel", "", "", 404, "CancelTask task 7"},
 }
 
-// fillPath leaves out the prefix: such paths must name the default warehouse, too.
+// fillPath fills in the parameters of a route's path. It omits the prefix, because audit records must name the default
+// warehouse even then.
 var fillPath = strings.NewReplacer("/{prefix}", "", "{warehouse}", "default", "{namespace}", "a", "{table}", "t", "{view}", "v",
 	"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7", "{code}", "BCDF-GHJK", "{token}", "3f9a1c07be42")
 
@@ -172,7 +173,8 @@ func changesOf(t *testing.T, log *audit.Log, requestID string) string {
 	return regexp.MustCompile(`key-[0-9a-f]{16}`).ReplaceAllString(strings.Join(slices.Compact(out), ", "), "NEW")
 }
 
-// Each changing route records its verb and its object, whether the change is denied, fails or succeeds.
+// Each route that changes state writes its verb and its object to the audit log, whether the change is denied, fails or
+// succeeds.
 func TestChangesRecordVerbAndObject(t *testing.T) {
 	t.Parallel()
 	h, routes, log := auditedRoutes(t, apitest.NewSite(t))

@@ -24,7 +24,7 @@ func TestFollowConfig(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		from, to                   string
-		anonymous, withCredentials bool // whether such a client follows
+		anonymous, withCredentials bool // whether a client of that kind follows the new URI
 	}{
 		{"https://a.test/iceberg/dev", "https://a.test/iceberg", true, true},
 		{"https://a.test", "https://A.test:443/x", true, true},
@@ -65,7 +65,7 @@ func TestFollowConfig(t *testing.T) {
 	}
 }
 
-// Headers and the client's secret go only to the servers that they are for.
+// The client sends its headers and its secret only to the servers for which they were configured.
 func TestTokenEndpoint(t *testing.T) {
 	t.Parallel()
 	for tokenURL, want := range map[string]string{
@@ -100,7 +100,8 @@ func TestTokenEndpoint(t *testing.T) {
 	}
 }
 
-// Only floeberg knows the value "none", which saves it the work for credentials.
+// The client sends the access delegation "none" only to floeberg, which then vends no credentials. Other catalogs don't
+// know the value.
 func TestDelegationHeader(t *testing.T) {
 	t.Parallel()
 	for node, want := range map[string]string{"n1": "none", "": ""} {

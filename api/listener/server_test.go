@@ -35,7 +35,7 @@ func newServer(t *testing.T, address string, returning bool) *Server {
 	return s
 }
 
-// A returning node refuses connections until it is ready. Then it serves like any other.
+// A restarted node refuses connections until it is ready, and then serves normally.
 func TestReturningNodeRefusesConnections(t *testing.T) {
 	t.Parallel()
 	address := port.Address(t)
@@ -91,7 +91,7 @@ func TestNodeAcceptsConnectionsAtOnce(t *testing.T) {
 	}
 }
 
-// A node that makes no progress accepts connections all the same.
+// A node whose startup makes no progress accepts connections, although it is not ready.
 func TestNodeWithoutProgressAcceptsConnections(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, port.Address(t), true)

@@ -233,7 +233,7 @@ func TestBodiesBeyondTheMemory(t *testing.T) {
 	}
 }
 
-// Only refused changes and failures are in the log at the usual level.
+// At the default log level, only refused changes and failed requests are logged.
 func TestLevelsOfTheRequestLog(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {

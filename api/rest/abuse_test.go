@@ -130,7 +130,7 @@ func TestResponsesThatAreNotTaken(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			large := append([]byte(`{"x":"`), bytes.Repeat([]byte("x"), 64<<20)...) // more than sockets hold
+			large := append([]byte(`{"x":"`), bytes.Repeat([]byte("x"), 64<<20)...) // exceeds the socket buffers
 			large = append(large, `"}`...)
 			ended := make(chan struct{})
 			h := newSite(t).node("n1", adjust, func(o *nodeOptions) {
@@ -236,7 +236,7 @@ func TestTooManyRequestsFromAnAddress(t *testing.T) {
 	}
 }
 
-// Wrong keys slow down their source address, but no client that has a valid key.
+// Invalid keys throttle their source address. Clients with a valid key are not throttled.
 func TestFailedAuthenticationSlowsAnAddress(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

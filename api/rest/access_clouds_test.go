@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Each kind of store has a setting of its own by which Java clients find the path to new credentials.
+// Each kind of store has its own config property that gives Java clients the endpoint for refreshing credentials.
 func TestPathToNewCredentials(t *testing.T) {
 	t.Parallel()
 	for root, setting := range map[string]string{
@@ -42,7 +42,7 @@ func TestStoreThatTurnsOutToMakeNoCredentials(t *testing.T) {
 	ask{method: "GET", path: table + "/credentials"}.wantError(t, h, 406, "UnsupportedOperationException")
 }
 
-// A store may make credentials that end long before the usual time.
+// A store may issue credentials that expire much earlier than usual.
 func TestCredentialsThatEndSoonAreRenewed(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

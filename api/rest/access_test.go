@@ -29,7 +29,7 @@ type fakeStore struct {
 	err      error
 	most     int // the most locations in a grant; 0 means no limit
 	granted  []storage.Grant
-	wait     chan struct{} // Issue waits until it is closed, unless it is nil
+	wait     chan struct{} // if not nil, Issue blocks until this channel is closed
 }
 
 func newFakeStore() *fakeStore {
@@ -121,7 +121,7 @@ func TestVendedCredentials(t *testing.T) {
 	h, log, sink := audited(t, s, f.gives(t))
 	createNamespace(t, h, "a")
 	made := decode[withAccess](t, ask{method: "POST", path: tables, as: "writer", body: createTableBody("t")}.want(t, h, 200))
-	w := ask{method: "GET", path: "/v1/namespaces/a/tables/t", as: "writer"}.want(t, h, 200) // of the default warehouse
+	w := ask{method: "GET", path: "/v1/namespaces/a/tables/t", as: "writer"}.want(t, h, 200) // no prefix: the default warehouse
 	if got := w.Header().Get("Cache-Control"); got != "no-store" {
 		t.Errorf("Cache-Control: %s", got)
 	}
@@ -270,7 +270,7 @@ func TestWithoutCredentials(t *testing.T) {
 			t.Errorf("%s: %s", a.method, got.Error.Message)
 		}
 	}
-	// If the store vends no credentials, its clients keep their own.
+	// If the store vends no credentials, its clients continue to use their own credentials.
 	f.Store.Issuer = nil
 	if got := decode[withAccess](t, ask{method: "GET", path: table, header: vended}.want(t, h, 200)); len(got.Config) != 1 || got.StorageCredentials != nil {
 		t.Errorf("got %+v", got.Access)
@@ -301,8 +301,8 @@ func TestNoCredentialsForRestrictedTables(t *testing.T) {
 	}
 }
 
-// BenchmarkLoadWithCredentials compares loads with credentials from the cache to loads without.
-// They alternate, and the medians count, so that other work on the machine matters little.
+// BenchmarkLoadWithCredentials compares loads with credentials from the cache to loads without. It alternates the two
+// kinds and compares their medians, to reduce the effect of other load on the machine.
 func BenchmarkLoadWithCredentials(b *testing.B) {
 	s, f := newSite(b), newFakeStore()
 	h := s.node("n1", f.gives(b))

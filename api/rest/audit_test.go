@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// shelf takes lines as a sink's writer does.
+// shelf is the writer of an audit sink. It collects lines in memory, and a test can make it fail.
 type shelf struct {
 	mu    sync.Mutex
 	lines bytes.Buffer
@@ -53,13 +53,13 @@ func audited(t testing.TB, s *site, adjust ...func(*nodeOptions)) (http.Handler,
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
-		_ = log.Close(ctx) // a test may have left its sink without room
+		_ = log.Close(ctx) // Close fails if a test has left the sink full
 	})
 	h := s.node("n1", append([]func(*nodeOptions){func(o *nodeOptions) { o.Audit = log }}, adjust...)...)
 	return h, log, sink
 }
 
-// said is what is on record, the oldest first, in short.
+// said returns a one-line summary of each audit record, oldest first.
 func said(t testing.TB, log *audit.Log) []string {
 	t.Helper()
 	out := []string{}
@@ -93,7 +93,7 @@ func TestWhatIsOnRecord(t *testing.T) {
 	createNamespace(t, h, "a")
 	ask{method: "POST", path: tables, as: "writer", body: createTableBody("t")}.want(t, h, 200)
 	ask{method: "GET", path: tables + "/t", as: "reader"}.want(t, h, 200)
-	ask{method: "GET", path: tables + "/t", as: "reader"}.want(t, h, 200) // the first record stands for it
+	ask{method: "GET", path: tables + "/t", as: "reader"}.want(t, h, 200) // a repeated read gets no second record
 	ask{method: "GET", path: tables + "/t", as: "auditor"}.want(t, h, 404)
 	ask{method: "DELETE", path: tables + "/t", as: "reader"}.want(t, h, 403)
 	ask{method: "DELETE", path: tables + "/none", as: "writer"}.want(t, h, 404)
@@ -106,7 +106,7 @@ func TestWhatIsOnRecord(t *testing.T) {
 		"decision id-admin LoadNamespace Namespace a/ allow",
 		"outcome id-admin CreateNamespace Warehouse 200 indexed",
 		"decision id-writer CreateTable Namespace a/ allow",
-		"decision id-writer LoadTable Table a/t allow", // what it makes
+		"decision id-writer LoadTable Table a/t allow", // on the table being created
 		"decision id-writer LoadView View a/t allow",
 		"outcome id-writer CreateTable Namespace a/ 200 indexed",
 		"decision id-reader LoadTable Table a/t allow",
@@ -133,8 +133,7 @@ func TestWhatIsOnRecord(t *testing.T) {
 	}
 }
 
-// While nothing can be put on record changes are refused, and nothing was proposed:
-// a repeat is safe. Reads go on.
+// While the audit log can't be written, changes are refused before they are proposed, so a retry is safe. Reads still succeed.
 func TestNoRecordNoChange(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -162,8 +161,7 @@ func TestNoRecordNoChange(t *testing.T) {
 	}
 }
 
-// Whatever a request brings along, its secrets are not on record, and nothing in it
-// forges a line.
+// No request can get its secrets written to the audit log, or inject a forged line into it.
 func TestNothingSecretAndNothingForgedOnRecord(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -217,7 +215,7 @@ func (panicking) CreateNamespace(context.Context, ledger.Change, string, catalog
 	panic("at the disco")
 }
 
-// What decided is on record where the authorizer tells it.
+// The audit record names the deciding policies, if the authorizer reports them.
 func TestWhatDecidedIsOnRecord(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -237,7 +235,7 @@ func TestWhatDecidedIsOnRecord(t *testing.T) {
 	}
 }
 
-// What a decision looked at is on record, so that it can be made again.
+// The audit record has the inputs of an authorization decision, so that the decision can be replayed.
 func TestDecisionsAreOnRecordWithTheirCircumstances(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -254,7 +252,7 @@ func TestDecisionsAreOnRecordWithTheirCircumstances(t *testing.T) {
 	}
 }
 
-// What a record costs a request that is denied.
+// BenchmarkAuditedDenial measures the cost of the audit record for a denied request.
 func BenchmarkAuditedDenial(b *testing.B) {
 	s := newSite(b)
 	for _, with := range []bool{false, true} {

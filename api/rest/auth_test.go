@@ -232,7 +232,7 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 			s.PutPolicies(scope, text)
 		}
 	}
-	// If the change keeps the permission, the request is authorized again and succeeds.
+	// If the policy change preserves the permission, the request is authorized again and succeeds.
 	for scope, text := range harmless {
 		for _, a := range []ask{load, commit} {
 			meanwhile = once(func() { s.PutPolicies(scope, text) })

@@ -12,7 +12,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// discard is a client that takes everything and keeps nothing.
+// discard is an http.ResponseWriter that discards the body.
 type discard struct {
 	header http.Header
 	status int
@@ -22,12 +22,11 @@ func (d *discard) Header() http.Header         { return d.header }
 func (d *discard) Write(b []byte) (int, error) { return len(b), nil }
 func (d *discard) WriteHeader(status int)      { d.status = status }
 
-// SetWriteDeadline makes it a connection.
+// SetWriteDeadline lets handlers set a deadline, as on a real connection.
 func (d *discard) SetWriteDeadline(time.Time) error { return nil }
 
-// BenchmarkLoadTable is what the protocol adds to a table whose document is in
-// the catalog's cache, as clients ask for it: as it is, compressed, or only
-// whether it is still the one that they have.
+// BenchmarkLoadTable measures the protocol overhead of loading a table whose metadata is cached. It covers uncompressed,
+// compressed and conditional requests.
 func BenchmarkLoadTable(b *testing.B) {
 	h := newSite(b).node("n1")
 	createNamespace(b, h, "a")
@@ -103,7 +102,7 @@ func load(h http.Handler, path, encoding, tag string, header ...string) {
 	h.ServeHTTP(&discard{header: http.Header{}}, r)
 }
 
-// grow gives the table t of namespace a so many snapshots.
+// grow adds the given number of snapshots to the table a.t.
 func grow(t testing.TB, h http.Handler, snapshots int) {
 	t.Helper()
 	now := decode[struct {
@@ -159,7 +158,7 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// longTable is the metadata of a table with as many snapshots and columns.
+// longTable returns table metadata with the given numbers of snapshots and columns.
 func longTable(location string, snapshots, columns int) []byte {
 	const uuid = "9c12d441-03fe-4693-9a96-a0705ddf69c1"
 	var fields, elements, log []string
@@ -183,12 +182,12 @@ func longSnapshot(location string, i int) string {
 		snapshotID(i), snapshotID(i-1), i, 1_700_000_000_000+i, location)
 }
 
-// snapshotID is a number as large and as random as clients make them.
+// snapshotID returns a large, random-looking id, like those that clients generate.
 func snapshotID(i int) int64 { return int64(uint64(i) * 0x9e3779b97f4a7c15 >> 1) }
 
-// BenchmarkListFewOfMany measures the first page of many tables of which the one who
-// asks may see ten: by their names, by how they begin, by what else is in them, and by
-// a condition that only the library understands.
+// BenchmarkListFewOfMany measures the first page of a long listing in which the caller may see only ten tables. The
+// policies select the tables by exact name, by prefix, by another part of the name, or by a condition that only the
+// Cedar library can evaluate.
 func BenchmarkListFewOfMany(b *testing.B) {
 	const way = `permit (principal in Floeberg::Group::"reader", action in Floeberg::Action::"Read", resource == Floeberg::Namespace::"default/a");`
 	const those = `permit (principal in Floeberg::Group::"reader", action in Floeberg::Action::"Read", resource is Floeberg::Table) when `

@@ -45,8 +45,7 @@ func TestConfigWithoutIdempotency(t *testing.T) {
 	}
 }
 
-// Clients are told all operations that are served, except for those that are only refused with an
-// explanation.
+// The config response advertises all served operations, except the stubs that only explain why they refuse.
 func TestEndpointsAreTheRoutes(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")
@@ -95,8 +94,8 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 	ask{method: "BREW", path: "/v1/default/namespaces/a"}.wantError(t, h, 405, "MethodNotAllowedException")
 }
 
-// Scripts that were written for catalogs with one warehouse name none in their paths, and some
-// clients begin paths with two slashes.
+// Scripts written for single-warehouse catalogs omit the warehouse prefix from their paths. Some clients also begin
+// paths with two slashes.
 func TestPathsWithoutPrefixAreThoseOfTheDefaultWarehouse(t *testing.T) {
 	t.Parallel()
 	h := serve.TrimSlashes(newSite(t).node("n1"))

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Credentials outlast a staged or dropped table, so they would reach the namespace's next tables.
+// Credentials stay valid after a table is dropped or its staging is abandoned. If the table had its namespace's
+// location, they would give access to tables that are created there later.
 func TestNoTableGetsTheLocationOfANamespace(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
@@ -39,7 +40,8 @@ func TestNoTableGetsTheLocationOfANamespace(t *testing.T) {
 	}
 }
 
-// The writer could get credentials for a free directory first, and then send the namespace's next tables there.
+// Otherwise the writer could get credentials for an unused directory, and then move the namespace there to read its
+// future tables.
 func TestRestrictedWriterCannotMoveANamespace(t *testing.T) {
 	t.Parallel()
 	s, h, _ := maskedSite(t)

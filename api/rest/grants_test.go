@@ -71,7 +71,7 @@ func TestCredentialsFollowAGrantOnALaggingNode(t *testing.T) {
 	}
 }
 
-// The permission to take the directory of a waiting purge is checked during the attempt, after the other permissions.
+// The permission to reuse a directory whose purge is pending is checked during the attempt, after the other permissions.
 func TestRevokedOwnerTakesNoFolderOnALaggingNode(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -77,7 +77,7 @@ type nodeOptions struct {
 	restOptions
 }
 
-// node is one more node of the site.
+// node adds a node to the site.
 func (s *site) node(id string, adjust ...func(*nodeOptions)) http.Handler {
 	s.t.Helper()
 	plans, err := planner.New(s, 1<<20)

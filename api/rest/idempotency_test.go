@@ -41,7 +41,7 @@ func TestIdempotencyKeyHeader(t *testing.T) {
 			createNamespace(t, h, "a")
 		}
 	}
-	// Reads have no use for it.
+	// Reads ignore the Idempotency-Key.
 	ask{method: "GET", path: "/v1/default/namespaces/a", header: key("junk")}.want(t, h, 200)
 }
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// watched is a client that looks at the memory from time to time.
+// watched is a response writer that samples the memory usage while it receives a body.
 type watched struct {
 	discard
 	bytes, looked int
@@ -27,7 +27,7 @@ func (w *watched) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// alive is how much memory is in use.
+// alive returns the number of live heap bytes.
 func alive() uint64 {
 	runtime.GC()
 	var m runtime.MemStats
@@ -43,7 +43,7 @@ func TestMemoryOfListings(t *testing.T) {
 	createNamespace(t, h, "a")
 	const n = 100_000
 	s.fillNamed(strings.Repeat("t", 200), n)
-	ask{method: "GET", path: tables + "?pageToken="}.want(t, h, 200) // what is needed once
+	ask{method: "GET", path: tables + "?pageToken="}.want(t, h, 200) // warm up, to exclude one-time allocations
 	before := alive()
 	w := &watched{discard: discard{header: http.Header{}}}
 	h.ServeHTTP(w, ask{method: "GET", path: tables}.request())

@@ -114,7 +114,7 @@ func TestListNamespaces(t *testing.T) {
 	ask{method: "GET", path: all + "?parent=nowhere"}.wantError(t, h, 404, "NoSuchNamespaceException")
 }
 
-// A path is decoded once: what a client wrote is what is looked for.
+// A path is percent-decoded exactly once, so the lookup uses the name that the client has encoded.
 func TestNamesInPaths(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")

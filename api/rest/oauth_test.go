@@ -67,7 +67,7 @@ func newDesk(t *testing.T) *desk {
 
 func (d *desk) nowMs() uint64 { return d.Log.NowMs() + uint64(d.ahead.Load()) }
 
-// node is one more node.
+// node adds a node to the site.
 func (d *desk) node(id string) http.Handler {
 	d.t.Helper()
 	view := func(context.Context) (*state.View, error) { return d.Log.State() }
@@ -279,7 +279,7 @@ func TestForgedTokens(t *testing.T) {
 		}
 		for k, v := range out {
 			if n, ok := v.(float64); ok {
-				out[k] = int64(n) // as it was written
+				out[k] = int64(n) // JSON decoding has turned the integer into a float
 			}
 		}
 		return out

@@ -57,7 +57,7 @@ func TestPastMasksFieldsThatHaveAMaskedNameToday(t *testing.T) {
 	}
 }
 
-// meanwhile is a history in which something happens while a request waits.
+// meanwhile wraps a History, and calls happen while a request waits in it.
 type meanwhile struct {
 	rest.History
 	happen func()

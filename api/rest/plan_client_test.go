@@ -36,7 +36,7 @@ func TestNoPlansOfRowLineageForJava(t *testing.T) {
 	ask{method: "POST", path: planPath, body: `{}`}.want(t, h, 200)
 }
 
-// The parts of a plan filter by the same column, also if the names change in between.
+// All requests of a plan filter by the same column, even if columns are renamed between the requests.
 func TestPlanKeepsItsSchema(t *testing.T) {
 	t.Parallel()
 	s, h, location := peopleSite(t)

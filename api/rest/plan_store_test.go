@@ -69,8 +69,8 @@ func slowSite(t *testing.T) (*slowStore, http.Handler) {
 	return store, h
 }
 
-// Concurrent plans share one read of each file, which survives the request that began it. Later ones
-// need no store.
+// Concurrent plans share one read of each file. The read continues even if the request that began it is canceled. Later
+// plans are served from the cache.
 func TestPlansShareReads(t *testing.T) {
 	t.Parallel()
 	store, h := slowSite(t)
@@ -87,7 +87,7 @@ func TestPlansShareReads(t *testing.T) {
 		others.Go(func() { responses[i] = ask{method: "POST", path: planPath, body: `{}`}.of(h) })
 	}
 	leave()
-	<-first // although the store does not respond
+	<-first // the request ends although the store still hangs
 	await.True(t, "a read for the others", func() bool { return store.reads.Load() == 2 })
 	close(store.open)
 	others.Wait()

@@ -145,7 +145,7 @@ func TestPlan(t *testing.T) {
 		`{"type":"eq","term":"region","value":"EU"}`: {"EU-0", "EU-1", "EU-2"},
 		`{"type":"gt","term":"id","value":15}`:       {"EU-1", "EU-2", "US-1"},
 		`{"type":"eq","term":"region","value":"X"}`:  nil,
-		// Too long for a plan id.
+		// This filter is too long to be encoded in a plan id.
 		`{"type":"and","left":{"type":"eq","term":"region","value":"US"},"right":{"type":"not-in","term":"ssn","values":["` + strings.Repeat("x", 3000) + `"]}}`: {"US-0", "US-1"},
 	} {
 		got := decode[planned](t, ask{method: "POST", path: planPath, as: "reader", body: `{"filter":` + filter + `,"stats-fields":["id"],"select":["id"],"min-rows-requested":1}`}.want(t, h, 200))
@@ -161,7 +161,8 @@ func TestPlan(t *testing.T) {
 				t.Errorf("got %+v", task)
 			}
 		}
-		// Another node knows the plan, or returns more files for the client to filter.
+		// Another node rebuilds the plan from its id. If the filter did not fit into the id, that node returns more
+		// files, and the client filters them.
 		again := decode[planned](t, ask{method: "GET", path: planPath + "/" + got.PlanID, as: "reader"}.want(t, s.node("n2"), 200))
 		if len(got.PlanID) > 3000 {
 			t.Errorf("a plan id of %d bytes", len(got.PlanID))
@@ -285,7 +286,7 @@ func TestPlansKeepToThePolicies(t *testing.T) {
 		{"writer", `{"stats-fields":["id","ssn"]}`, all, []int{1, 2}},
 		{"writer", bySSN, nil, nil},
 		{"analyst", `{"stats-fields":["id","ssn"]}`, eu, []int{1, 2}},
-		{"support", bySSN, all, []int{1}}, // the files don't reveal whether the number exists
+		{"support", bySSN, all, []int{1}}, // the plan must not reveal whether the SSN exists
 	} {
 		got := decode[planned](t, ask{method: "POST", path: planPath, as: tc.who, body: tc.body, header: keeps}.want(t, h, 200))
 		if diff := cmp.Diff(tc.want, got.names()); diff != "" {
@@ -314,7 +315,7 @@ func TestPlansKeepToThePolicies(t *testing.T) {
 	}
 	ask{method: "GET", path: table, as: "browser"}.want(t, h, 200)
 
-	// Plans can't hide the values of an identity partition, so these clients must make their own.
+	// Plans can't hide the values of an identity partition, so these clients must plan their scans themselves.
 	s.Log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.root + "/default", Clients: &state.WarehouseClients{ServerPlanning: true}})
 	for who, want := range map[string]string{"writer": "server", "analyst": "server", "support": ""} {
 		if got := decode[withAccess](t, ask{method: "GET", path: table, as: who, header: keeps}.want(t, h, 200)).Config["scan-planning-mode"]; got != want {
@@ -368,7 +369,7 @@ func TestPlanWithALongFilter(t *testing.T) {
 	if e := (ask{method: "POST", path: planPath, body: body}).wantError(t, h, 406, "UnsupportedOperationException"); !strings.Contains(e.Error.Message, "filter is too long") {
 		t.Error(e.Error.Message)
 	}
-	java := http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0"}} // gets no filters for files
+	java := http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0"}} // gets no residual filters
 	w := ask{method: "POST", path: planPath, body: body, header: java}.want(t, h, 200)
 	if got := decode[planned](t, w); len(got.Tasks) == 0 || len(got.PlanTasks) == 0 || w.Body.Len() > 40<<20 {
 		t.Errorf("%d files, %d tasks in %d bytes", len(got.Tasks), len(got.PlanTasks), w.Body.Len())

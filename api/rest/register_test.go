@@ -236,7 +236,7 @@ func TestPermissionsThatOnlyTheBodyTellsOf(t *testing.T) {
 	}
 }
 
-// An absolute path stands for its file:// location, with the same limits.
+// An absolute path is treated as a file:// location, and must pass the same checks.
 func TestPathsAsLocations(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

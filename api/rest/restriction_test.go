@@ -24,7 +24,7 @@ func peopleBody(name string) string {
 }
 
 // restrictedPolicies let admins see everything. Analysts see only people in the EU, and support staff don't see the
-// numbers. Writers are not restricted, unless they are also in one of those groups.
+// social security numbers. Writers are not restricted, unless they are also in one of those groups.
 const restrictedPolicies = `
 	@id("admin") permit (principal in Floeberg::Group::"admin", action, resource);
 	@id("writer") permit (principal in Floeberg::Group::"writer", action in [Floeberg::Action::"Read", Floeberg::Action::"Write"], resource);
@@ -150,14 +150,15 @@ func TestAllResponsesThatShowATable(t *testing.T) {
 		}
 		if a.name == "create" {
 			ask{method: "POST", path: tables + "/u/unregister", as: "writer"}.want(t, h, 200)
-			claimed := state.SpaceRange(state.SpaceClaim) // Without its claims, it is a table of another catalog.
+			claimed := state.SpaceRange(state.SpaceClaim) // Delete the directory claims, so that the table looks like another catalog's.
 			if _, err := s.Log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.DeleteKeys(claimed.Start, claimed.End)}}); err != nil {
 				t.Fatal(err)
 			}
 			location = *decode[loaded](t, w).MetadataLocation
 		}
 	}
-	// A commit succeeds even if the restriction no longer fits afterwards. Its response then permits no row.
+	// A commit succeeds even if the restriction no longer fits the new schema. The response then has a row filter that
+	// matches no row.
 	gone := ask{method: "POST", path: table, as: "etl", header: keeps, body: `{"requirements":[],"updates":[{"action":"add-schema","schema":` +
 		`{"type":"struct","fields":[{"id":1,"name":"id","type":"long","required":true}]}},{"action":"set-current-schema","schema-id":-1}]}`}.want(t, h, 200)
 	if got := restrictionsOf(t, gone); got != `{"required-row-filter":false}` {

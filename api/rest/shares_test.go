@@ -119,7 +119,8 @@ func TestOneClientLeavesSlotsToOthers(t *testing.T) {
 	}
 }
 
-// Administration needs reserved slots: the operator's own key may have used up its share, and other keys the rest.
+// Administration needs reserved slots: the operator's own key may have used up its share, and other keys may occupy all
+// remaining slots.
 func TestSlotsAreKeptForAdministration(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -196,7 +197,7 @@ func TestStaleReadsWaitInSlotsOfTheirPrincipal(t *testing.T) {
 		if w := (ask{method: "POST", path: "/v1/oauth/tokens", as: "-"}).of(c.h); w.Code == http.StatusServiceUnavailable {
 			t.Errorf("the address has no slot left: %s", w.Body)
 		}
-		s.revokeKey("team") // the change that they wait for
+		s.revokeKey("team") // the change that the blocked reads wait for
 		if c.end(); revoked.Load() != 200 {
 			t.Errorf("%d reads saw the change", revoked.Load())
 		}

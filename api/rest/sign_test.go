@@ -136,7 +136,7 @@ func TestSigningNeedsTheRightToTheFiles(t *testing.T) {
 	ask{method: "POST", path: signing, body: signBody("GET", signFiles+"a")}.wantError(t, s.node("n2", func(o *nodeOptions) { signs(o); o.Access = nil }), 406, "UnsupportedOperationException")
 }
 
-// reads notes how current the states are that signatures depend on.
+// reads records the consistency of each catalog read that a signing request makes.
 type reads struct {
 	spy
 	mu    sync.Mutex
@@ -233,14 +233,14 @@ func TestSigningForAStagedTable(t *testing.T) {
 	ask{method: "POST", path: endpoint, as: "reader", body: signBody("PUT", file)}.want(t, h, 403)
 	ask{method: "POST", path: endpoint, as: "reader", body: signBody("GET", file)}.want(t, h, 403)
 	ask{method: "POST", path: endpoint, as: "writer", body: signBody("PUT", signFiles+"a")}.want(t, h, 403)
-	// A name that is free opens nothing of other tables.
+	// Signing for an unused table name gives no access to the locations of other tables.
 	for _, taken := range []string{"s3://lake/wh/a/t", "s3://lake/wh/a/t/data", "s3://lake/wh/a", "s3://lake/wh", "s3://other/x"} {
 		w := ask{method: "POST", path: bare, as: "writer", body: signBody("GET", signFiles+"a", sent(taken))}.of(h)
 		if w.Code != 403 && w.Code != 409 {
 			t.Errorf("%s: %d %s", taken, w.Code, w.Body)
 		}
 	}
-	// Its other folders come back in the same way.
+	// The client sends the staged table's other directories back to the signer, as it does with the location.
 	create.body = strings.Replace(create.body, "{", `{"properties":{"write.data.path":"s3a://lake/wh/new-data"},`, 1)
 	config, properties = settingsIn(t, create.want(t, h, 200).Body.Bytes())
 	const data = "http://store:9000/lake/wh/new-data/a"
@@ -251,7 +251,7 @@ func TestSigningForAStagedTable(t *testing.T) {
 	ask{method: "POST", path: "/" + config["s3.signer.endpoint"], as: "writer", body: signBody("PUT", data)}.want(t, h, 200)
 	ask{method: "POST", path: bare, as: "writer", body: signBody("PUT", data, `,"properties":`+string(all))}.want(t, h, 200)
 	ask{method: "POST", path: endpoint + "&folders=s3://lake/wh/a/t", as: "writer", body: signBody("GET", signFiles+"a")}.want(t, h, 403)
-	// For a table that is there, its own location counts.
+	// For an existing table, the signer uses the stored location and ignores the one in the request.
 	ask{method: "POST", path: signing, as: "writer", body: signBody("PUT", file, sent(place))}.want(t, h, 403)
 }
 

@@ -10,16 +10,14 @@ import (
 	"time"
 )
 
-// probe is what one who asks could try, about what is there and may not be seen and,
-// in the same number of bytes, about what is not there.
+// probe is a pair of requests of equal length: one for a hidden resource, and one for a missing resource.
 type probe struct {
 	name           string
 	hidden, absent ask
 }
 
-// probes are of a table or view in a namespace that is seen, of one in a namespace that
-// is hidden, and of namespaces. Which policies are asked goes by the place that is named,
-// so what is compared is in places of which the policies say the same.
+// probes returns probes for tables and views in a visible and in a hidden namespace, and for namespaces. The resource's
+// path determines which policies are evaluated, so both requests of a probe use paths with equivalent policies.
 func probes() (all []probe) {
 	add := func(name, method, body, hidden, absent string) {
 		at := func(path string) ask {
@@ -114,8 +112,7 @@ func median(of []time.Duration) time.Duration {
 	return sorted[len(sorted)/2]
 }
 
-// medianDifference is where the difference of two medians is with 95 percent, found by
-// drawing samples of the samples.
+// medianDifference returns a 95% confidence interval for the difference of two medians, computed by bootstrap resampling.
 func medianDifference(a, b []time.Duration) (low, high time.Duration) {
 	const draws = 400
 	random := rand.New(rand.NewPCG(1, 2))
@@ -135,7 +132,7 @@ func redrawn(random *rand.Rand, of []time.Duration) []time.Duration {
 	return out
 }
 
-// oftenLonger is how often one of the first is larger than one of the second.
+// oftenLonger returns the probability that a sample from a is larger than a sample from b. A tie counts as half.
 func oftenLonger(a, b []time.Duration) float64 {
 	b = slices.Sorted(slices.Values(b))
 	sum := 0.0
@@ -147,7 +144,7 @@ func oftenLonger(a, b []time.Duration) float64 {
 	return sum / float64(len(a)) / float64(len(b))
 }
 
-// The benchmark compares what differs in nothing but names of one length.
+// The two requests of each probe must differ only in their names, which must have the same length.
 func TestProbesAreAlike(t *testing.T) {
 	t.Parallel()
 	for _, p := range probes() {

@@ -82,7 +82,7 @@ func TestViewAsIsRefused(t *testing.T) {
 	ask{method: "GET", path: a + "/tables/t"}.want(t, h, 200)
 }
 
-// A view gives no access to files, and leaves the caller's own access as it is.
+// Viewing the catalog as another principal vends no credentials, and does not affect the caller's own access.
 func TestViewAsGivesNoCredentials(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -297,7 +297,7 @@ func TestPermissionsOfARename(t *testing.T) {
 	}
 }
 
-// Names mean the same in the path of a view as in that of a table.
+// Names in a view's path are decoded like names in a table's path.
 func TestViewNames(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

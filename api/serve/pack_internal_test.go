@@ -58,7 +58,7 @@ func snapshots(size int) []byte {
 	return out.Bytes()
 }
 
-// A body is one stream, also if the document comes from the cache and the rest differs.
+// A body is a single compressed stream, even if it combines a cached document with parts that differ between responses.
 func TestPackedBodiesAreOneStream(t *testing.T) {
 	t.Parallel()
 	p, err := newPacker(1 << 20)
@@ -92,7 +92,7 @@ func TestPackedBodiesAreOneStream(t *testing.T) {
 	})
 }
 
-// The last piece of a list lacks the comma that it has in the next generation.
+// The last piece of a JSON list gains a trailing comma when the list grows. Its cached compressed form must not be reused then.
 func TestPackedPieceGetsLonger(t *testing.T) {
 	t.Parallel()
 	p, err := newPacker(1 << 20)
@@ -112,7 +112,7 @@ func TestPackedPieceGetsLonger(t *testing.T) {
 	}
 }
 
-// Generations of a document share pieces, and their gzip streams the compressed pieces.
+// Versions of a document share pieces. Each shared piece is compressed once, and reused in the gzip stream of every version.
 func TestPackedPiecesAreCompressedOnce(t *testing.T) {
 	t.Parallel()
 	p, err := newPacker(1 << 20)

@@ -34,7 +34,7 @@ func TestReadsFollowThePolicies(t *testing.T) {
 	same(t, l.filters("ann", "lake/hr/pay"), "false")
 }
 
-// Trino reads the files for its user, so a policy that keeps the user from the files applies.
+// Trino reads the files for its user, so a policy that denies the user access to the files must also deny the query.
 func TestReadingNeedsAccessToFiles(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
@@ -114,7 +114,8 @@ func TestNamesMatchWithoutCaseAmongMany(t *testing.T) {
 	}
 }
 
-// Trino drops empty levels and spaces, so these names would reach a namespace that no policy was asked about.
+// Trino drops empty levels and spaces from a schema name, so these names would resolve to a namespace for which no
+// policy was evaluated.
 func TestOtherSpellingsOfASchemaAreDenied(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
@@ -126,7 +127,8 @@ func TestOtherSpellingsOfASchemaAreDenied(t *testing.T) {
 	}
 }
 
-// Trino has loaded the table before it asks. If the name is free, the table has been renamed, and may be a forbidden one.
+// Trino loads a table before it asks for authorization. If the name no longer exists by then, the table has been
+// renamed, and the user may be forbidden to read it.
 func TestMissingTableIsDenied(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

@@ -53,7 +53,7 @@ func TestCertificatesNameWhoAsks(t *testing.T) {
 	for name, tc := range map[string]struct {
 		part authn.CertificateName
 		show authn.Credentials
-		id   string // "" is refused
+		id   string // "" if the certificate must be refused
 		word string
 	}{
 		"common name":       {authn.NameCommon, authn.Credentials{Certificate: cert(nil)}, "cert:cn:spark", ""},

@@ -167,7 +167,7 @@ func TestPoliciesThatCantBeRead(t *testing.T) {
 	}
 }
 
-// A firm denial is never based on a state that may be stale.
+// A denial is confirmed against the current state, unless the request allows a stale read.
 func TestADenialIsOfTheCurrentState(t *testing.T) {
 	t.Parallel()
 	local, current := &fakeState{}, &fakeState{}

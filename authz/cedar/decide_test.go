@@ -167,7 +167,7 @@ func TestAPolicyThatFailsGivesNoRight(t *testing.T) {
 	}
 }
 
-// A filter also evaluates conditions in order: an error counts only if no earlier condition is false.
+// A listing filter evaluates conditions in order too: it ignores an error in a condition if an earlier condition is false.
 func TestAFilterLooksAtConditionsInTheirOrder(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {

@@ -233,7 +233,7 @@ func TestHoldersOfGrants(t *testing.T) {
 		t.Errorf("a built-in group gets a warning: %s", response)
 	}
 
-	// The grant belongs to the principal, so the next key has it too.
+	// The grant belongs to the principal, so it still applies after a key rotation.
 	m.Grant(200, "", "read key:bob hr")
 	next := apitest.Decode[management.NewKey](t,
 		admintest.JSONRequest(t, "", "POST", admintest.KeysPath+"/id-bob/rotate", client.Object{"overlap_seconds": 0}).Want(t, m.Node, 200))

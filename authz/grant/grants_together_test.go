@@ -64,7 +64,7 @@ func TestGrantKeepsFoldersInsideItsNamespace(t *testing.T) {
 	}
 	m.Want(200, "ann", "POST", admintest.NamespaceAt("hr")+"/properties", client.Object{"updates": client.Object{"location": root + "/hr", "comment": "x"}})
 
-	// The table hr.t now lies where the writer has put it.
+	// The table hr.t is now in a location that the writer has chosen.
 	m.Want(204, "ann", "DELETE", admintest.TableAt("hr.t"), nil)
 	m.Want(204, "ann", "POST", admintest.WarehousesPath+"/default/undrop", client.Object{"kind": "table", "path": []string{"hr", "t"}})
 }
@@ -106,7 +106,8 @@ func TestOwnerUndropsItsOwnName(t *testing.T) {
 	m.Want(204, "ann", "POST", admintest.WarehousesPath+"/default/undrop", client.Object{"kind": "namespace", "path": []string{"hr"}})
 }
 
-// A policy from before grants existed must not begin to give access to rows.
+// A policy that was written before grants existed must not let its principals create grants, which would give them
+// access to rows.
 func TestManagersDontGrant(t *testing.T) {
 	t.Parallel()
 	m := newFixture(t)

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Keys that were made before ids led to them can be managed once they do.
+// Older binaries wrote no index entry from a key's id to its record. Such a key can be managed once the entry has been added.
 func TestKeysWithoutANameGetOne(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)

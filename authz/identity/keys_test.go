@@ -64,7 +64,7 @@ func TestLifeOfAKey(t *testing.T) {
 	if authn.Reason(err) != "revoked" {
 		t.Errorf("the reason is %q", authn.Reason(err))
 	}
-	// Ended keys are kept for a while, and then forgotten.
+	// Revoked and expired keys stay listed for a while, and are then deleted.
 	if got := v.findKey(next.ID); got.Status != identity.Revoked {
 		t.Errorf("%+v", got)
 	}
@@ -218,7 +218,7 @@ func TestTwoCantTakeAwayTheLastTwo(t *testing.T) {
 	}
 }
 
-// A retry is refused with the id of the key, because the secret is not stored.
+// A retried creation is refused, because the secret is not stored and can't be returned again. The error has the key's id.
 func TestRepeats(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)

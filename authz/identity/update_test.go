@@ -82,7 +82,7 @@ func TestUpdateChangesAllKeysOfThePrincipal(t *testing.T) {
 func TestUpdateKeepsAnAdmin(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
-	next := v.rotate("id-admin", time.Hour) // the other key of the overlap loses the group, too
+	next := v.rotate("id-admin", time.Hour) // during a rotation's overlap, both keys lose the group
 	for _, text := range []string{"id-admin", next.ID} {
 		checkRefusal(t, v.update(admin, text, only("reader")), ledger.KindKeyRefused, "the last key of group admin")
 	}
@@ -130,7 +130,7 @@ func TestManagerTakesOverNoKey(t *testing.T) {
 	}
 }
 
-// wantOnlyAdmins wants that a manager of keys can't change a key, and an admin can.
+// wantOnlyAdmins checks that a key manager can't change a key, but an admin can.
 func (v *harness) wantOnlyAdmins(name string) {
 	v.t.Helper()
 	_, errRotate := v.Rotate(v.t.Context(), change(), manager, name, identity.Rotation{})

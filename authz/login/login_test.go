@@ -249,7 +249,7 @@ func TestLoginTokensAreRevoked(t *testing.T) {
 		l, ended := s.Ledger(), 0
 		_, err := l.Transact(t.Context(), ledger.Change{}, func(_ context.Context, p *ledger.Plan) (err error) {
 			ended, err = login.EndTokens(l, p, id)
-			first = s.token("ann") // after the plan's view
+			first = s.token("ann") // issued after the transaction has read the state
 			return err
 		})
 		if err != nil || ended == 0 {

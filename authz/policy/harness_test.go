@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// Texts for the cluster.
+// These are policy texts for the cluster's scope.
 const (
 	adminsMay = `@id("admin")
 permit (principal in Floeberg::Group::"admin", action, resource);

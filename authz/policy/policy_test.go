@@ -95,7 +95,7 @@ func TestPutAndRollBack(t *testing.T) {
 	checkRefusal(t, err, ledger.KindNoSuchPolicyVersion, "7")
 }
 
-// The sets of the cluster and of warehouses have nothing to do with each other.
+// The policy sets of the cluster and of each warehouse are independent.
 func TestScopes(t *testing.T) {
 	t.Parallel()
 	o := newHarness(t)

@@ -19,7 +19,8 @@ var entityType = regexp.MustCompile(`([ \[])((?:User|Group|Tenant|Action|Warehou
 // qualified adds the prefix of the schema to the types of a text.
 func qualified(text string) string { return entityType.ReplaceAllString(text, "${1}Floeberg::$2") }
 
-// teamsHarness has the table eu.sales.orders, and keys in the groups analysts and mixed. The latter is also a reader.
+// teamsHarness has the table eu.sales.orders, and keys in the groups analysts and mixed. The key in mixed is also in the
+// group reader.
 func teamsHarness(t *testing.T) *harness {
 	t.Helper()
 	o := newHarness(t)
@@ -117,7 +118,7 @@ func TestWarningOfForbidsThatLeaveTables(t *testing.T) {
 	}
 }
 
-// manyTeams returns pairs of policies. The last team lacks the one that lets it connect.
+// manyTeams returns two policies for each team. The last team lacks the policy that lets it connect.
 func manyTeams(head string, teams int) string {
 	var text strings.Builder
 	for i := range teams {
@@ -140,7 +141,7 @@ func TestWarningAmongManyPolicies(t *testing.T) {
 	teamsHarness(t).wantWarning("default", manyTeams(teamInHead, 200), `"team-199"`)
 }
 
-// BenchmarkValidate validates 10,000 policies. The index does not separate those that name their group in a condition.
+// BenchmarkValidate validates 10,000 policies. Policies that name their group only in a condition can't be indexed by group.
 func BenchmarkValidate(b *testing.B) {
 	p, err := policy.New(apitest.NewSite(b).Ledger(), policy.Options{Issuers: []string{"https://id.example"}})
 	if err != nil {

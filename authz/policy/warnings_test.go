@@ -179,7 +179,7 @@ func (l *countedLog) Scan(r state.KeyRange, visit func([]byte, state.Value) bool
 	return l.Reader.Scan(r, func(key []byte, v state.Value) bool { l.keys++; return visit(key, v) })
 }
 
-// The work depends neither on the number of tables nor on that of wrong ids.
+// The cost of computing warnings grows neither with the number of tables nor with the number of unknown ids.
 func TestWarningsAreBounded(t *testing.T) {
 	t.Parallel()
 	site := apitest.NewSite(t)

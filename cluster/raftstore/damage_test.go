@@ -117,7 +117,7 @@ func TestFlippedByteOfTheLog(t *testing.T) {
 	for at := 0; at < len(whole); at += len(whole)/100 + 1 {
 		places = append(places, at)
 	}
-	for at := entry - 90; at < entry+310; at += 3 { // all of one entry, and around
+	for at := entry - 90; at < entry+310; at += 3 { // one whole entry and the bytes around it
 		places = append(places, at)
 	}
 	noticed := 0
@@ -126,7 +126,7 @@ func TestFlippedByteOfTheLog(t *testing.T) {
 		err := readBack(t, copyWith(t, whole, func(b []byte) []byte { b[at] ^= 0x41; return b }), what, entries)
 		switch {
 		case err == nil, errors.Is(err, raft.ErrLogNotFound), errors.Is(err, errNoKey):
-			// Not in use; or the log is shorter than the state, see TestShortLog.
+			// The byte was unused, or the flip has made the log shorter than the state. TestShortLog covers the second case.
 			continue
 		case !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), LogFile):
 			t.Errorf("%s: %v", what, err)
@@ -239,7 +239,7 @@ func TestMissingEntry(t *testing.T) {
 	if err := log.read(50, &entry); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "log entry 50 is missing") {
 		t.Errorf("entry 50: %v", err)
 	}
-	// From here on nothing is believed.
+	// After damage was detected, all reads and writes fail.
 	if err := log.read(20, &entry); !errors.Is(err, ErrDamaged) {
 		t.Errorf("entry 20: %v", err)
 	}
@@ -314,7 +314,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 	}
 }
 
-// An entry's own extensions don't change.
+// Adding the checksum preserves an entry's existing Extensions.
 func TestSealKeepsExtensions(t *testing.T) {
 	t.Parallel()
 	entry := entryOf(7)
@@ -345,8 +345,8 @@ func TestSealKeepsExtensions(t *testing.T) {
 	}
 }
 
-// If Raft can't read an entry that it has to apply, it would panic. Its goroutine ends instead, and
-// the node gets the reason. An entry that it wants to send causes an error.
+// Raft would panic if it could not read an entry that it must apply. The store ends Raft's goroutine instead, and
+// reports the damage to the node. If Raft reads the entry for replication, it gets an ordinary error.
 func TestDamageEndsRaftWithoutAPanic(t *testing.T) {
 	t.Parallel()
 	dir := wholeLog(t, 60)

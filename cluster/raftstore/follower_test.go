@@ -75,8 +75,8 @@ func (f *follower) expectAfterRestart(terms ...uint64) {
 	}
 }
 
-// A snapshot says nothing about the follower's own entries before it. If they stayed in its log, it would later send
-// them to new nodes, and archive them, although they may never have been committed.
+// Installing a snapshot does not validate the follower's earlier log entries. If they stayed in its log, it would later
+// send them to new nodes, and archive them, although they may never have been committed.
 func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
 	t.Parallel()
 	f := newFollower(t, newTestStore(t))
@@ -100,7 +100,8 @@ func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
 	f.expectAfterRestart(log[index:]...)
 }
 
-// A leader replaces entries that are not committed. If it tries that with a committed one, the follower keeps its log.
+// A leader may overwrite a follower's uncommitted entries. If it tries to overwrite a committed entry, the follower's
+// log stays unchanged.
 func TestFollowerKeepsCommittedEntries(t *testing.T) {
 	t.Parallel()
 	s := newTestStore(t)

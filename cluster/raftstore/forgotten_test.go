@@ -35,7 +35,8 @@ func copyOf(t *testing.T, dir string) string {
 
 // history has copies of one node's folder at several times. The node has term 3 and has voted in it.
 type history struct {
-	// earlier is from a crash in an earlier run, and stopped from its clean stop. Both have 10 entries.
+	// earlier is a copy taken during an earlier run, as after a crash. stopped is a copy taken after that run's clean
+	// stop. Both have 10 entries.
 	earlier, stopped string
 	// running has 15 entries and crashed has 20. Those after 10 are only in the journal.
 	running, crashed string
@@ -62,7 +63,7 @@ func newHistory(t *testing.T) (h history) {
 	return h
 }
 
-// loss changes a folder.
+// loss simulates a loss of data in a directory.
 type loss func(dir string) error
 
 func removed(name string) loss {
@@ -93,7 +94,7 @@ func withKey(key, value []byte) loss {
 	}
 }
 
-// zeroedFrom zeroes the journal from a batch on.
+// zeroedFrom zeroes the journal from the given batch to the end.
 func zeroedFrom(batch int) loss {
 	return func(dir string) error {
 		path := filepath.Join(dir, journalFile)
@@ -106,8 +107,8 @@ func zeroedFrom(batch int) loss {
 	}
 }
 
-// A node refuses a folder that has forgotten something, however often it is started, and keeps the journal. Most losses
-// are also found without the marks. A recovery gets all entries that are left.
+// A node refuses a directory that has lost data, at every start, and does not delete the journal. Most losses are
+// detected even without the marks in acknowledgedFile. A recovery can read all remaining entries.
 func TestForgottenData(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)
@@ -116,7 +117,7 @@ func TestForgottenData(t *testing.T) {
 		// file is the file that the error names.
 		file       string
 		needsMarks bool
-		// left is the last entry for a recovery with a state of 10 entries.
+		// left is the index of the last entry that a recovery can read, given a state that has applied 10 entries.
 		left uint64
 	}{
 		"log missing":                 {removed(LogFile), LogFile, false, 20},
@@ -189,7 +190,8 @@ func TestOlderLogAfterACleanStop(t *testing.T) {
 	}
 }
 
-// A power cut loses the newest marks. A journal that ends before entries that have moved from it is still found.
+// A power cut loses the newest marks in acknowledgedFile. An outdated journal is still detected if it lacks entries that
+// were already moved from the journal to the database.
 func TestOlderJournalAfterAPowerCut(t *testing.T) {
 	t.Parallel()
 	s, err := openIn(wholeLog(t, 9))
@@ -218,7 +220,8 @@ func TestEmptyLogBesideASnapshot(t *testing.T) {
 func TestNoFalseAlarm(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)
-	// opened changes a folder through a store. With oldMarks it is an earlier release, which does not know the marks.
+	// opened returns a loss that opens a store and calls change. With oldMarks it simulates an earlier release, which
+	// does not update the marks.
 	opened := func(oldMarks bool, change func(*Store) error) loss {
 		return func(dir string) error {
 			s, err := openIn(dir)

@@ -133,7 +133,8 @@ func (s *stage) quiet(t *testing.T, what string) {
 	}
 }
 
-// Raft reads the entries of a request without their data. They are sent with it, in parts.
+// The log store passes large entries to Raft without their data. The transport loads the data, and splits the request
+// into parts.
 func TestLargeRequestIsSentInParts(t *testing.T) {
 	t.Parallel()
 	log := openStore(t, t.TempDir()).Log()

@@ -14,7 +14,8 @@ import (
 
 var manDir = flag.String("man", "", "write the man pages into this folder")
 
-// TestManPages writes a man page for each command; "make man" keeps them. The binary does not contain the generator.
+// TestManPages writes a man page for each command; "make man" uses it to generate the installed pages. The binary does
+// not contain the generator.
 func TestManPages(t *testing.T) {
 	t.Parallel()
 	dir := *manDir
@@ -35,7 +36,7 @@ func TestManPages(t *testing.T) {
 		"floeberg.1":                {`.TH "FLOEBERG" "1"`, "floeberg-serve(1)"},
 		"floeberg-serve.1":          {`\fB--http-listen\fP="127.0.0.1:8181"`},
 		"floeberg-cluster-status.1": {`\fB--addr\fP`},
-		// An example keeps its lines.
+		// The line breaks of an example are preserved.
 		"floeberg-completion.1": {".EX\necho 'source <(floeberg completion bash)' >> ~/.bashrc\n"},
 	} {
 		text, err := os.ReadFile(filepath.Join(dir, page))

@@ -61,7 +61,7 @@ func TestAuditOfACluster(t *testing.T) {
 		}
 	}
 
-	// A removed node takes its records with it.
+	// The audit records of a removed node are no longer available.
 	removed := read[management.AuditHeads](t, nodes[0], "/management/v1/audit/heads").Heads[2].Node
 	nodes[0].must(t, 200, "POST", "/management/v1/cluster/members/"+removed+"/remove", "")
 	nodes[2].stop(t)

@@ -35,7 +35,7 @@ func withSecretKey(t *testing.T, more flags) flags {
 	return set
 }
 
-// changeConfig sends a change once the cluster can take it, and returns the response.
+// changeConfig sends a change once the cluster can accept it, and returns the response.
 func (n *node) changeConfig(t *testing.T, want int, path, body string) (response string) {
 	t.Helper()
 	var code int

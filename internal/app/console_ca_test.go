@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The console offers the cluster's CA only if it helps clients, and never a key from the same file.
+// The console offers the cluster's CA only if that CA has signed the HTTPS certificate that clients see. It never serves
+// a private key from the CA's file.
 func TestConsoleOffersCA(t *testing.T) {
 	t.Parallel()
 	ours, company, dir := newTestCA(t), newTestCA(t), t.TempDir()

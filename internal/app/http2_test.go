@@ -117,7 +117,7 @@ func TestSlowHTTP2Bodies(t *testing.T) {
 	})
 }
 
-// A stop completes the requests, and clients reconnect to other nodes without an error.
+// A graceful stop completes the requests in flight, and clients reconnect to other nodes without an error.
 func TestStopWithHTTP2(t *testing.T) {
 	onBoth(t, func(t *testing.T, n *node) {
 		body, send := io.Pipe()

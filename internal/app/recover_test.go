@@ -78,7 +78,8 @@ func etagOf(t *testing.T, n *node, path string) string {
 	return res.Header.Get("ETag")
 }
 
-// Three histories continue one state: the lost one, and two recoveries from copies of a data directory. No ETag is in two of them.
+// Three histories branch from one state: that of the lost cluster, and two recoveries from copies of its data directory.
+// No two of them may share an ETag.
 func TestRecoveryUsesNoRevisionAgain(t *testing.T) {
 	t.Parallel()
 	const table = "/v1/default/namespaces/polar/tables/t"
@@ -118,7 +119,7 @@ func TestInterruptedRecovery(t *testing.T) {
 	n.must(t, 200, "POST", "/v1/default/namespaces", `{"namespace":["polar"]}`)
 	n.stop(t)
 	kept := recovered(t, recovery.Options{DataDir: dir})
-	// The state after the first rename …
+	// Simulate an interruption after the recovery's first rename.
 	if err := os.Rename(filepath.Join(dir, "raft"), filepath.Join(dir, "recovered-raft")); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +133,7 @@ func TestInterruptedRecovery(t *testing.T) {
 	if !errors.Is(err, datadir.ErrNoDataFolder) || !strings.Contains(err.Error(), kept) {
 		t.Errorf("another recovery: %v", err)
 	}
-	// … and after the third, without a state.
+	// Simulate an interruption after the third rename, when the state directory is missing.
 	if err := errors.Join(os.Rename(filepath.Join(dir, "recovered-raft"), filepath.Join(dir, "raft")), os.RemoveAll(filepath.Join(dir, "state"))); err != nil {
 		t.Fatal(err)
 	}

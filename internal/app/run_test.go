@@ -128,8 +128,7 @@ func TestSIGHUPReloadsTheLogLevel(t *testing.T) {
 	}
 }
 
-// A signal during the start waits for the end of the start, because a half started node can't be
-// stopped.
+// If a signal arrives during startup, the node finishes starting before it stops, because a half-started node can't be stopped.
 func TestStopWhileStarting(t *testing.T) {
 	t.Parallel()
 	reason := errors.New("the disk is gone")

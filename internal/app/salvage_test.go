@@ -32,7 +32,8 @@ func TestRecoveryWithoutTheLog(t *testing.T) {
 	again.must(t, 200, "POST", "/v1/default/namespaces", `{"namespace":["later"]}`)
 }
 
-// The old state alone is not salvaged while an interrupted recovery has the old log, and does not run with the new log.
+// An interrupted recovery can separate the old state from the old log. A salvage must then refuse the state, and a node
+// must not start with the old state and the new log.
 func TestOldStateAfterAnInterruptedRecovery(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

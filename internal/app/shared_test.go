@@ -42,7 +42,7 @@ func TestSettingsThatDiffer(t *testing.T) {
 	awaitAll(false)
 
 	restart(2, flags{
-		"verify-metadata": "true", // the same
+		"verify-metadata": "true", // equal to the other nodes' value
 		"warehouse-name":  "south", "read-restrictions": "on", "s3-endpoint": "http://user:planted-password@127.0.0.1:2",
 	})
 	awaitAll(true)

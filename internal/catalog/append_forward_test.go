@@ -104,7 +104,7 @@ func TestLeaderOfAppendsLacksItsStore(t *testing.T) {
 	}
 }
 
-// Without a log, the outcome is unknown only if the append may have reached the leader.
+// If the log is unavailable, an append's outcome is unknown only if the append may have reached the leader.
 func TestAppendWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	for failure, want := range map[error]ledger.Kind{cluster.ErrUnavailable: ledger.KindUnavailable, cluster.ErrUnknown: ledger.KindCommitUnknown} {
@@ -118,7 +118,7 @@ func TestAppendWithoutQuorum(t *testing.T) {
 	}
 }
 
-// If the proposal of a batch has no known outcome, the node finds it out for each append.
+// If the outcome of a batch's proposal is unknown, the node determines for each append whether it was committed.
 func TestOutcomeOfBatchIsLost(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -137,7 +137,8 @@ func TestOutcomeOfBatchIsLost(t *testing.T) {
 	a.check(c, 1, 2)
 }
 
-// An append that reaches the leader after its deadline is not made, because its node no longer withdraws it.
+// An append that reaches the leader after its deadline is not committed, because the forwarding node has stopped trying
+// to withdraw it.
 func TestAppendAfterItsDeadline(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -156,7 +157,8 @@ func TestAppendAfterItsDeadline(t *testing.T) {
 	a.check(c)
 }
 
-// During an upgrade, a node rebases its appends itself, because the leader may be old. As leader, it takes those of old nodes.
+// During an upgrade, a node rebases its appends itself, because the leader may run an older binary. As the leader, it
+// accepts the appends that older nodes forward.
 func TestAppendsDuringUpgrade(t *testing.T) {
 	t.Parallel()
 	s := newSiteAt(t, command.AppendReceiptsVersion-1)

@@ -56,7 +56,7 @@ type appender struct {
 	file    string // the data file that it adds; by default a new one
 }
 
-// appendable makes a table whose late appends are rebased.
+// appendable creates a table that allows the rebase of appends with an outdated parent.
 func (s *site) appendable(c *Catalog, version int, name string) *appender {
 	s.t.Helper()
 	_, err := c.CreateTable(s.t.Context(), ledger.Change{}, "", CreateTable{
@@ -69,7 +69,7 @@ func (s *site) appendable(c *Catalog, version int, name string) *appender {
 	return &appender{site: s, id: ident("ns", name), version: version}
 }
 
-// onto returns the commit that appends a snapshot of ten rows to the table as seen.
+// onto returns the commit that appends a snapshot of ten rows to the table version that the client has loaded.
 func (a *appender) onto(seen tableDocument, snapshot int64) CommitTable {
 	a.t.Helper()
 	parent, list, parentID := int64(-1), manifest.NewList(a.version, -1), "null"
@@ -141,7 +141,7 @@ func commitBody(t testing.TB, id Identifier, body string) CommitTable {
 	return req
 }
 
-// append appends a snapshot to the table as seen.
+// append appends a snapshot to the table version that the client has loaded.
 func (a *appender) append(c *Catalog, seen tableDocument, snapshot int64) {
 	a.t.Helper()
 	if _, err := c.CommitTable(a.t.Context(), ledger.Change{}, "", a.onto(seen, snapshot)); err != nil {
@@ -195,7 +195,7 @@ func (a *appender) check(c *Catalog, want ...int64) {
 	}
 }
 
-// Appends that were prepared at once all succeed on several nodes, and leave no other files.
+// Appends that were prepared from the same parent all succeed through several nodes, and leave no unreferenced files.
 func TestLateAppendsAreRebased(t *testing.T) {
 	t.Parallel()
 	for version := 2; version <= 3; version++ {
@@ -310,7 +310,7 @@ func TestOtherLateCommitsAreRefused(t *testing.T) {
 	}
 }
 
-// An append that is repeated after a lost response is not made twice, although it was rebased.
+// If a client retries an append after a lost response, the append is not committed twice, even though it was rebased.
 func TestRebasedAppendIsRepeated(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -392,7 +392,7 @@ func asking(req CommitTable) CommitTable {
 	return req
 }
 
-// rewritten returns a commit with another text in its body.
+// rewritten returns a copy of a commit with one string replaced in its body.
 func rewritten(t testing.TB, req CommitTable, old, with string) CommitTable {
 	t.Helper()
 	if !strings.Contains(string(req.Body), old) {
@@ -401,7 +401,7 @@ func rewritten(t testing.TB, req CommitTable, old, with string) CommitTable {
 	return commitBody(t, req.Identifier, strings.Replace(string(req.Body), old, with, 1))
 }
 
-// A writer that asks for a rebase is rebased over the appends of other writers, which still get their conflicts.
+// If a writer asks for a rebase, its append is rebased over those of other writers. Writers that don't ask still get conflicts.
 func TestWriterAsksForRebase(t *testing.T) {
 	t.Parallel()
 	for version := 2; version <= 3; version++ {
@@ -419,7 +419,8 @@ func TestWriterAsksForRebase(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.append(c, a.seen(c), 5)
-		// The leader knows a part of the history since the first parent, and too little of that since the second.
+		// The leader has cached a part of the history since the first append's parent. The second append's parent is
+		// older than the cached part.
 		for id, seen := range []tableDocument{one, empty} {
 			if _, err := c.CommitTransaction(t.Context(), ledger.Change{}, "", []CommitTable{asking(a.onto(seen, int64(6+id)))}); err != nil {
 				t.Fatal(err)

@@ -178,7 +178,7 @@ func TestPathsStayOutOfLocationsAndNamespaces(t *testing.T) {
 		}
 		wantKind(t, f.create("c", "c", path), ledger.KindAlreadyExists)
 	}
-	// A namespace that comes later takes nothing from a table.
+	// A table retains its directory if a namespace is later created at the same location.
 	f.must(f.set("a", "write.data.path", "later"))
 	mustNamespace(t, f.c, "later")
 	f.wantOwn("a", "a", "later")
@@ -213,7 +213,7 @@ func TestSharedFolder(t *testing.T) {
 	f.wantOwn("b", "b")
 	f.wantWarnings([]string{`"ns.b"`, `"ns.salaries"`, f.root + `/data"`})
 
-	// Each table keeps working for a principal who may write only that one.
+	// Each table keeps working for a principal who may write only that table.
 	f.mayWrite = nil
 	f.must(f.set("b", "write.data.path", "data"), f.move("b", "b2"), f.set("b", "write.data.path", "own"))
 	f.wantOwn("salaries", "a")
@@ -232,7 +232,7 @@ func TestStagedTableHasItsFolders(t *testing.T) {
 		f.must(err)
 		f.wantOwnOf(staged, want...)
 	}
-	// A client that signs its requests may name any folders.
+	// With remote signing, the client supplies the staged table's directories, and could name those of another table.
 	staged, err := f.c.StagedTable(t.Context(), ledger.Read{}, "", f.request("s", "s", "").Identifier, []string{f.root + "/s", f.root + "/a/data", f.root + "/data/x", f.root + "/ns", "file:///etc"}, nil)
 	f.must(err)
 	f.wantOwnOf(staged, "s")
@@ -305,7 +305,7 @@ func TestRegisterFindsEarlierFolders(t *testing.T) {
 	f.must(f.register("a", first, true))
 	f.wantOwn("a", "one", "data1", "two", "meta", "data2")
 
-	// Another table has come on top of its files meanwhile.
+	// While the table is unregistered, another table is created in a directory that has its files.
 	f.unregister("a")
 	f.mayWrite = nil
 	f.must(f.create("b", "one", ""))
@@ -341,7 +341,7 @@ func TestRegisterFindsTheLocationOfManifestLists(t *testing.T) {
 	f.must(f.register("a", f.unregister("a"), false))
 	f.wantOwn("a", "two", "one/metadata", "one/data")
 
-	// A folder for metadata says nothing of the one above it, however it is spelled.
+	// A custom metadata directory does not give the table the parent directory, even if it is named "metadata/".
 	f.must(f.create("b", "b", ""), f.set("b", "write.metadata.path", "beside/metadata/"), f.addSnapshot("b", "beside/metadata"))
 	f.must(f.register("b", f.unregister("b"), false))
 	f.wantOwn("b", "b", "beside/metadata")
@@ -352,7 +352,7 @@ func (f *foldersTest) addSnapshot(name, folder string) error {
 		"timestamp-ms":%d,"manifest-list":"%s/%s/snap.avro","summary":{"operation":"append"}}}]`, f.log.NowMs(), f.root, folder)))
 }
 
-// Another catalog has gone on with the table.
+// Another catalog has made further commits to the table.
 func TestOverwriteFindsTheFoldersInBetween(t *testing.T) {
 	f := newFoldersTest(t)
 	f.must(f.create("a", "a", ""), f.commit(setProperty(t, ident("ns", "a"), "write.metadata.previous-versions-max", "1")))
@@ -392,7 +392,7 @@ func TestOldMetadataIsDeletedInOwnFoldersOnly(t *testing.T) {
 	}
 }
 
-// Older versions kept only the current location of a table.
+// Older releases stored only the current location of a table.
 func TestUpgradeFolders(t *testing.T) {
 	f := newFoldersTestAt(t, command.FoldersVersion-1)
 	f.must(f.create("moved", "one", "data1"), f.move("moved", "two"), f.set("moved", "write.data.path", "data2"),
@@ -433,7 +433,7 @@ func TestUpgradeFolders(t *testing.T) {
 	wantKind(t, f.create("c", "one", ""), ledger.KindAlreadyExists)
 	mustTable(t, f.c, "later", "t")
 
-	// A node that is behind must not add a table that the upgrade has missed.
+	// A lagging node must not create a table in the old format after the upgrade has converted all tables.
 	f.log.missesUpgrade.Store(true)
 	if err := f.create("late", "late", "shared"); err == nil {
 		t.Error("a table was created in the old form after the upgrade")

@@ -32,16 +32,17 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// sharedLog is one log in front of one real state machine. Several catalogs on
-// it are several nodes; hooks stand for what weather does to a proposal.
+// sharedLog is a log backed by one real state machine. Each catalog that uses it acts as a node. Its hooks inject faults
+// into proposals.
 type sharedLog struct {
 	ledgertest.Log
 	t testing.TB
 
 	mu sync.Mutex
-	// before is called, if set, ahead of each proposal; its error is the proposal's.
+	// before, if set, runs before each proposal. If it returns an error, the proposal fails with that error.
 	before func(*command.Transaction) error
-	// after is called, if set, behind each applied proposal; its error hides the result.
+	// after, if set, runs after each applied proposal. If it returns an error, the caller gets that error instead of the
+	// result.
 	after func(*command.Transaction, command.Result) error
 	// aheadMs is how far replicated time is ahead of this machine's.
 	aheadMs atomic.Uint64
@@ -97,7 +98,7 @@ func (l *sharedLog) View(_ context.Context, c cluster.Consistency, _ time.Durati
 	return v, err
 }
 
-// ahead has hook called ahead of the next proposal, and of no other.
+// ahead runs hook once, just before the next proposal.
 func (l *sharedLog) ahead(hook func(*command.Transaction)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -123,7 +124,7 @@ func (l *sharedLog) fallBehind() {
 	l.past = func() (*state.View, error) { return fsmtest.Borrow(old), nil }
 }
 
-// key makes an API key's record anew and returns the guard that rests on it.
+// key rewrites an API key's record, and returns a guard on the record's new revision.
 func (l *sharedLog) key(hash string) ledger.Guard {
 	l.t.Helper()
 	key := state.APIKeyKey([]byte(hash))
@@ -134,12 +135,12 @@ func (l *sharedLog) key(hash string) ledger.Guard {
 	return ledger.Guard{Key: key, Revision: res.Revision}
 }
 
-// site is a warehouse on a local folder and nodes over it.
+// site is a test cluster with a warehouse in a local directory.
 type site struct {
 	t    testing.TB
 	log  *sharedLog
 	root string // canonical location
-	dir  string // the same as a path
+	dir  string // root as a file system path
 	st   storage.Store
 }
 
@@ -279,7 +280,7 @@ func setProperty(t testing.TB, id Identifier, key, value string) CommitTable {
 	return commit(t, id, `[]`, fmt.Sprintf(`[{"action":"set-properties","updates":{%q:%q}}]`, key, value))
 }
 
-// appendSnapshot is an append as clients send it: onto parent, 0 for none.
+// appendSnapshot returns an append as clients send it. A parent of 0 means that the snapshot has no parent.
 func (s *site) appendSnapshot(id Identifier, snapshot, parent, sequence int64) CommitTable {
 	s.t.Helper()
 	expected, parentField := "null", ""

@@ -128,7 +128,7 @@ func TestNameOfAView(t *testing.T) {
 	wantKind(t, err, ledger.KindNotEmpty)
 }
 
-// Sequence numbers are the table's: two branches draw from one sequence.
+// All branches of a table share one series of sequence numbers.
 func TestAppendsToTwoBranches(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -196,8 +196,8 @@ func TestAppendsAndPropertiesRace(t *testing.T) {
 	}
 }
 
-// A proposal that comes too late is certain never to apply: its file goes, and
-// the change is tried again while its client still waits.
+// A proposal that has missed its deadline can never be applied. The node deletes its metadata file, and retries the
+// change while the client is still waiting.
 func TestProposalPastItsDeadline(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

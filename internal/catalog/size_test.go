@@ -62,7 +62,7 @@ func wideSchema(more int) string {
 }
 
 // TestAppendToAWideTable upgrades a cluster that has a table with many old schemas of many columns and a large property.
-// With the next change, the table moves to a small head. Appends then write little.
+// The next change moves these out of the table's head record, so that later appends write few bytes.
 func TestAppendToAWideTable(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -489,7 +489,7 @@ func TestNewFilesStayOutOfOtherTables(t *testing.T) {
 	wantKind(t, err, ledger.KindAlreadyExists)
 }
 
-// Clients plan their own scans while some nodes of the cluster can't do it.
+// Clients plan their own scans until all nodes support server-side planning.
 func TestServerPlanningDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	s := newSiteAt(t, command.ScanPlanningVersion-1)

@@ -27,7 +27,7 @@ func TestRegisterView(t *testing.T) {
 	}
 	req := RegisterView{Identifier: ident("ns", "again"), MetadataLocation: old.MetadataLocation}
 	_, err = c.RegisterView(t.Context(), ledger.Change{}, "", req)
-	wantKind(t, err, ledger.KindAlreadyExists) // the view that is there lives in the place
+	wantKind(t, err, ledger.KindAlreadyExists) // the existing view occupies the location
 	if _, err := c.DropView(t.Context(), ledger.Change{}, "", ident("ns", "v")); err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,8 @@ func TestRegisterViewRefuses(t *testing.T) {
 		}
 	}
 
-	// Other catalogs let a view keep its metadata beside its location. It can be replaced here too.
+	// Other catalogs may store a view's metadata outside its location. Such a view can still be replaced after it is
+	// registered.
 	beside := changed(`"properties":{`, `"properties":{"write.metadata.path":"`+s.root+`/beside"`)
 	if _, err := c.RegisterView(t.Context(), ledger.Change{}, "", RegisterView{Identifier: ident("ns", "v"), MetadataLocation: beside}); err != nil {
 		t.Fatal(err)
@@ -132,7 +133,7 @@ func TestRegisterViewRefuses(t *testing.T) {
 	}
 }
 
-// A registration that another one overtakes leaves the file alone: it is not its own.
+// A registration that loses a race must not delete the metadata file, because the catalog did not write that file.
 func TestRegisterViewThatIsOvertaken(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

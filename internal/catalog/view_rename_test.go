@@ -53,7 +53,7 @@ func TestRenameView(t *testing.T) {
 	}
 	_, err = a.LoadView(t.Context(), ledger.Read{}, "", from)
 	wantKind(t, err, ledger.KindNoSuchView)
-	// Its place is still its own, and it can go on from there.
+	// The renamed view still owns its location, and can be replaced under its new name.
 	taken := newView("select 1", "ns", "v")
 	taken.Location = readView(t, made).Location
 	_, err = a.CreateView(t.Context(), ledger.Change{}, "", taken)
@@ -86,7 +86,7 @@ func TestViewRenameIsToldWithBothNames(t *testing.T) {
 	}
 }
 
-// A replacement that a rename overtakes finds no view and leaves no file.
+// If the view is renamed during a replace request, the request fails with "not found" and leaves no file.
 func TestViewRenamedWhileBeingReplaced(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -104,7 +104,7 @@ func TestViewRenamedWhileBeingReplaced(t *testing.T) {
 	if files := s.files(); len(files) != 1 {
 		t.Errorf("files: %v", files)
 	}
-	// And a rename takes along what a replacement made in between.
+	// If the view is replaced during a rename, the renamed view has the new version.
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := b.ReplaceView(t.Context(), ledger.Change{}, "", newQuery(t, ident("ns", "w"), viewVersion("select 3"))); err != nil {
 			t.Error(err)

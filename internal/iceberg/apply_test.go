@@ -229,7 +229,7 @@ func TestTimeNeverGoesBack(t *testing.T) {
 	if next.LastUpdatedMs() != table.LastUpdatedMs() {
 		t.Errorf("last updated %d, want %d", next.LastUpdatedMs(), table.LastUpdatedMs())
 	}
-	// A rollback is logged at the time of the version.
+	// The snapshot log dates a rollback with the timestamp of the new metadata version.
 	next, _ = commit(t, behind, next, list(setMain(1)))
 	log := next.SnapshotLog()
 	if last := log[len(log)-1]; last.SnapshotID != 1 || last.TimestampMs != next.LastUpdatedMs() {
@@ -286,7 +286,7 @@ func TestRemoveSnapshotsTakesEverythingAlong(t *testing.T) {
 	table, _ = commit(t, testEnv(testNow+9), table, list(
 		statistics("statistics", "statistics", 1), statistics("statistics", "statistics", 2), statistics("partition-statistics", "partition-statistics", 1),
 		`{"action":"set-snapshot-ref","ref-name":"old","type":"tag","snapshot-id":1}`))
-	// A second file for a snapshot takes the place of the first.
+	// A second statistics file for a snapshot replaces the first.
 	table, changes := commit(t, testEnv(testNow+9), table, list(strings.Replace(statistics("statistics", "statistics", 1), "s3://b/t/s1", "s3://b/t/new", 1)))
 	if len(changes.Delete) != 0 || !strings.Contains(string(table.Document()), `"statistics":[{"snapshot-id":1,"statistics-path":"s3://b/t/new"`) {
 		t.Errorf("statistics not replaced in place: %s", table.Document())
@@ -317,8 +317,7 @@ func TestRemoveSnapshotsTakesEverythingAlong(t *testing.T) {
 	if d := cmp.Diff(want, locations); d != "" {
 		t.Errorf("locations (-want +got):\n%s", d)
 	}
-	// Ordinals are not used again, so a part that a slow node still has can never
-	// be taken for a new one.
+	// Ordinals are never reused, so a lagging node can't mistake an old part for a new one.
 	highest := uint64(0)
 	for _, p := range table.Parts() {
 		if p.List == iceberg.Snapshots {
@@ -502,8 +501,8 @@ func TestLastAddedIsForgottenWhenRemoved(t *testing.T) {
 
 func TestDroppedColumnOfVoidField(t *testing.T) {
 	t.Parallel()
-	// Version 1 cannot remove a partition field: it becomes void, and then its
-	// column may go.
+	// Format version 1 can't remove a partition field. Its transform becomes void instead, and its source column can
+	// then be dropped.
 	table, _ := commit(t, testEnv(testNow), newTable(t, "1", nil), list(
 		`{"action":"add-spec","spec":{"fields":[{"source-id":2,"field-id":1000,"name":"p","transform":"void"}]}}`, `{"action":"set-default-spec","spec-id":-1}`,
 		`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"id","required":true,"type":"long"}]}}`, `{"action":"set-current-schema","schema-id":-1}`))
@@ -565,7 +564,7 @@ func TestSameContent(t *testing.T) {
 	}
 }
 
-// Engines that expire snapshots name each one in an update of its own, and its statistics too.
+// Engines that expire snapshots send a separate update for each snapshot, and another for its statistics.
 func TestSnapshotsRemovedOneByOne(t *testing.T) {
 	t.Parallel()
 	base := withSnapshots(t, newTable(t, "2", nil), 20)

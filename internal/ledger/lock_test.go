@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 )
 
-// busyTable is an entity whose changes write a file, and are refused unless their client has read the last one.
+// busyTable is a contended entity. Each change writes a file, and is refused unless its client has read the latest revision.
 type busyTable struct {
 	t     *testing.T
 	nodes []*ledger.Ledger // the first one leads
@@ -74,8 +74,9 @@ func (b *busyTable) commit(node int, read uint64) (revision uint64, won bool) {
 	return res.Revision, err == nil
 }
 
-// write runs twelve writers for twenty seconds, and returns the commits of each in rising order. A writer needs some
-// time to prepare a commit. Before that, a loser reads the table, which takes longer on each further node.
+// write runs twelve writers for twenty seconds, and returns their commit counts in ascending order. Preparing a commit
+// takes the given time. After a conflict, a writer first reloads the table, which takes longer on nodes with a higher
+// index.
 func (b *busyTable) write(prepare time.Duration) (commits []int, sum int) {
 	commits, end := make([]int, 12), time.Now().Add(20*time.Second)
 	var writers sync.WaitGroup
@@ -103,7 +104,7 @@ func (b *busyTable) write(prepare time.Duration) (commits []int, sum int) {
 	return commits, sum
 }
 
-// Losers write no files, and each writer gets commits through, even if it is slower than others.
+// Attempts that lose a conflict write no files, and no writer starves, even if it is slower than the others.
 func TestBusyEntity(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -152,7 +153,8 @@ func TestBrokenLocks(t *testing.T) {
 	}
 }
 
-// A change that needs longer than the first lease gets through beside quick ones, although only one of its entities is busy.
+// A transaction that takes longer than the initial lock lease still commits among fast changes, even if only one of its
+// entities is contended.
 func TestSlowTransactionBesideQuickChanges(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -64,7 +64,7 @@ func entries(t testing.TB, list *List[string]) (all []string, next string) {
 	return all, next
 }
 
-// filter is what of a listing is seen.
+// filter selects the entries of a listing that the caller may see.
 type filter struct {
 	may    func(name string) bool
 	ranges []state.NameRange
@@ -73,7 +73,7 @@ type filter struct {
 func (f filter) Allows(name string) bool   { return f.may(name) }
 func (f filter) Ranges() []state.NameRange { return f.ranges }
 
-// only are the ranges of some names.
+// only returns one range for each of the given names.
 func only(names ...string) (out []state.NameRange) {
 	for _, name := range names {
 		out = append(out, state.OneName(name))
@@ -81,8 +81,7 @@ func only(names ...string) (out []state.NameRange) {
 	return out
 }
 
-// Where few of very many entries are seen, the page is full of them all the same,
-// and the last one says that it is the last.
+// Pages are full even if the filter hides most entries, and the last page has no next-page token.
 func TestAPageIsCutOfWhatIsSeen(t *testing.T) {
 	t.Parallel()
 	s := newTables(t)
@@ -119,8 +118,8 @@ func TestAPageIsCutOfWhatIsSeen(t *testing.T) {
 	}
 }
 
-// A page of very many entries of which nearly none is seen ends before it is full,
-// but never without an entry, and only where there is another one.
+// If the filter hides nearly all entries, a page may end before it is full. Such a page has at least one entry, and at
+// least one more visible entry follows it.
 func TestAPageThatLooksAtMuchEndsEarly(t *testing.T) {
 	t.Parallel()
 	s := newTables(t)
@@ -162,7 +161,7 @@ func TestAPageThatLooksAtMuchEndsEarly(t *testing.T) {
 	}
 }
 
-// Nobody goes on to look for a client that has left.
+// A listing stops scanning when its client disconnects.
 func TestAListingStopsWhenItsClientLeaves(t *testing.T) {
 	t.Parallel()
 	s := newTables(t)
@@ -226,7 +225,7 @@ func TestAListingIsOfOneState(t *testing.T) {
 	}
 }
 
-// FuzzPageToken reads any token: it is refused, or leads into its own listing.
+// FuzzPageToken checks that any page token is either refused or points into the requested listing.
 func FuzzPageToken(f *testing.F) {
 	all := state.TablesOf("default", []string{"a"})
 	f.Add(pageToken(all, state.TableKey("default", []string{"a"}, "t")))

@@ -30,7 +30,7 @@ type asTrino struct{ permit.Writer }
 
 func (asTrino) DropsToUnregister() bool { return true }
 
-// inOlderLake is inLake before the upgrade to claims is final.
+// inOlderLake is like inLake, for a cluster whose command version does not support claims yet.
 func inOlderLake(t *testing.T, test func(*testing.T, *lake)) {
 	synctest.Test(t, func(t *testing.T) { test(t, newLake(newSiteAt(t, command.ClaimsVersion-1), nil)) })
 }

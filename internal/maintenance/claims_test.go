@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// wantNoClaims checks that the state keeps nothing of the tables that have left.
+// wantNoClaims checks that the state has no claims of tables that were removed from the catalog.
 func (l *lake) wantNoClaims() {
 	l.t.Helper()
 	if claimed := l.hasKeys(state.SpaceClaim); claimed || l.hasKeys(state.SpaceTombstone) || l.hasKeys(state.SpaceUnusedFiles) {
@@ -252,7 +252,7 @@ func TestSearchReadsOnlyNewManifests(t *testing.T) {
 		asOther(func() { l.set(iceberg.PropNameMapping, "[]"); old = l.overwrite(""); l.overwrite("") })
 		l.drop("t")
 		l.awaitDone()
-		// A search that read this manifest would hold the next purge.
+		// A search that read this manifest would block the next purge.
 		l.write(old.manifest, []byte("damaged"))
 		l.check(l.runner.Stop(t.Context()))
 		l.start(l.node)

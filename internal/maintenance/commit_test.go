@@ -142,7 +142,8 @@ func TestCompactionNeedsTheSchemaOfItsPlan(t *testing.T) {
 	}
 }
 
-// The worker has loaded the table with the column, plans without it, and commits when it is back.
+// The worker loads the table, and then a column is dropped. The worker plans without the column, which is added back
+// before the commit.
 func TestCompactionWhileAColumnGoesAndReturns(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
@@ -168,7 +169,7 @@ func (l *lake) reuseSchemaID() {
 		{"id":2,"name":"data","required":false,"type":"string"}]}},{"action":"set-current-schema","schema-id":1}]`)
 }
 
-// replaceNode stops the lake's node, and starts one whose worker gets changed replies.
+// replaceNode stops the lake's node, and starts a new node. The test can alter that node's replies to its worker.
 func (l *lake) replaceNode(change func(*worker.Reply)) {
 	l.node.dead.Store(true)
 	l.node = &node{name: "b", work: func(ctx context.Context, node worker.Node) error {
@@ -204,7 +205,8 @@ func TestNodeChecksTheSchemaForAnOlderWorker(t *testing.T) {
 	})
 }
 
-// Write-audit-publish goes on with the same branch: it follows the compaction, and so does an append that was under way.
+// A branch that equals main moves to the compaction's snapshot, so write-audit-publish can continue on it. An append in
+// flight is rebased onto that snapshot.
 func TestBranchThatEqualsMainMovesAlong(t *testing.T) {
 	t.Parallel()
 	for _, part := range []worker.Part{worker.Compact, worker.Manifests} {
@@ -256,7 +258,7 @@ func TestBranchChangesBeforeTheCommit(t *testing.T) {
 		l.setRef("main", "branch", 6)
 		commits := 0
 		l.before.Store(new(func(c *worker.Call) error {
-			if atCommit(c) { // A publication comes before each attempt, so the commit must be rebased.
+			if atCommit(c) { // Publish the branch to main before each attempt, so that the commit needs a rebase.
 				commits++
 				l.send(l.prepareAppend("audit"))
 				l.setRef("main", "branch", l.lastID)
@@ -270,7 +272,7 @@ func TestBranchChangesBeforeTheCommit(t *testing.T) {
 	})
 }
 
-// An older node would leave the branch behind.
+// An older node would commit the compaction to main without moving the branch.
 func TestBranchThatEqualsMainStopsWorkerOfAnOlderNode(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
@@ -294,7 +296,7 @@ func (l *lake) analyze() (location string) {
 	return location
 }
 
-// Spark needs the statistics at the snapshot that it reads. Trino also takes those of an ancestor.
+// Spark needs the statistics at the snapshot that it reads. Trino also accepts those of an ancestor.
 func TestStatisticsSurviveMaintenance(t *testing.T) {
 	t.Parallel()
 	for name, meanwhile := range map[string]func(*lake) (file string){

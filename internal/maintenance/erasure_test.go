@@ -113,7 +113,7 @@ func (l *lake) traces(files []string) (found []string) {
 }
 
 // erasedAfter runs maintenance for some days, and reports whether erasure is verified beyond the start of that period.
-// This must not happen while traces of the files exist.
+// Erasure must not be verified while traces of the files exist.
 func (l *lake) erasedAfter(days int, run func(), files []string) bool {
 	l.t.Helper()
 	start := state.Time(l.log.NowMs())
@@ -259,7 +259,7 @@ func TestErasureBeginsAgainAfterUndoOfExpiry(t *testing.T) {
 		l.pass(6 * day)
 		l.expect(worker.Expire, "files wait")
 		l.check(l.undo(before))
-		l.add(l.dataFiles(8)...) // The worker's clock has not skipped the days, so it needs a parent with the present time.
+		l.add(l.dataFiles(8)...) // The worker's clock was not advanced, so give it a parent snapshot with the simulated time.
 		if l.erasedAfter(20, l.compactAndExpire, files); len(l.traces(files)) == 0 {
 			t.Fatal("the undo has not brought the files back")
 		}

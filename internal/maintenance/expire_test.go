@@ -83,7 +83,7 @@ func TestRetention(t *testing.T) {
 	compacted := map[int]string{1: appended, 2: replaced, 3: appended, 4: replaced, 5: replaced}
 	for name, tc := range map[string]struct {
 		summaries map[int]string
-		// change comes after five snapshots have become old.
+		// change runs after five snapshots have become old enough to expire.
 		change  func(*lake)
 		want    []int64
 		stalled bool
@@ -284,8 +284,8 @@ func TestPurgeDeletesWaitingFiles(t *testing.T) {
 	})
 }
 
-// The mark of the last commit must not schedule the table again: the scheduler would then delete records that a slow
-// purge still needs.
+// The last commit has marked the table for maintenance. That mark must not put the dropped table back on the schedule,
+// because the scheduler would then delete records that a slow purge still needs.
 func TestPurgeTakesTheTableOutOfTheSchedule(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -29,7 +29,7 @@ func TestRunsAvoidPeriodicJobs(t *testing.T) {
 	const period, turns = 100 * time.Second, 12
 	for name, tc := range map[string]struct {
 		interval time.Duration
-		// The jobs run alternately. Each lists how long its statements read.
+		// The jobs run alternately. Each job is a list with the read duration of each of its statements.
 		jobs [][]time.Duration
 		// slowCommit delays the first commit of maintenance.
 		slowCommit time.Duration

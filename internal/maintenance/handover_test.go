@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// An engine would make damage permanent, and could copy the rows of another table with its own permissions.
+// A suspect table is not handed over to an external engine. The engine would make damage permanent, and could use its
+// own permissions to copy the rows of another table.
 func TestEngineGetsNoTableInDoubt(t *testing.T) {
 	t.Parallel()
 	const offer = "lets Spark or Trino compact it"
@@ -36,8 +37,8 @@ func TestEngineGetsNoTableInDoubt(t *testing.T) {
 	}
 }
 
-// A worker can run out of memory in any table, so it must run the safety checks for a handover even on a table that it
-// does not refuse.
+// A worker can run out of memory on any table, which is then handed over to an engine. So the worker must run the
+// handover's safety checks even for a table that it intends to compact itself.
 func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -53,19 +53,18 @@ func (l *sharedLog) Propose(ctx context.Context, tx *command.Transaction) (comma
 	return l.Log.Propose(ctx, tx)
 }
 
-// errDead is what a node gets that was killed.
+// errDead is the error for the calls of a killed node.
 var errDead = errors.New("this node is dead")
 
-// node is one node's way to log and store. Once it is killed nothing that its
-// runner still does reaches either.
+// node is one node's access to the log and the store. After the node is killed, its runner can reach neither of them.
 type node struct {
 	*sharedLog
 	storage.Store
 	name  string
-	batch int // of the purge; 0 is the default
+	batch int // batch size of the purge; 0 selects the default
 	ended func(tasks.Result, time.Duration)
 	dead  atomic.Bool
-	// work, if set, is the node's own worker. Remote ones ask workers.
+	// work, if set, is the node's own worker. Remote workers connect through the field workers.
 	work    func(context.Context, worker.Node) error
 	workers *maintenance.Workers
 	// deleting, if set, is called ahead of each call that deletes.
@@ -108,7 +107,7 @@ type site struct {
 	cat      *catalog.Catalog
 	queue    *tasks.Queue
 	schedule *maintenance.Schedule
-	// oldestBackup is in milliseconds; 0 is none.
+	// oldestBackup is the time of the oldest backup in Unix milliseconds, or 0 if there is no backup.
 	oldestBackup atomic.Uint64
 	backupsFail  atomic.Bool
 }
@@ -163,7 +162,7 @@ func inSite(t *testing.T, test func(*testing.T, *site)) {
 	synctest.Test(t, func(t *testing.T) { test(t, newSite(t)) })
 }
 
-// start starts a node's runner; the test stops it unless it was stopped.
+// start starts a node's runner. The runner is stopped at the end of the test at the latest.
 func (s *site) start(n *node) *tasks.Runner {
 	s.t.Helper()
 	n.sharedLog, n.Store = s.log, s.store
@@ -191,7 +190,7 @@ func (s *site) start(n *node) *tasks.Runner {
 	return r
 }
 
-// path is where a file at a location is.
+// listBackups returns the time of the oldest backup, or an error while backupsFail is set.
 func (s *site) listBackups(context.Context) (time.Time, error) {
 	if s.backupsFail.Load() {
 		return time.Time{}, storage.ErrUnavailable
@@ -235,7 +234,7 @@ func (s *site) files() []string {
 
 const schema = `{"type":"struct","schema-id":0,"fields":[{"id":1,"name":"id","required":true,"type":"long"},{"id":2,"name":"data","required":false,"type":"string"}]}`
 
-// create makes a table at a place of its own below the namespace's location.
+// create creates a table in its own directory below the namespace's location.
 func (s *site) create(name string, properties map[string]string) (location string) {
 	s.t.Helper()
 	location = s.root + "/ns/" + name
@@ -263,7 +262,7 @@ func (s *site) commit(name, updates string) {
 	}
 }
 
-// addSnapshot commits a snapshot onto the one before.
+// addSnapshot commits a snapshot whose parent is the previous snapshot.
 func (s *site) addSnapshot(name string, id int64, list string) {
 	s.t.Helper()
 	parent := ""
@@ -275,8 +274,8 @@ func (s *site) addSnapshot(name string, id int64, list string) {
 		id, parent, id, s.log.NowMs(), list, id))
 }
 
-// fill gives a table a history: each snapshot adds a manifest of so many files to
-// those before it, every third one of delete files; and statistics of both kinds.
+// fill gives a table a history. Each snapshot adds one manifest with the given number of files, and every third manifest
+// lists delete files. The table also gets table statistics and partition statistics.
 func (s *site) fill(name, location string, snapshots, files int) {
 	s.t.Helper()
 	var listed []manifesttest.File
@@ -288,7 +287,7 @@ func (s *site) fill(name, location string, snapshots, files int) {
 			file := s.write(fmt.Sprintf("%s/data/p=%d%%2F/%d-%s.parquet", location, i%3, snapshot, uuid.NewString()), nil)
 			entries = append(entries, manifesttest.Entry{Path: file, Deletes: deletes})
 			if i == 0 && snapshot > 1 {
-				// Named by an earlier manifest as well, as after a merge.
+				// An earlier manifest lists this file too, as after a manifest merge.
 				entries = append(entries, manifesttest.Entry{Path: file, Deletes: deletes})
 			}
 		}
@@ -309,7 +308,7 @@ func (s *site) drop(name string) {
 	}
 }
 
-// task is the only task there is, or the newest.
+// task returns the newest task.
 func (s *site) task() tasks.Info {
 	s.t.Helper()
 	list, err := s.queue.List(s.t.Context(), ledger.Read{}, "", ledger.Page{})
@@ -322,7 +321,7 @@ func (s *site) task() tasks.Info {
 	return list.Tasks[len(list.Tasks)-1]
 }
 
-// await waits until the newest task is as it should be.
+// await waits until the newest task satisfies a condition.
 func (s *site) await(what string, holds func(tasks.Info) bool) tasks.Info {
 	s.t.Helper()
 	var last tasks.Info
@@ -340,7 +339,7 @@ func (s *site) awaitDone() tasks.Info {
 	return s.await("to be done", func(i tasks.Info) bool { return i.Status == tasks.Done })
 }
 
-// wantFiles compares the warehouse with what should be in it.
+// wantFiles checks that the warehouse has exactly the given files.
 func (s *site) wantFiles(want []string) {
 	s.t.Helper()
 	want = slices.Clone(want)

@@ -25,7 +25,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
-// heldLake is a lake whose table t is to lose some files.
+// heldLake is a lake whose table t has files that are due for deletion.
 type heldLake struct {
 	*lake
 	// doomed are the files to be deleted, and foreign is another catalog's metadata file.
@@ -67,7 +67,7 @@ func (l *lake) purgeDropped(force bool) bool {
 	return d != nil
 }
 
-// try accepts the refusals of a hold, and that of a repeated drop.
+// try fails the test on an error, unless a hold has refused the operation or the table was already dropped.
 func (l *lake) try(_ any, err error) {
 	l.t.Helper()
 	if !slices.Contains([]ledger.Kind{ledger.KindReadOnly, ledger.KindUnprocessable, ledger.KindNoSuchTable}, ledger.KindOf(err)) {
@@ -84,7 +84,8 @@ func (l *heldLake) run(part worker.Part) {
 	l.try(l.schedule.Start(l.t.Context(), ledger.Change{}, "", maintenance.Request{Identifier: ident("t"), Parts: []worker.Part{part}, Ignore: l.ignore}))
 }
 
-// waysToDelete has all code that deletes committed files. prepare runs before the hold begins, and attempt may be repeated.
+// waysToDelete lists every code path that deletes committed files. prepare runs before the hold begins, and attempt may
+// be repeated.
 var waysToDelete = map[string]struct{ prepare, attempt func(*heldLake) }{
 	"purge":     {(*heldLake).doomAll, func(l *heldLake) { l.try(l.cat.DropTable(l.t.Context(), ledger.Change{}, "", ident("t"), true)) }},
 	"purge now": {(*heldLake).doomAll, func(l *heldLake) { l.try(l.cat.PurgeTable(l.t.Context(), ledger.Change{}, "", ident("t"), false)) }},
@@ -145,7 +146,8 @@ var waysToDelete = map[string]struct{ prepare, attempt func(*heldLake) }{
 	},
 }
 
-// reasonsToHold has a text of each hold's warning. An import precedes the preparation.
+// reasonsToHold lists the holds that block deletions, each with a part of its warning. For "import", the table is imported
+// before prepare runs.
 var reasonsToHold = map[string]struct {
 	warning        string
 	begin, release func(*heldLake)
@@ -209,7 +211,7 @@ func TestEachHoldStopsEachDeletion(t *testing.T) {
 	t.Parallel()
 	for how, way := range waysToDelete {
 		for why, hold := range reasonsToHold {
-			if why == "damage" && how != "expiry" && how != "orphan removal" { // A client has asked for the other deletions.
+			if why == "damage" && how != "expiry" && how != "orphan removal" { // Damage does not block deletions that a client has requested.
 				continue
 			}
 			t.Run(how+"/"+why, func(t *testing.T) {
@@ -267,7 +269,7 @@ func TestHoldStopsAPurgeThatHasBegun(t *testing.T) {
 
 func TestOnlyThePurgeOfAnImportIsHeld(t *testing.T) {
 	t.Parallel()
-	// overwrite gives t a metadata file without a mark.
+	// overwrite gives t a metadata file that is not marked as written by this cluster.
 	overwrite := func(l *lake) {
 		now, meta := l.load()
 		file := l.write(l.location+"/metadata/00001-source.metadata.json", meta.Document())
@@ -435,7 +437,7 @@ func TestNodeDeletesOnlyTheTablesFilesForAWorker(t *testing.T) {
 func TestWaitingFilesAreNoOrphans(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
-		l.pass(time.Hour) // Files that are as old as the table stay in any case.
+		l.pass(time.Hour) // Files that are as old as the table are never deleted.
 		old, current := l.twoOldSnapshots()
 		l.expect(worker.Expire, "expired 1 snapshot")
 		for range 2 {

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// It counts the reads of the process, so it is not parallel.
+// This test is not parallel, because it counts the reads of the whole process.
 func TestUsageAndStatusOfManyTablesTakeFewReads(t *testing.T) {
 	const tables = 300
 	s := apitest.NewSite(t)

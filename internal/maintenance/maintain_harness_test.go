@@ -83,7 +83,7 @@ func atStep(text string) func(*worker.Call) bool {
 	return func(c *worker.Call) bool { return strings.Contains(c.Step, text) }
 }
 
-// pass lets time pass. New files get the virtual time first.
+// pass advances replicated time. It first sets the modification time of new files to the current virtual time.
 func (l *lake) pass(d time.Duration) {
 	l.t.Helper()
 	now := state.Time(l.log.NowMs())
@@ -158,7 +158,7 @@ func (l *lake) withoutDelay() {
 	l.configure(maintenance.SettingsChange{DeleteDelay: new(time.Duration)})
 }
 
-// maintain runs some parts on t, and returns their results as text.
+// maintain runs the given parts of maintenance on t, and returns their results as text.
 func (l *lake) maintain(req maintenance.Request) string {
 	l.t.Helper()
 	req.Identifier = ident("t")
@@ -173,7 +173,7 @@ func (l *lake) maintain(req maintenance.Request) string {
 
 func only(parts ...worker.Part) maintenance.Request { return maintenance.Request{Parts: parts} }
 
-// expect runs a part, whose result must have some texts.
+// expect runs one part of maintenance, and checks that its result contains the given texts.
 func (l *lake) expect(part worker.Part, texts ...string) {
 	l.t.Helper()
 	l.contains(l.maintain(only(part)), texts...)
@@ -224,7 +224,7 @@ func (l *lake) keepScheduling() {
 	l.t.Cleanup(func() { stop(); <-stopped })
 }
 
-// settle gives the scheduler and the node the virtual time that they need for all that is due.
+// settle advances virtual time until the scheduler and the node have finished all due work.
 func settle() { <-time.After(70 * time.Second) }
 
 func (l *lake) status() *maintenance.Status {

@@ -42,9 +42,8 @@ func (s *site) holds(n *node, id string) error {
 	return nil
 }
 
-// A node that is killed after any number of deletions, in the middle of a call
-// even, leaves what the next one needs to go on, as often as it happens. In the
-// end all that the table refers to is gone, and nothing else.
+// Nodes are killed repeatedly, after any number of deletions and even during a delete call. The next node can always
+// resume the purge. In the end, exactly the files that the table refers to are deleted.
 func TestPurgeSurvivesKills(t *testing.T) {
 	t.Parallel()
 	for seed := range 25 {
@@ -77,7 +76,7 @@ func TestPurgeSurvivesKills(t *testing.T) {
 						if n.dead.Swap(true) {
 							return errDead
 						}
-						// Some of them go, in whatever order the store likes.
+						// The store deletes a random subset of the batch.
 						some := slices.Clone(locations)
 						random.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] })
 						err := s.store.DeleteMany(context.Background(), some[:left])
@@ -104,7 +103,7 @@ func TestPurgeSurvivesKills(t *testing.T) {
 					if random.IntN(2) == 0 {
 						s.log.skip(lease)
 					} else if i := s.task(); i.Status == tasks.Running && i.Node == n.name {
-						// The same node comes back, and need not wait.
+						// The same node restarts, and need not wait for its own lease to expire.
 						life += 2
 					} else {
 						s.log.skip(lease)
@@ -116,9 +115,8 @@ func TestPurgeSurvivesKills(t *testing.T) {
 	}
 }
 
-// Several nodes reach for the same tasks while time jumps and leases end under
-// working nodes: at no time do two of them delete for one task, and none deletes
-// without a lease.
+// Several nodes compete for the same tasks, while time jumps make leases expire during the work. Two nodes never delete
+// files for one task at the same time, and no node deletes without a lease.
 func TestOnlyOneNodeWorksOnATask(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -137,7 +135,7 @@ func TestOnlyOneNodeWorksOnATask(t *testing.T) {
 				if err := s.holds(n, id); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(300 * time.Millisecond) // Time for another one to come by.
+				time.Sleep(300 * time.Millisecond) // Give another node time to try to acquire the task.
 				mu.Lock()
 				workers[n.name]++
 				steps++
@@ -145,7 +143,7 @@ func TestOnlyOneNodeWorksOnATask(t *testing.T) {
 				mu.Unlock()
 				inside.Add(-1)
 				if slow {
-					// The store took so long that the lease is over.
+					// Simulate a store call that outlasts the lease.
 					s.log.skip(lease)
 				}
 				return nil
@@ -159,8 +157,7 @@ func TestOnlyOneNodeWorksOnATask(t *testing.T) {
 	})
 }
 
-// A node that is stopped gives its task back: the next one need not wait for the
-// end of the lease.
+// A node releases its task when it stops, so the next node need not wait for the lease to expire.
 func TestStopGivesTasksBack(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -189,8 +186,8 @@ func TestStopGivesTasksBack(t *testing.T) {
 	})
 }
 
-// A cancelled task ends at its next step and leaves the rest; what is below its
-// location stays out of bounds until its worker must have stopped.
+// A cancelled purge stops at its next step, and leaves the remaining files. Its location can't be reused until the lease
+// has expired, because the worker may still be deleting.
 func TestCancelRunningTask(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -203,7 +200,7 @@ func TestCancelRunningTask(t *testing.T) {
 		calls := 0
 		s.start(&node{name: "a", deleting: func(*node, []string) error {
 			if calls++; calls == 2 {
-				for range 2 { // Once more changes nothing.
+				for range 2 { // Cancelling is idempotent.
 					i, err := s.queue.Cancel(t.Context(), ledger.Change{}, id)
 					if err != nil || i.Status != tasks.Cancelled || i.Node != "" || i.Finished.IsZero() {
 						t.Errorf("cancelled: %+v, %v", i, err)
@@ -234,7 +231,7 @@ func TestCancelRunningTask(t *testing.T) {
 			t.Error("the location is free while a worker may still be at it")
 		}
 		s.log.skip(lease)
-		s.create("tick", nil) // Replicated time is in the log.
+		s.create("tick", nil) // Replicated time advances only with a log entry.
 		if !empty() {
 			t.Error("the location is never free again")
 		}

@@ -23,7 +23,7 @@ func TestPurgeDeletesWhatTheTableRefersTo(t *testing.T) {
 		archive := s.create("events-archive", nil)
 		s.fill("events-archive", archive, 2, 3)
 		stays := s.files()
-		// Of the table itself, only its files that nothing refers to stay.
+		// In the purged table's directory, only unreferenced files remain.
 		stays = slices.DeleteFunc(stays, func(f string) bool { return strings.HasPrefix(f, s.root+"/ns/events/") })
 		s.fill("events", s.root+"/ns/events", 7, 5)
 		stays = append(stays, s.write(s.root+"/ns/events/data/nobody-knows.parquet", nil), s.write(s.root+"/ns/events/metadata/nobody-knows.avro", nil))
@@ -36,8 +36,8 @@ func TestPurgeDeletesWhatTheTableRefersTo(t *testing.T) {
 		s.start(&node{name: "a"})
 		done := s.awaitDone()
 		s.wantFiles(stays)
-		// 35 data and delete files, 7 manifests and lists each, 2 of statistics, and the
-		// metadata files of the creation, 7 snapshots and the statistics.
+		// The total is 35 data and delete files, 7 manifests, 7 manifest lists, 2 statistics files and 9 metadata files.
+		// The metadata files come from the creation, the 7 snapshots and the statistics commit.
 		if done.FilesDeleted != 35+7+7+2+9 || done.FilesKept != 0 || done.Finished.IsZero() || done.Failures != 0 || done.Node != "" {
 			t.Errorf("the task ended as %+v", done)
 		}
@@ -54,13 +54,13 @@ func TestPurgeStaysBelowTheLocation(t *testing.T) {
 		other := s.create("t_other", nil)
 		s.fill("t_other", other, 1, 2)
 		stays := append(slices.DeleteFunc(s.files(), func(f string) bool { return strings.HasPrefix(f, location+"/") }),
-			// Data beside the table, in a folder that it has never named.
+			// This data file is outside the table, in a directory that was never one of the table's locations.
 			s.write(s.root+"/elsewhere/1.parquet", nil))
 		foreign := func(name string) string {
 			i := slices.IndexFunc(stays, func(f string) bool { return strings.HasPrefix(f, other+"/metadata/"+name) })
 			return stays[i]
 		}
-		// A manifest that names files of others, and a list that names a manifest of others.
+		// Write a manifest that lists other tables' files, and a manifest list that refers to another table's manifest.
 		m := s.write(location+"/metadata/m.avro", manifesttest.Manifest(1, []manifesttest.Entry{
 			{Path: s.write(location+"/data/own.parquet", nil)},
 			{Path: s.root + "/elsewhere/1.parquet"},
@@ -97,7 +97,7 @@ func TestPurgeInAllOwnFolders(t *testing.T) {
 		old := s.create("t", map[string]string{"write.data.path": s.root + "/data", "write.object-storage.path": s.root + "/shared"})
 		stays = append(stays, s.write(s.root+"/shared/unknown.parquet", nil), s.write(s.root+"/data/unknown.parquet", nil))
 		entries := []manifesttest.Entry{{Path: s.write(s.root+"/shared/1.parquet", nil)}, {Path: s.root + `/data/p=..\..\x/1.parquet`}}
-		// Writers put the names and values of partitions into paths as they are.
+		// Writers put the names and values of partitions into paths without escaping.
 		for _, name := range []string{"1", "order#=1/1", "paid?=true/1", `p=dom\user/1`, `p=end\/1`, "p=a%2Fb/1", "/2"} {
 			entries = append(entries, manifesttest.Entry{Path: s.write(s.root+"/data/"+name, nil)})
 		}
@@ -170,8 +170,8 @@ func TestPurgeOfEmbeddedManifests(t *testing.T) {
 	})
 }
 
-// An unreadable manifest stays, with all files that lead to it. The failure is reported, and the task continues once
-// the manifest is repaired.
+// A purge deletes neither an unreadable manifest nor the files that refer to it. The failure is reported, and the task
+// continues once the manifest is repaired.
 func TestPurgeOfUnreadableManifest(t *testing.T) {
 	t.Parallel()
 	for name, body := range map[string][]byte{
@@ -208,7 +208,7 @@ func TestPurgeOfUnreadableManifest(t *testing.T) {
 				gone := []string{location + "/data/1.parquet", good, lists[0]}
 				s.wantFiles(slices.DeleteFunc(all, func(f string) bool { return slices.Contains(gone, f) }))
 				if body == nil {
-					return // This can't be fixed without the key.
+					return // An encrypted manifest stays unreadable without its key.
 				}
 				s.write(broken.Path, manifesttest.Manifest(1, []manifesttest.Entry{{Path: file}}))
 				s.awaitDone()
@@ -218,7 +218,8 @@ func TestPurgeOfUnreadableManifest(t *testing.T) {
 	}
 }
 
-// Avro does not notice that a file ends after a whole block. Only the counts above the file show the loss.
+// Avro can't detect a file that is truncated at a block boundary. Only the counts in the manifest list or the snapshot
+// summary reveal the loss.
 func TestPurgeOfCutFile(t *testing.T) {
 	t.Parallel()
 	for _, cut := range []string{"manifest", "list"} {
@@ -253,7 +254,8 @@ func TestPurgeOfCutFile(t *testing.T) {
 	}
 }
 
-// A writer that miscounts once passes the error on to all later summaries. Only the first of these lists needs an operator.
+// A writer that miscounts once passes the error on to all later summaries. Only the manifest list of the first wrong
+// summary needs an operator's attention.
 func TestPurgeAfterAWrongSummary(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -277,7 +279,7 @@ func TestPurgeAfterAWrongSummary(t *testing.T) {
 	})
 }
 
-// Lists are read in groups, and a large manifest with the length that its list gives.
+// A purge reads manifest lists in batches. It reads a large manifest using the length recorded in the manifest list.
 func TestPurgeOfLargeManifestAndManySnapshots(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
@@ -292,7 +294,7 @@ func TestPurgeOfLargeManifestAndManySnapshots(t *testing.T) {
 	})
 }
 
-// What is not there was done before: by a crash's predecessor or by somebody else.
+// A purge treats a missing file as already deleted, either by an attempt that crashed or by another client.
 func TestPurgeOfMissingFiles(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -317,7 +319,7 @@ func TestPurgeOfMissingFiles(t *testing.T) {
 		if err := os.RemoveAll(path(gone)); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Second) // the newest task is that of a later millisecond
+		time.Sleep(time.Second) // so that the next task has a later timestamp
 		s.drop("gone")
 		s.awaitDone()
 	})
@@ -351,8 +353,8 @@ func TestTableMadeAnewWhilePurging(t *testing.T) {
 	})
 }
 
-// While a purge goes on its files can't become a table's again. Its end is noted,
-// so that no register that saw them before goes on either.
+// A table's files can't be registered while they are being purged. The end of the purge is recorded, so that a
+// registration that read the files earlier also fails.
 func TestRegisterMeetsPurge(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

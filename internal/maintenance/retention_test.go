@@ -136,7 +136,8 @@ func TestRemovalOfMostRowsNeedsAConfirmation(t *testing.T) {
 		l.wantLive(files[4:])
 		l.wantProblems(0, 0)
 
-		// A confirmation covers later days, but neither rows that come back nor another rule.
+		// A confirmation of a retention rule stays valid on later days. It does not cover rows that an undo restores, or
+		// a changed rule.
 		l.check(l.undo(before))
 		l.expect(worker.Retain, "retain skipped")
 		l.confirmRemoval()
@@ -293,7 +294,7 @@ func TestRetentionIsNoPeriodicJob(t *testing.T) {
 	inEvents(t, func(t *testing.T, l *lake) {
 		l.appendTo(longAgo, today, today, today, today, today)
 		l.retain("1d")
-		l.nameEngine() // Its worker must get the compaction alone.
+		l.nameEngine() // The engine's worker must be given only the compaction.
 		l.set("floeberg.maintenance", "compact,expire")
 		l.keepScheduling()
 		l.wantRunsAfter(time.Hour, 3)

@@ -114,7 +114,7 @@ func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
 	})
 }
 
-// The table returns in the same transaction as the namespace that has its setting.
+// The undo restores the table in the same transaction as the namespace from which it inherits its maintenance setting.
 func TestScheduleFollowsUndoOfNamespace(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -34,7 +34,7 @@ func (l *lake) carryOut(plan *catalog.UndoPlan) error {
 
 func (l *lake) undo(u catalog.Undo) error { return l.carryOut(l.planUndo(u)) }
 
-// pointInTime returns the request that brings the namespace back to what it is now.
+// pointInTime returns an undo request that restores the namespace to its current state.
 func (l *lake) pointInTime() catalog.Undo {
 	t, _ := l.load()
 	return catalog.Undo{Path: catalog.Path{"ns"}, To: catalog.AtRevision(t.Revision)}
@@ -79,7 +79,7 @@ func TestPositionOfAWriterReturnsWithItsBranch(t *testing.T) {
 	})
 }
 
-// An engine's own expiry or search for orphans may have taken any file.
+// An engine's own expiry or orphan removal may have deleted any file.
 func TestExpiredSnapshotWithoutAFileStaysAway(t *testing.T) {
 	t.Parallel()
 	for i := range 3 {
@@ -113,7 +113,7 @@ func TestMissingFileAmongManyIsFound(t *testing.T) {
 	})
 }
 
-// The undo is planned while all files exist, and made at some point of the run that deletes them.
+// The undo is planned while all files exist, and committed at some point of the run that deletes them.
 func TestUndoBesideTheDeletionOfItsFiles(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -59,7 +59,7 @@ func (l *lake) metadataOf() (current, logged, older []string) {
 	})
 }
 
-// wantUsage compares the live, held, waiting and unreferenced bytes. Together they must be all that the store has.
+// wantUsage compares the live, held, waiting and unreferenced bytes. Their sum must equal the size of all files in the store.
 func (l *lake) wantUsage(u *state.TableUsage, want ...int64) {
 	l.t.Helper()
 	got := []int64{u.LiveBytes, u.HeldBytes, u.WaitingBytes, u.UnreferencedBytes}
@@ -103,7 +103,7 @@ func TestUsageFollowsFilesUntilTheirDeletion(t *testing.T) {
 
 		l.expect(worker.Orphans, "orphans done")
 		l.expect(worker.Expire, "expired 1 snapshot")
-		pushedOut := logged[:1] // of the metadata log, by the commit of the expiry
+		pushedOut := logged[:1] // the expiry's commit has pushed this file out of the metadata log
 		current, logged, _ = l.metadataOf()
 		l.wantUsage(l.stored()["t"].Stats, l.sizeOf(live, current), l.sizeOf(second.files()[:2], logged), l.sizeOf(first.files(), orphan, older), l.sizeOf(checkpoint, pushedOut))
 
@@ -239,7 +239,7 @@ func TestOneWorkerMeasuresManyTables(t *testing.T) {
 	})
 }
 
-// A released worker does the parts of its order, and ignores the rest.
+// A worker of an older release runs the maintenance parts in its order, and ignores the order's newer fields.
 func TestMeasurementBesideAnOlderWorker(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

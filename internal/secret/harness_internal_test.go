@@ -27,7 +27,7 @@ func newTestLog(t *testing.T) testLog {
 	return testLog{Log: ledgertest.NewLog(t)}
 }
 
-// newKey makes a key in a file, by its URL and its name.
+// newKey creates a key file, and returns the key's URL and name.
 func newKey(t *testing.T) (address, name string) {
 	t.Helper()
 	text, name := NewKey()
@@ -43,7 +43,7 @@ func keyFile(t *testing.T, text string) string {
 	return file
 }
 
-// notes is an owner that keeps each of its secrets as a value of its own.
+// notes is a fake owner of secrets. It stores each secret under a separate key in the state.
 type notes struct{ kind string }
 
 // noteSpace is a keyspace that the product does not use.
@@ -72,7 +72,7 @@ func (n notes) Sealed(v *state.View, see func(Record) error) error {
 	return errors.Join(err, failed)
 }
 
-// keep puts a secret into the state, as often as it takes.
+// keep encrypts a secret and stores it in the state. It retries if the data key has changed meanwhile.
 func (n notes) keep(ctx context.Context, b *Encrypter, log testLog, name, plain string) error {
 	for {
 		sealed, err := b.Seal(ctx, n.kind+"/"+name, []byte(plain))
@@ -92,7 +92,7 @@ func (n notes) keep(ctx context.Context, b *Encrypter, log testLog, name, plain 
 	}
 }
 
-// read opens a secret of the state.
+// read decrypts a secret from the state.
 func (n notes) read(ctx context.Context, b *Encrypter, log testLog, name string) (string, error) {
 	v, err := log.State()
 	if err != nil {
@@ -109,7 +109,7 @@ func (n notes) read(ctx context.Context, b *Encrypter, log testLog, name string)
 
 var ownNotes = notes{"note"}
 
-// options are those of a box that tries again soon.
+// options returns Encrypter options with a short retry delay.
 func options(log testLog, key string, previous ...string) Options {
 	return Options{
 		Ledger: ledger.New(log, ledger.Options{}), Leads: func() bool { return !log.follows },
@@ -157,7 +157,7 @@ func is(t *testing.T, what string, err, want error) {
 	}
 }
 
-// quotes tells whether a text has a part of a secret in it.
+// quotes reports whether a text contains a part of a secret.
 func quotes(text, secret string) bool {
 	secret = strings.TrimSpace(secret)
 	for i := 0; i+8 <= len(secret); i++ {

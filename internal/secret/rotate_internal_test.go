@@ -81,7 +81,7 @@ func TestAnotherClusterKey(t *testing.T) {
 	is(t, "with the old one alone", err, ErrWrongKey)
 }
 
-// Secrets are created and changed during repeated rotations. None is lost, and none keeps an old data key.
+// Secrets are created and changed during repeated rotations. None is lost, and none stays encrypted with an old data key.
 func TestRotateWhileOthersSeal(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)

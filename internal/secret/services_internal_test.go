@@ -124,7 +124,7 @@ func wraps(t *testing.T, k keyWrapper, f *fakeService, refusal, says string) {
 func TestAWS(t *testing.T) {
 	t.Parallel()
 	f := newFakeService(t, func(r *http.Request, in map[string]any) map[string]any {
-		// An alias may have moved since, and the ciphertext names its key.
+		// Decrypt must omit the key id: an alias may point to another key by now, and the ciphertext identifies its key.
 		if key, given := in["KeyId"]; given != (r.Header.Get("X-Amz-Target") == "TrentService.Encrypt") || given && key != "alias/floeberg" || in["EncryptionContext"].(map[string]any)["purpose"] != "floeberg data key" {
 			t.Errorf("asked %v", in)
 		}

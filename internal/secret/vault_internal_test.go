@@ -141,7 +141,7 @@ func TestClusterKeysAreCheckedHourly(t *testing.T) {
 	aws := newFakeService(t, func(r *http.Request, in map[string]any) map[string]any {
 		return map[string]any{"CiphertextBlob": in["Plaintext"], "Plaintext": in["CiphertextBlob"]}
 	})
-	aws.Config.SetKeepAlivesEnabled(false) // An idle connection would stop the clock.
+	aws.Config.SetKeepAlivesEnabled(false) // An idle connection would block virtual time.
 	for address, lose := range map[string]func() error{
 		"file://" + file:        func() error { return os.Remove(file) },
 		"env://CLUSTER_KEY":     func() error { return os.Unsetenv("CLUSTER_KEY") },
@@ -177,7 +177,7 @@ func TestLostKeyFileIsLogged(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		log := newTestLog(t)
-		log.follows = true // so that the first secret makes the data key
+		log.follows = true // a follower creates the data key only for the first secret
 		address, _ := newKey(t)
 		opts := options(log, address)
 		logged := &output.Buffer{}

@@ -144,7 +144,7 @@ func TestAzureSignaturesAreLimitedToTheGrant(t *testing.T) {
 	}
 }
 
-// A store vends no credentials if its own can't be restricted.
+// A store vends no credentials if its own credentials can't be restricted.
 func TestStoresWithoutIssuer(t *testing.T) {
 	t.Parallel()
 	for root, cfg := range map[string]storage.Config{
@@ -157,7 +157,7 @@ func TestStoresWithoutIssuer(t *testing.T) {
 	}
 }
 
-// Azure authorizes each request in a batch by itself.
+// Azure authorizes each request in a batch separately.
 func TestAzureBatchesCarryCredentials(t *testing.T) {
 	clearClouds(t)
 	t.Setenv("AZURE_CLIENT_ID", "app")

@@ -67,7 +67,7 @@ func BenchmarkPutGet(b *testing.B) {
 	})
 }
 
-// A thousand empty objects, and of each thousand only the deletion is timed.
+// BenchmarkDeleteMany measures the deletion of a thousand empty objects. Their creation is not timed.
 func BenchmarkDeleteMany(b *testing.B) {
 	run := func(b *testing.B, root string, cfg storage.Config) {
 		store, err := provider.Open(root, cfg)

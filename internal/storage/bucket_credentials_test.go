@@ -336,7 +336,7 @@ func TestAzureCredentials(t *testing.T) {
 	}
 }
 
-// A signature in the URL is as good as a password and must not end in a log.
+// A SAS signature in a URL is a credential, and must never appear in a log.
 func TestSASIsSentAndNeverTold(t *testing.T) {
 	t.Parallel()
 	w := &faultInjector{script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {

@@ -128,7 +128,7 @@ func TestListingRepeats(t *testing.T) {
 	}
 }
 
-// A store that reports fewer bytes of an upload after each part is not sent parts forever.
+// An upload ends instead of looping forever if the store reports fewer received bytes after each part.
 func TestGoogleUploadGoesBackwards(t *testing.T) {
 	t.Parallel()
 	var requests atomic.Int64
@@ -168,12 +168,12 @@ func TestPanicInAttempt(t *testing.T) {
 	}
 }
 
-// Only the error of a Put that has sent nothing says that nothing was written.
+// A failed Put reports "not written" only if none of its attempts has sent a request.
 func TestNotWritten(t *testing.T) {
 	t.Parallel()
 	refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	for name, tc := range map[string]struct {
-		failures []error // of the attempts
+		failures []error // the error of each attempt
 		want     bool
 	}{
 		"no connection":                {[]error{refused, refused}, true},

@@ -23,11 +23,11 @@ func TestMain(m *testing.M) {
 	if runChild() {
 		return
 	}
-	// What is there already is the thread that starts servers: see test/helpers/process.
+	// Ignore the goroutine that is already running to start servers; see test/helpers/process.
 	goleak.VerifyTestMain(m, goleak.IgnoreCurrent())
 }
 
-// conformance is what every store does alike. Each test has a root of its own.
+// conformance has the tests that every store must pass. Each test has its own root.
 var conformance = map[string]func(t *testing.T, store storage.Store, root string){
 	"object life cycle":        testObjectLifeCycle,
 	"sizes":                    testSizes,
@@ -161,7 +161,7 @@ func testObjectLifeCycle(t *testing.T, store storage.Store, root string) {
 
 func testSizes(t *testing.T, store storage.Store, root string) {
 	ctx := context.Background()
-	// Beyond the size at which S3 clients like to split an upload.
+	// The object exceeds the size at which S3 clients usually switch to a multipart upload.
 	large := bytes.Repeat([]byte("0123456789abcdef"), 20<<20/16)
 	for name, body := range map[string][]byte{"empty": {}, "one": {0}, "large": large, "pieces": large} {
 		location := root + "/" + name
@@ -338,8 +338,8 @@ func testDeleteMany(t *testing.T, store storage.Store, root string) {
 	if err := store.DeleteMany(ctx, nil); err != nil {
 		t.Fatalf("DeleteMany of nothing: %v", err)
 	}
-	// More than one file store's attempt takes, with names that need escaping
-	// in XML and in URLs, some of them missing.
+	// Use more files than the file store deletes in one attempt. Their names need escaping in XML and in URLs, and some
+	// of them don't exist.
 	var doomed []string
 	for i := range 150 {
 		doomed = append(doomed, fmt.Sprintf("%s/ns/t/data/p=a%%2F<&>'\" é/%03d.parquet", root, i))
@@ -351,7 +351,7 @@ func testDeleteMany(t *testing.T, store storage.Store, root string) {
 	for _, location := range kept {
 		mustPut(t, store, location, []byte("x"))
 	}
-	// These are other objects, although a URL would end before the last character.
+	// These names differ from kept[0] only by a suffix that an unescaped URL would lose. Deleting them must not delete kept[0].
 	doomed = append(doomed, kept[0]+"?x", kept[0]+"#x", kept[0]+`\x`)
 	for range 2 { // The second time there is nothing left to delete.
 		if err := store.DeleteMany(ctx, doomed); err != nil {

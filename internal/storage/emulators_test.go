@@ -81,10 +81,10 @@ func TestWebFaults(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		script func(n int, r *http.Request, pass func() *http.Response) (*http.Response, error)
-		before []string // objects that are there
+		before []string // objects that exist beforehand
 		do     func(store storage.Store, location string) error
 		want   error
-		object string // what is there afterwards
+		object string // the object's expected content afterwards
 		seen   string
 	}{
 		"500 twice": {

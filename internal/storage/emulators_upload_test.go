@@ -108,7 +108,7 @@ func TestWebUploadFaults(t *testing.T) {
 		hit func(r *http.Request) bool
 		// lands is true if the request reaches the store and only its response is lost.
 		lands  bool
-		before bool // there is somebody else's object
+		before bool // whether another writer's object already exists
 		want   error
 	}{
 		"the first request is lost":          {hit: func(*http.Request) bool { return true }},

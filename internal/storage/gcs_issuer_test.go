@@ -27,7 +27,7 @@ type fakeGoogle struct {
 	mu        sync.Mutex
 	exchange  func() (status int, body string) // if nil, the response has a token
 	list      int                              // status of listings; 0 is success
-	failures  int                              // that were observed
+	failures  int                              // number of observed failures
 	exchanged []url.Values
 	listed    []string // prefix and token
 }

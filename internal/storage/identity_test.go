@@ -104,7 +104,7 @@ func TestAWSIdentity(t *testing.T) {
 	}
 }
 
-// An issuer that fails shortly before a token expires does no harm until then.
+// If a renewal fails, the current token is used until it expires.
 func TestFailedRenewalKeepsToken(t *testing.T) {
 	clearClouds(t)
 	synctest.Test(t, func(t *testing.T) {

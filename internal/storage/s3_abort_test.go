@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// What a process that was killed in an upload has sent stays in a bucket, unseen,
-// until somebody ends the upload.
+// If a process is killed during a multipart upload, its parts remain in the bucket, invisible to listings, until the
+// upload is aborted.
 func TestUploadsCutShortAreEnded(t *testing.T) {
 	t.Parallel()
 	server := s3server.Start(t)
@@ -55,13 +55,13 @@ func TestUploadsCutShortAreEnded(t *testing.T) {
 			t.Errorf("%d uploads of %s ended, %v; want %d", n, location, err, want)
 		}
 	}
-	abort("s3://bucket/a/b", time.Now().Add(-time.Hour), 0) // they are under way
+	abort("s3://bucket/a/b", time.Now().Add(-time.Hour), 0) // the uploads are too recent to abort
 	abort("s3://bucket/a/b", time.Now().Add(time.Hour), 1)
 	abort("s3://bucket/a/b", time.Now().Add(time.Hour), 0)
 	if err := errors.Join(theirs.body.Close(), <-theirs.done); err != nil {
 		t.Errorf("the neighbour's upload: %v", err)
 	}
-	_ = ours.body.Close() // fails where the upload has already noticed
+	_ = ours.body.Close() // fails if the upload has already noticed the abort
 	if err := <-ours.done; !errors.Is(err, storage.ErrUnavailable) {
 		t.Errorf("the upload that was ended: %v", err)
 	}

@@ -143,7 +143,7 @@ func TestFailedRenewalKeepsRole(t *testing.T) {
 	}))
 	t.Cleanup(issuer.Close)
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", issuer.URL)
-	synctest.Test(t, func(t *testing.T) { // Its clock begins with the year 2000.
+	synctest.Test(t, func(t *testing.T) { // Virtual time starts in the year 2000.
 		key := ""
 		store := open(t, bucketRoot, storage.Config{S3: storage.S3Config{Endpoint: "http://host", Transport: &faultInjector{
 			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {

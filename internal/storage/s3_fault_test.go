@@ -22,13 +22,13 @@ const (
 	place      = bucketRoot + "/x"
 )
 
-// The outcome of a Put whose first attempts go wrong.
+// TestPutFaults checks the outcome of a Put whose first attempts fail.
 func TestPutFaults(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		script func(f *fakeS3, n int, w http.ResponseWriter, r *http.Request) bool
 		want   error  // nil: it succeeded
-		object string // what is there afterwards
+		object string // the object's expected content afterwards
 		seen   string // the requests
 	}{
 		"500 twice": {
@@ -321,7 +321,7 @@ func trickle(w http.ResponseWriter, body []byte, pieces int, pause time.Duration
 	return true
 }
 
-// A large object may take longer than an attempt; one that crawls may not.
+// A large transfer may exceed the timeout of an attempt, as long as it sustains the minimum throughput.
 func TestSlowBodies(t *testing.T) {
 	t.Parallel()
 	body := bytes.Repeat([]byte("x"), 64<<10)
@@ -348,7 +348,7 @@ func TestSlowBodies(t *testing.T) {
 	}
 }
 
-// A body that is larger than announced, or not announced at all, is bounded too.
+// The size limit also applies to a body that exceeds its Content-Length, or has none.
 func TestUnannouncedBodyIsBounded(t *testing.T) {
 	t.Parallel()
 	fake := newFakeS3(t, func(_ *fakeS3, _ int, w http.ResponseWriter, _ *http.Request) bool {
@@ -370,8 +370,7 @@ func TestUnannouncedBodyIsBounded(t *testing.T) {
 	}
 }
 
-// What goes over the wire must suit stores that know neither chunked signatures
-// nor the newer checksum headers.
+// Requests must work with stores that support neither chunked signatures nor the newer checksum headers.
 func TestPutSpeaksPlainS3(t *testing.T) {
 	t.Parallel()
 	fake := newFakeS3(t, nil)

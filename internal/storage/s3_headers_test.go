@@ -52,7 +52,7 @@ func TestS3RejectedHeaders(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		header string // rejected in the first Put
-		always bool   // and later
+		always bool   // whether later Puts are rejected too
 		want   error
 		seen   string
 	}{

@@ -55,7 +55,7 @@ func TestAWSHosts(t *testing.T) {
 	}
 }
 
-// Nodes and clients name the bucket in the same place.
+// Nodes and clients use the same addressing style, with the bucket either in the host or in the path.
 func TestBucketInHostOrPath(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -85,7 +85,7 @@ func TestBucketInHostOrPath(t *testing.T) {
 	}
 }
 
-// An overloaded store gets the pause that it asks for, and more attempts than a broken one.
+// If a store is overloaded, the client waits as long as the store asks, and retries more often than after other errors.
 func TestOverloadedStore(t *testing.T) {
 	t.Parallel()
 	for root, overloaded := range map[string]struct {

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
 
-// A real store must refuse everything but the table to credentials for a table.
+// On a real store, credentials issued for a table must give access to that table only.
 func TestIssuedCredentialsReachOnlyTheirTable(t *testing.T) {
 	t.Parallel()
 	t.Run("MinIO", func(t *testing.T) {
@@ -31,11 +31,11 @@ func TestIssuedCredentialsReachOnlyTheirTable(t *testing.T) {
 		server := seaweedfs.Start(t, "lake", "other")
 		checkIssued(t, storage.S3Config{
 			Endpoint: server.Endpoint, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, STS: storage.STSConfig{Role: seaweedfs.Role},
-		}) // Its policies ignore case.
+		}) // No case variants, because SeaweedFS's policies ignore case.
 	})
 }
 
-// checkIssued checks credentials for a table against the usual neighbours of its folder, and more.
+// checkIssued checks that a table's credentials can't access the usual neighbouring directories, or the additional ones given.
 func checkIssued(t *testing.T, endpoint storage.S3Config, more ...string) {
 	t.Helper()
 	cfg := storage.Config{S3: endpoint, AllowLocations: []string{"s3://other"}}
@@ -100,7 +100,7 @@ func checkIssued(t *testing.T, endpoint storage.S3Config, more ...string) {
 		t.Error(err)
 	}
 
-	// These stores take escaped wildcards for wildcards, so a table with such a name gets nothing.
+	// These stores expand wildcards even if they are escaped, so no credentials are issued for a table with such a name.
 	for _, name := range []string{"or*rs", "a${aws:username}"} {
 		_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/wh/注文/" + name}, Session: "test"})
 		refused("get credentials for", name, err)

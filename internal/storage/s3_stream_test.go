@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// step tells which of an upload's requests this is.
+// step returns the step of a multipart upload that a request performs.
 func step(r *http.Request) string {
 	query := r.URL.Query()
 	switch {
@@ -32,15 +32,15 @@ func step(r *http.Request) string {
 	return r.Method
 }
 
-// The outcome of an upload in parts some of whose requests go wrong.
+// TestUploadFaults checks the outcome of a multipart upload in which some requests fail.
 func TestUploadFaults(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		// fault is what happens to the n-th request of a kind.
+		// fault injects a fault into the n-th request of a kind.
 		fault func(f *fakeS3, kind string, n int, w http.ResponseWriter, r *http.Request) bool
 		want  error  // nil: it succeeded
 		seen  string // the requests
-		there bool   // whether there is an object afterwards, though it failed
+		there bool   // whether the object exists although the upload failed
 	}{
 		"nothing": {seen: "begin, part 1, part 2, part 3, complete"},
 		"500 at each first time": {
@@ -105,7 +105,7 @@ func TestUploadFaults(t *testing.T) {
 			seen: "begin, part 1, part 2, part 3, complete, HEAD, complete",
 		},
 	} {
-		t.Run(name, func(t *testing.T) { // one after the other: each holds its body a few times
+		t.Run(name, func(t *testing.T) { // not parallel: each case holds several copies of its body in memory
 			counts := map[string]int{}
 			var seen []string
 			f := newFakeS3(t, func(f *fakeS3, _ int, w http.ResponseWriter, r *http.Request) bool {
@@ -138,8 +138,8 @@ func TestUploadFaults(t *testing.T) {
 	}
 }
 
-// An upload in parts that meets another write must begin again, because S3 has dropped the parts. S3 may also send the
-// error with the status 200.
+// A multipart upload that conflicts with another write must restart, because S3 has dropped the parts. S3 may also send
+// the error with the status 200.
 func TestS3UploadConflict(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusConflict, http.StatusOK} {
@@ -173,7 +173,7 @@ func TestS3UploadConflict(t *testing.T) {
 	}
 }
 
-// A part that is stuck is given up in time, and sent again.
+// A stalled part times out and is sent again.
 func TestUploadIsNotHeldUp(t *testing.T) {
 	t.Parallel()
 	var stuck atomic.Bool
@@ -191,7 +191,7 @@ func TestUploadIsNotHeldUp(t *testing.T) {
 	}
 }
 
-// A transfer that breaks is taken up again where it broke.
+// An interrupted download resumes at the offset at which it failed.
 func TestDownloadFaults(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(w http.ResponseWriter) bool{
@@ -214,7 +214,7 @@ func TestDownloadFaults(t *testing.T) {
 			return true
 		},
 	} {
-		t.Run(name, func(t *testing.T) { // one after the other: each holds its body a few times
+		t.Run(name, func(t *testing.T) { // not parallel: each case holds several copies of its body in memory
 			f := newFakeS3(t, func(_ *fakeS3, n int, w http.ResponseWriter, r *http.Request) bool {
 				return n == 2 && r.Method == http.MethodGet && fault(w)
 			})

@@ -167,14 +167,15 @@ func TestPolicyForAWSIsLatin1(t *testing.T) {
 	if want := "[arn:aws:s3:::lake/" + folder + "/*] [" + folder + "/*]"; got != want {
 		t.Errorf("the policy allows %s, want %s", got, want)
 	}
-	// The escapes count for the limit.
+	// Escape sequences count toward the policy's length limit.
 	_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/" + strings.Repeat("注文/", 70) + "t"}})
 	if !errors.Is(err, storage.ErrDenied) || !strings.Contains(err.Error(), "characters") || len(f.asked) != 1 {
 		t.Errorf("got %v after %d requests", err, len(f.asked))
 	}
 }
 
-// A store that refuses patterns of actions gets a policy with AWS's names only. Later requests try that policy first.
+// A store that refuses wildcards in actions gets a policy with only AWS's exact action names. Later requests try that
+// policy first.
 func TestStoreWithoutPatternsOfActions(t *testing.T) {
 	for code, first := range map[string]int{"MalformedPolicyDocument": 2, "InvalidRequest": 2, "InternalError": 3} {
 		f, refusesPatterns := &fakeSTS{}, true

@@ -50,9 +50,9 @@ type node struct {
 	ledgertest.Log
 	t     *testing.T
 	queue *tasks.Queue
-	// keysRead counts the keys that the node reads from the state, and runs its attempts.
+	// keysRead counts the keys that the node reads from the state. runs counts the node's attempts to run a task.
 	keysRead, runs atomic.Int64
-	// cutOff keeps its proposals from the log.
+	// cutOff blocks the node's proposals from reaching the log.
 	cutOff atomic.Bool
 
 	mu     sync.Mutex
@@ -206,7 +206,7 @@ func (s *site) entries() int {
 // change changes the state, but no task. Replicated time advances only with the log.
 func (s *site) change() { s.log.PutBytes(s.t, state.WarehousesChangedKey(), nil) }
 
-// settle lets so much time pass that no runner expects a write of an older version any more.
+// settle advances time beyond the period in which runners still expect writes from older binaries.
 func (s *site) settle() {
 	time.Sleep(6 * time.Minute)
 	s.change()

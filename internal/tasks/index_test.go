@@ -62,7 +62,7 @@ func TestDamagedRecordBlocksNoOthers(t *testing.T) {
 	})
 }
 
-// putAsOlder writes a task as the older versions do: without a change of the index.
+// putAsOlder writes a task as older binaries do, without updating the index.
 func (s *site) putAsOlder(task *state.Task) string {
 	if task.Id == nil {
 		id := uuid.New()
@@ -72,8 +72,8 @@ func (s *site) putAsOlder(task *state.Task) string {
 	return idOf(task)
 }
 
-// olderWrites are the changes that an older version makes to a task. Each returns how long other nodes must leave the
-// task alone then, or never.
+// olderWrites lists the changes that an older binary makes to a task. Each returns how long other nodes must then wait
+// before they run the task, or the value never.
 var olderWrites = map[string]func(*state.Task) time.Duration{
 	"given back": func(task *state.Task) time.Duration {
 		task.Status, task.Lease, task.RetryMs = state.TaskStatus_TASK_STATUS_WAITING, nil, 0
@@ -97,8 +97,8 @@ var olderWrites = map[string]func(*state.Task) time.Duration{
 
 const never = -1
 
-// An older version writes a task that has an entry in the index or has none, at each possible time. The task is then
-// run once, neither early nor late, and the index ends empty.
+// An older binary writes a task at each possible time, both with and without an existing index entry. The task must run
+// exactly once and on time, and the index must be empty afterwards.
 func TestWritesOfOlderBinaries(t *testing.T) {
 	t.Parallel()
 	for at, around := range map[string]func(s *site, n *node, write func()){
@@ -165,7 +165,7 @@ func wantRunAfter(t *testing.T, s *site, n *node, id string, wait time.Duration)
 	}
 }
 
-// A restore brings tasks with old revisions and without entries, long after the upgrade.
+// Long after the upgrade, restoring an older backup adds tasks that have old revisions and no index entries.
 func TestRestoreOfAnOlderBackup(t *testing.T) {
 	t.Parallel()
 	for name, change := range olderWrites {

@@ -24,7 +24,7 @@ func working(d time.Duration) tasks.Kind {
 	})
 }
 
-// No other node takes a lease that is renewed, however long the work takes.
+// While a node renews its lease, no other node acquires the task, however long the work takes.
 func TestLeaseIsRenewed(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -65,8 +65,8 @@ func TestGuardEndsAStepBeforeTheLease(t *testing.T) {
 	})
 }
 
-// A node begins the tasks of its own requests at once, under the lease that they are created with: the only log entry
-// that the runner writes records the task's end. An idle runner writes nothing.
+// A task is created with a lease for the node that handles the request, so that node starts it at once. The runner
+// writes only one log entry, for the task's end. An idle runner writes nothing.
 func TestOwnTaskNeedsOneEntry(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -97,7 +97,7 @@ func TestRestartedNodeDoesNotWaitForItsOwnLease(t *testing.T) {
 	})
 }
 
-// All tasks run, four at a time, even if there are more than one search collects.
+// All tasks run, four at a time, even if a single search can't return all of them.
 func TestSlots(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -129,7 +129,7 @@ func TestSlots(t *testing.T) {
 	})
 }
 
-// A failing task is tried again, ever less often, and never given up.
+// A failing task is retried forever, with a growing backoff.
 func TestFailuresBackOff(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

@@ -23,7 +23,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
-// yard is the warehouses of a site, whose own are "default" and "other".
+// yard manages the warehouses of a test site, which starts with the warehouses "default" and "other".
 type yard struct {
 	*warehouse.Warehouses
 	t    *testing.T
@@ -60,7 +60,7 @@ func (y *yard) create(q warehouse.Create) *warehouse.Info {
 	return info
 }
 
-// folder is a request for a warehouse in a folder.
+// folder returns a request to create a warehouse in a local directory.
 func (y *yard) folder(name string) warehouse.Create {
 	return warehouse.Create{Name: name, Root: y.site.Made() + "/" + name}
 }
@@ -79,7 +79,7 @@ func (y *yard) record(name string) *state.Warehouse {
 	return rec
 }
 
-// refused wants a refusal of a kind that says something.
+// refused checks that an error has the given kind and contains the given text.
 func refused(t *testing.T, err error, kind ledger.Kind, says string) {
 	t.Helper()
 	if err == nil || ledger.KindOf(err) != kind || !strings.Contains(err.Error(), says) {
@@ -94,8 +94,7 @@ func same[T any](t *testing.T, what string, want, got T) {
 	}
 }
 
-// fakeS3 is as much of an S3 server as one object after another needs. It takes one
-// access key; a real one is used elsewhere.
+// fakeS3 is a minimal S3 server for requests on single objects. It accepts one access key. Other tests use a real server.
 type fakeS3 struct {
 	*httptest.Server
 
@@ -104,11 +103,11 @@ type fakeS3 struct {
 	objects map[string][]byte
 	refuse  string // a method that is forbidden
 	asked   []string
-	// sts is "" if there is no STS, "limits" if it is as it should be, "no parts" if its
-	// credentials can't continue an upload in parts, "any case" if its policies ignore case, and "ignores" if its
-	// credentials may do everything.
+	// sts is "" if there is no STS, "limits" if it restricts its credentials correctly, "no parts" if its credentials
+	// can't continue an upload in parts, "any case" if its policies ignore case, and "ignores" if its credentials may do
+	// everything.
 	sts     string
-	granted string // where temporary credentials are valid
+	granted string // the prefix for which temporary credentials are valid
 }
 
 func newFakeS3(t *testing.T, key string) *fakeS3 {
@@ -119,14 +118,14 @@ func newFakeS3(t *testing.T, key string) *fakeS3 {
 	return f
 }
 
-// takes makes another access key the one that is taken.
+// takes replaces the access key that the server accepts.
 func (f *fakeS3) takes(key, refuse string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.key, f.refuse = key, refuse
 }
 
-// left is the objects that there are, and how many requests there were.
+// left returns the remaining objects and the number of requests so far.
 func (f *fakeS3) left() (objects, requests int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -194,7 +193,7 @@ func (f *fakeS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveUpload handles a request about an upload of one part. Until its end, the part counts as an object.
+// serveUpload handles a request of a multipart upload with one part. Until the upload ends, the part is stored as an object.
 func (f *fakeS3) serveUpload(w http.ResponseWriter, r *http.Request, body []byte) {
 	part := r.URL.Path + "?part"
 	switch r.Method {
@@ -211,7 +210,7 @@ func (f *fakeS3) serveUpload(w http.ResponseWriter, r *http.Request, body []byte
 	}
 }
 
-// bucket is a request for a warehouse in it.
+// bucket returns a request to create a warehouse on this server.
 func (f *fakeS3) bucket(name, key string) warehouse.Create {
 	return warehouse.Create{
 		Name: name, Root: "s3://lake/" + name, Endpoint: f.URL, Region: "eu-test-1", PathStyle: new(true),
@@ -221,7 +220,7 @@ func (f *fakeS3) bucket(name, key string) warehouse.Create {
 
 const plainSecret = "a-plainSecret-that-nobody-may-see"
 
-// table makes a namespace and a table in a warehouse, and returns where it lies.
+// table makes a namespace and a table in a warehouse, and returns the table's location.
 func (y *yard) table(name string) string {
 	y.t.Helper()
 	if _, err := y.cat.CreateNamespace(y.t.Context(), by(""), name, []string{"ns"}, nil); err != nil {

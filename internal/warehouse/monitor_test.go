@@ -28,8 +28,8 @@ func (n *oneNode) Ask(ctx context.Context, _ string, request []byte) ([]byte, er
 	return n.monitor.Handle(ctx, request)
 }
 
-// A store that refuses is reported with its warehouse, and checked again once a minute. A store
-// that works is checked again after a write or a ping has failed.
+// A store that refuses requests is reported with its warehouse's name, and checked again once a minute. A store that
+// works is checked again after a write or a ping has failed.
 func TestMonitor(t *testing.T) {
 	site := apitest.NewSite(t)
 	path := t.TempDir() + "/wh"
@@ -101,7 +101,7 @@ func TestMonitor(t *testing.T) {
 	})
 }
 
-// A cluster that was upgraded on such a store still commits, so the alert for an outage must not fire.
+// A cluster that was upgraded on a case-insensitive store still commits, so the alert for an outage must not fire.
 func TestStoreThatIgnoresCaseIsOnlyAWarning(t *testing.T) {
 	t.Parallel()
 	y, store := newYard(t), newFakeS3(t, "k")

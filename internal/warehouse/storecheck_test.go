@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// Clients would be the first to notice that temporary credentials don't work, or work everywhere.
+// Creating a warehouse tests its temporary credentials. Otherwise clients would be the first to notice that these fail,
+// or are not limited to one table.
 func TestCreateChecksTemporaryCredentials(t *testing.T) {
 	t.Parallel()
 	y, store := newYard(t), newFakeS3(t, "k")

@@ -55,7 +55,7 @@ func TestStoresFollowTheState(t *testing.T) {
 	}
 }
 
-// Credentials that can't be opened are no reason to use others.
+// If a warehouse's credentials can't be decrypted, the node must not fall back to other credentials.
 func TestStoresWithoutTheSecret(t *testing.T) {
 	t.Parallel()
 	s := apitest.NewSite(t)
@@ -76,7 +76,7 @@ func TestStoresWithoutTheSecret(t *testing.T) {
 	}
 }
 
-// A path style that is not given differs from one that is false, which older nodes would ignore.
+// An unset path style differs from an explicit false. Older nodes would ignore the explicit false.
 func TestPathStyle(t *testing.T) {
 	t.Parallel()
 	y, q := newYardAt(t, command.HostStyleVersion-1), newFakeS3(t, "k").bucket("w", "k")

@@ -202,7 +202,7 @@ func TestCredentials(t *testing.T) {
 	}
 	y.table("w")
 
-	// Keys are changed on the store first, then here.
+	// Rotate the access key in the store first, and then in the warehouse.
 	s3.takes("key-2", "")
 	_, err = y.Update(t.Context(), by(""), warehouse.Update{Name: "w", AllowedRoots: &[]string{"s3://more"}})
 	refused(t, err, ledger.KindStoreRefused, "can't be written")

@@ -45,7 +45,7 @@ func TestARecordKeepsAllThatItHas(t *testing.T) {
 	}
 }
 
-// What a stranger sends stays one line and shows what it is.
+// Untrusted input is escaped, so that a record stays on one line and its special characters are visible.
 func TestNothingBreaksOutOfALine(t *testing.T) {
 	t.Parallel()
 	sink := &testSink{}
@@ -100,7 +100,7 @@ func TestContextThatIsNoneIsLeftOut(t *testing.T) {
 	}
 }
 
-// A change waits for its record, and is refused while a sink takes none.
+// A change waits until its audit record is written, and is refused while a sink can't write.
 func TestRefuse(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -128,14 +128,14 @@ func TestRefuse(t *testing.T) {
 		if err := log.AddBefore(t.Context(), change); err != nil {
 			t.Fatal(err)
 		}
-		// Nothing was lost meanwhile, what was refused included.
+		// No record was lost during the outage, not even those of the refused changes.
 		if diff := cmp.Diff([]audit.Event{audit.Begin, audit.Decision, audit.Decision, audit.Decision, audit.Decision}, sink.events(t)); diff != "" || lost.Load() != 0 {
 			t.Errorf("%d lost; wanted (-), got (+):\n%s", lost.Load(), diff)
 		}
 	})
 }
 
-// A sink that hangs holds up no reader, and a change only for a while.
+// A hanging sink never blocks a read, and blocks a change only until a timeout.
 func TestASinkThatHangs(t *testing.T) {
 	t.Parallel()
 	for _, way := range []audit.OnFailure{audit.Refuse, audit.Count} {
@@ -153,7 +153,7 @@ func TestASinkThatHangs(t *testing.T) {
 				if (way == audit.Refuse) != errors.Is(err, audit.ErrUnavailable) {
 					t.Errorf("got %v", err)
 				}
-				const many = 20_000 // more than may wait
+				const many = 20_000 // more than the queue holds
 				for range many {
 					log.Add(audit.Record{Event: audit.Decision, Decision: audit.Deny})
 				}
@@ -171,7 +171,7 @@ func TestASinkThatHangs(t *testing.T) {
 					events := sink.events(t)
 					return slices.Contains(events, audit.Lost) && slices.Contains(events, audit.Outcome)
 				})
-				// The chain has no gap, and says how many are missing.
+				// The hash chain is unbroken, and reports the number of dropped records.
 				told := uint64(0)
 				sink.mu.Lock()
 				for i, raw := range sink.lines {
@@ -215,7 +215,7 @@ func TestSlowDiskRefusesNoChange(t *testing.T) {
 	}
 }
 
-// Who waits for a record gives up with its request.
+// A caller stops waiting for its record when its request is canceled.
 func TestEnsureEndsWithItsRequest(t *testing.T) {
 	t.Parallel()
 	sink := &testSink{hold: make(chan struct{})}
@@ -228,7 +228,7 @@ func TestEnsureEndsWithItsRequest(t *testing.T) {
 	close(sink.hold)
 }
 
-// A sink that hangs for good does not keep a node from stopping.
+// A sink that hangs forever does not block the node's shutdown.
 func TestCloseLeavesAHangingSinkBehind(t *testing.T) {
 	t.Parallel()
 	sink := &testSink{hold: make(chan struct{}), inside: make(chan struct{}, 1)}
@@ -243,13 +243,13 @@ func TestCloseLeavesAHangingSinkBehind(t *testing.T) {
 	if err := log.Close(ctx); err == nil {
 		t.Error("a sink that took nothing was closed without a word")
 	}
-	log.Add(audit.Record{Event: audit.Decision}) // is too late, and harmless
+	log.Add(audit.Record{Event: audit.Decision}) // Add after Close is harmless
 	if err := log.AddBefore(t.Context(), audit.Record{}); err != nil {
 		t.Errorf("counting goes on: %v", err)
 	}
 }
 
-// A stranger can't fill the log with failures, and none of them is forgotten.
+// Authentication failures are combined, so that a client can't flood the log. Every failure is still counted.
 func TestFailuresAreTakenTogether(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -264,7 +264,7 @@ func TestFailuresAreTakenTogether(t *testing.T) {
 		}
 		fail("10.0.0.1", "unknown", 500)
 		fail("10.0.0.1", "missing", 3)
-		for i := range 300 { // one network, however many addresses it has
+		for i := range 300 { // many addresses of one network count as one source
 			fail(fmt.Sprintf("2001:db8::%x", i), "unknown", 2)
 		}
 		for i := range 5000 {
@@ -303,7 +303,7 @@ func BenchmarkAdd(b *testing.B) {
 	}
 }
 
-// What a change waits for until its record is written.
+// BenchmarkEnsure measures how long a change waits for its audit record to be written.
 func BenchmarkEnsure(b *testing.B) {
 	log := open(b, audit.Options{Sinks: []audit.Sink{openFile(b, b.TempDir(), newClock())}, OnFailure: audit.Refuse})
 	r := audit.Record{

@@ -152,8 +152,8 @@ func TestSyslogByStream(t *testing.T) {
 	wantMessages(t, receive(t, accept(t, collector), 4))
 }
 
-// TestSyslogCollectorRestarts checks that a collector that closes its connection and returns has
-// all records: the ones that it had not read, and the ones that were written since.
+// TestSyslogCollectorRestarts checks that a restarted collector receives all records: those that it had not read before
+// the restart, and those written since.
 func TestSyslogCollectorRestarts(t *testing.T) {
 	t.Parallel()
 	for name, read := range map[string]int{"all were read": 4, "none was read": 0} {
@@ -183,7 +183,7 @@ func restartCollector(t *testing.T, scheme string, read int, start func(address 
 	}
 	collector = start(address)
 	ensure(t, log, 3)
-	// The first four come again, because the connection was not idle.
+	// The first four records are resent, because the connection was not idle.
 	wantMessages(t, receive(t, accept(t, collector), 7))
 	if err := log.Close(t.Context()); err != nil {
 		t.Error(err)

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-// history is a log whose entries all have one content. CatchUp applies the committed ones.
+// history is a fake log whose entries all have the same content. CatchUp applies the committed entries.
 type history struct {
 	content, applied, committed uint64
 	reverts                     []backup.Revert

@@ -161,7 +161,7 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 		if newest.Node != "b" {
 			t.Errorf("%s wrote it, b leads", newest.Node)
 		}
-		// If nothing has changed, no snapshot is written, and the last one does not count as old.
+		// If nothing has changed, no snapshot is written, and the last snapshot is not reported as overdue.
 		c.pass(48 * time.Hour)
 		awaitPolls()
 		if n := len(c.list()); n != 2 {
@@ -326,7 +326,7 @@ func TestOperations(t *testing.T) {
 	})
 }
 
-// A snapshot whose upload meets another write is uploaded again at once.
+// A snapshot whose upload conflicts with another write is uploaded again at once.
 func TestUploadConflict(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -340,7 +340,8 @@ func TestUploadConflict(t *testing.T) {
 	})
 }
 
-// Requests that arrive during a snapshot share the next one, which has all changes acknowledged before any of them.
+// Requests that arrive during a snapshot are all served by the next snapshot. It has every change that was acknowledged
+// before any of these requests.
 func TestRequestsShareTheNext(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -479,8 +480,8 @@ func TestPaced(t *testing.T) {
 	})
 }
 
-// A failure is reported as long as it lasts: a store that is back is not reported, and neither are
-// the failures of a former leader.
+// A failure is reported only while it lasts. The report ends when the store recovers, or when the failing node stops
+// being the leader.
 func TestFailuresEnd(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -28,8 +28,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// All nodes of a new cluster end with the tables of the lost one, and with what is
-// their own; the list of missing files is right.
+// After a restore, all nodes of a new cluster have the lost cluster's tables, and still have the new cluster's own keys
+// and warehouses. The restore lists the missing files correctly.
 func TestRestoreIntoAnEmptyCluster(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestRestoreIntoAnEmptyCluster(t *testing.T) {
 			if entry, _, ok, err := v.KeyEntry("new"); err != nil || !ok || string(entry.GetHash()) != "new key" {
 				t.Errorf("node %d: the new key is not found by its id: %v, %v", i, entry, err)
 			}
-			// Secrets of both can be opened, and what comes is sealed as the lost one did.
+			// The data keys of both clusters are present. New secrets are encrypted with the lost cluster's key.
 			if keys, err := v.DataKeys(); err != nil || len(keys.Keys) != 2 || string(keys.Seals) != string(oldDataKey) {
 				t.Errorf("node %d: data keys %v, %v", i, keys, err)
 			}
@@ -133,7 +133,7 @@ func TestEveryPoint(t *testing.T) {
 		second := o.snapshot()
 		o.tables(10, 18)
 		last := o.c.Node(0).CommitIndex()
-		// Cut as two leaders would.
+		// Archive the log in overlapping segments, as two successive leaders would.
 		o.log(first.Index-1, first.Index+4)
 		o.log(first.Index+3, second.Index+2)
 		o.log(second.Index+3, last)
@@ -147,7 +147,7 @@ func TestEveryPoint(t *testing.T) {
 			}
 			return h, err
 		}
-		times := map[uint64]uint64{} // of each index
+		times := map[uint64]uint64{} // replicated time by log index
 		for n := first.Index; n <= last; n++ {
 			h, err := at(restore.Request{ToIndex: n})
 			if err != nil || h.Checksum != sums[n] || h.Index > n {
@@ -189,7 +189,7 @@ func TestEveryPoint(t *testing.T) {
 	})
 }
 
-// After a recovery, two clusters may have an entry with the same index, if the old one was not quite dead.
+// After a recovery, two clusters may have an entry with the same index, if the old cluster was still running.
 func TestPredecessor(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestPredecessor(t *testing.T) {
 	})
 }
 
-// Where entries are missing, what lies before and what lies after a newer snapshot can be had.
+// If the archive has a gap, a restore can still reach the points before the gap, and those from a newer snapshot on.
 func TestGapsAndDamage(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -283,7 +283,7 @@ func TestGapsAndDamage(t *testing.T) {
 	})
 }
 
-// flip damages the first file of a folder whose name ends so.
+// flip damages the first file in a directory that has the given suffix.
 func flip(t *testing.T, dir, suffix string, n int) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -392,7 +392,7 @@ func TestRefusals(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Nothing of all that is left, and it can be done right then.
+		// The failed attempts have left nothing behind, so a correct request now succeeds.
 		if _, err := r.Start(within(t, 20*time.Second), restore.Request{ID: "right", ClusterID: o.clusterID()}); err != nil {
 			t.Fatal(err)
 		}
@@ -402,7 +402,7 @@ func TestRefusals(t *testing.T) {
 	})
 }
 
-// slow is a store whose downloads stop in the middle until they may go on.
+// slow is a store whose downloads block halfway until the test releases them.
 type slow struct {
 	storage.Store
 	begun chan struct{}
@@ -433,8 +433,8 @@ func (w waiting) Read([]byte) (int, error) {
 	}
 }
 
-// A node that stops in the middle leaves the cluster as it was; asked for again under
-// the same id, another node does it. What is made meanwhile is not lost.
+// If a node stops during a restore, the cluster is unchanged. Another node completes the restore when the request is
+// repeated with the same id. Objects created meanwhile are not lost.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -452,7 +452,7 @@ func TestInterrupted(t *testing.T) {
 			t.Fatal(err)
 		}
 		<-s.begun
-		// While it is worked on, asking again begins nothing, and another one is refused.
+		// While the restore runs, repeating the request starts no second one, and a different restore is refused.
 		if got, err := second.Start(within(t, 20*time.Second), q); err != nil || got.Status != restore.Copying || got.Node != clustertest.ID(0) {
 			t.Errorf("%+v, %v", got, err)
 		}
@@ -474,13 +474,12 @@ func TestInterrupted(t *testing.T) {
 	})
 }
 
-// late is a log in which one step is carried out only after whoever took it has given
-// up: with the next one.
+// late is a log that delays one proposal until its proposer has given up. It applies that proposal when the next one arrives.
 type late struct {
 	ledger.Log
 	mu    sync.Mutex
-	armed chan struct{} // closed to hold the next step up
-	held  chan struct{} // closed when one is
+	armed chan struct{} // the test closes it to delay the next proposal
+	held  chan struct{} // closed once a proposal is being delayed
 	tx    *command.Transaction
 }
 
@@ -509,8 +508,8 @@ func (l *late) Propose(ctx context.Context, tx *command.Transaction) (command.Re
 	return command.Result{}, context.Canceled
 }
 
-// A node that stops gives the restore back, though nothing is known of its last beat
-// and that comes in between.
+// A stopping node releases the restore, even if its last heartbeat has an unknown outcome and is applied just before the
+// release.
 func TestStopsAmongBeats(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -545,7 +544,7 @@ func TestStopsAmongBeats(t *testing.T) {
 	})
 }
 
-// A table that somebody makes while the snapshot is read is not lost: the restore is.
+// If a client creates a table while the snapshot is being read, the restore fails and the table survives.
 func TestMadeMeanwhile(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

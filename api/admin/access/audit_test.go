@@ -38,7 +38,8 @@ func (l logs) Ask(ctx context.Context, node string, request []byte) ([]byte, err
 	return l[node].Handle(ctx, request)
 }
 
-// auditedCluster serves the nodes' audit logs. It has no replicated state, and therefore no heads.
+// auditedCluster serves the nodes' audit logs. It has no replicated state, and therefore no stored heads of the audit
+// hash chains.
 type auditedCluster struct{ *audit.Trail }
 
 func (auditedCluster) Heads(context.Context, ledger.Read) ([]audit.Head, error) {

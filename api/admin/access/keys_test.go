@@ -53,8 +53,8 @@ func TestKeysOverHTTP(t *testing.T) {
 	}
 }
 
-// The filter by creator includes rotations of other principals' keys. The listing names keys without a creator, and
-// hides creators from tenants.
+// The filter by creator also matches the keys that a principal made by rotating another principal's key. The listing
+// names the keys without a recorded creator, and hides creators from tenants.
 func TestKeysByCreator(t *testing.T) {
 	t.Parallel()
 	s, h := admintest.NewNode(t)

@@ -62,7 +62,7 @@ func TestTryPolicies(t *testing.T) {
 	if trial = try("", management.TryPolicies{Text: cedar.DefaultText}); trial.Decisions != 3 || len(trial.Changed) != 0 {
 		t.Errorf("got %+v", trial)
 	}
-	// The trial uses the recorded type of the principal, not the default type.
+	// The policy trial uses the recorded type of the principal, not the default type.
 	l["n2"].Add(audit.Record{
 		Event: audit.Decision, RequestID: "4", Principal: "p-4", PrincipalType: "user", Groups: []string{"writer"},
 		Action: "CommitTable", Decision: audit.Allow, Resource: &audit.Resource{Kind: "Table", Warehouse: "default", Namespace: []string{"a"}, Name: "t"},

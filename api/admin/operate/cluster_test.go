@@ -37,7 +37,7 @@ type revoked struct{ as }
 
 func (revoked) Recheck(context.Context, authz.Principal) error { return authn.ErrUnauthenticated }
 
-// fakeOptions returns the required options without any state. Requests must reach only the fakes among them.
+// fakeOptions returns the required options without any state. Requests must use only the dependencies that are fakes.
 func fakeOptions() admin.Options {
 	return admin.Options{
 		Cluster: &admintest.FakeCluster{}, History: &spy{}, Tasks: &spy{},
@@ -214,8 +214,8 @@ func TestClusterVerification(t *testing.T) {
 	}
 }
 
-// An operation on the cluster has no transaction that could carry its read set. Each such route, including any future
-// one, must therefore recheck the permission before it acts.
+// A cluster operation runs no transaction that could validate the read set of its authorization. Each such route,
+// including any future one, must therefore recheck the permission before it acts.
 func TestOperationsWithAKeyThatIsGone(t *testing.T) {
 	t.Parallel()
 	f := &admintest.FakeCluster{}

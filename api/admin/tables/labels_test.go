@@ -100,7 +100,7 @@ func many() string {
 	return b.String()
 }
 
-// Labels follow a table to its new name, and also stay with the old one.
+// After a rename, a table's labels apply to both its new name and its old name.
 func TestLabelsStayWithTheirName(t *testing.T) {
 	t.Parallel()
 	_, h := admintest.NewNode(t)
@@ -205,7 +205,7 @@ func TestPoliciesByLabel(t *testing.T) {
 		label(admintest.LabelsOfT, `{"labels":{"frozen":null}}`)
 		commit.Want(t, other, 200)
 
-		// The column's type has no last characters to show, so the next stricter mask applies.
+		// A mask that shows the last characters doesn't fit the column's type, so the next stricter mask applies.
 		label(admintest.LabelsOfT, `{"fields":[{"field_id":1,"labels":{"secret":""}}]}`)
 		const masked = `"read-restrictions":{"required-column-projections":[{"field-id":1,"action":"mask-to-fixed-value"}]}`
 		cached := load

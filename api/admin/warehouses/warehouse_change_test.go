@@ -134,7 +134,7 @@ permit (principal in Floeberg::Group::"writer", action == Floeberg::Action::"Cre
 		create.As = who
 		create.WantError(t, h, 403, "ForbiddenException")
 	}
-	// A caller that could not see a warehouse can't create it, and does not learn whether the name is taken.
+	// A caller can't create a warehouse that it would not be allowed to see, and does not learn whether the name is taken.
 	create.As = "writer"
 	create.WantError(t, h, 403, "ForbiddenException")
 	taken := createWarehouse(t, management.CreateWarehouse{Name: "w", Root: s.Made() + "/w"})

@@ -456,7 +456,7 @@ func TestKeysThatAreTakenOut(t *testing.T) {
 	p.publish(first, second)
 	tokens := p.tokens(t, c)
 	old := first.sign(t, p.claims(c, map[string]any{"exp": c.time().Add(100 * time.Hour).Unix()}))
-	for range 3 { // it is cached
+	for range 3 { // repeat, so that the token is cached
 		if _, err := ask(tokens, old); err != nil {
 			t.Fatal(err)
 		}
@@ -469,7 +469,8 @@ func TestKeysThatAreTakenOut(t *testing.T) {
 	})
 }
 
-// While a provider is down, tokens with cached keys are accepted, and others can't be verified. Those work once it is back.
+// While a provider is down, tokens with cached keys are accepted, and other tokens can't be verified until the provider
+// is back.
 func TestAProviderThatIsDown(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -506,7 +507,8 @@ func TestAProviderThatIsDown(t *testing.T) {
 	}
 }
 
-// Cached keys must not hide an outage, and its end must show without a further token.
+// A provider's outage must be reported even while its keys are cached. Its recovery must be reported even if no further
+// token arrives.
 func TestWatchReportsAnOutage(t *testing.T) {
 	t.Parallel()
 	p, c, key := newProvider(t), newClock(), ecdsaKey(t, "1")

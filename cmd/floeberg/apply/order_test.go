@@ -68,7 +68,7 @@ func TestApplyInterruptedAtEachRequest(t *testing.T) {
 		n.apply(t, clitest.ExitDone, file, "--prune --yes")
 		exports = append(exports, n.exported(t))
 	}
-	// Each run loses the request or the response of its first change, and the next run continues.
+	// In each run, the proxy drops the request or the response of the first change. The next run must resume the work.
 	var delivers atomic.Bool
 	cut := n.behind(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if isChange(r) {

@@ -51,7 +51,7 @@ func TestBench(t *testing.T) {
 			found = append(found, res.Operation)
 		}
 		if mixed := strings.HasPrefix(res.Operation, "mixed-"); mixed && res.Requests == 0 && res.Failed == 0 {
-			continue // all requests were of the other kind
+			continue // the mixed workload never chose this operation
 		}
 		if res.Requests == 0 || res.Failed > 0 || res.PerSecond <= 0 || res.P50Ms <= 0 || res.P50Ms > res.P99Ms || res.P99Ms > res.P999Ms {
 			t.Errorf("%+v", res)

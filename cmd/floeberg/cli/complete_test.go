@@ -52,7 +52,7 @@ func TestCompletionWithoutANode(t *testing.T) {
 	}
 }
 
-// The scripts of the shells ask for descriptions too, with another hidden command than the other tests use.
+// The shells' scripts also request descriptions. They use a different hidden command for this than the other tests do.
 func TestCompletionWithDescriptions(t *testing.T) {
 	t.Parallel()
 	clitest.Expect(t, clitest.ExitDone, "warn\n", cobra.ShellCompRequestCmd, "log-level", "w")

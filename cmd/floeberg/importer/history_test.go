@@ -108,7 +108,7 @@ func TestImportComparesAncestry(t *testing.T) {
 	wantImport(t, target, want, old.URL)
 }
 
-// No table stays in the warehouse without its labels.
+// If the import can't copy a table's labels, it does not leave the table registered.
 func TestImportOfLabels(t *testing.T) {
 	t.Parallel()
 	old := clitest.StartNode(t)

@@ -352,7 +352,7 @@ func signatureOf(r *http.Request, secret, scope string) string {
 	return fmt.Sprintf("%x", key)
 }
 
-// AWS Glue and S3 Tables take signed requests only.
+// AWS Glue and S3 Tables accept only signed requests.
 func TestImportSigns(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")

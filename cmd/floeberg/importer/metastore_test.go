@@ -35,7 +35,7 @@ func (f *fixture) icebergView(name string) string {
 	return file
 }
 
-// An import takes each Iceberg table of a metastore, and names all other entries.
+// An import registers each Iceberg table of a metastore, and reports all other entries by name.
 func TestImportFromMetastore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

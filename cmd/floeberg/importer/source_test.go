@@ -22,7 +22,7 @@ func reply(w http.ResponseWriter, status int, body string) bool {
 	return true
 }
 
-// An import takes all pages of all listings, or fails.
+// An import reads all pages of all listings, or fails.
 func TestImportOfListings(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)

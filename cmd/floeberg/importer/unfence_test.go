@@ -95,8 +95,8 @@ func TestUnfenceKeepsAConcurrentChangeOfAView(t *testing.T) {
 	f.Run(t, clitest.ExitFailed, "view", "show", "sales.latest")
 }
 
-// The metastore fails from its first, second or third change on. These changes come before the unregister, after it,
-// and when the guard against drops is removed.
+// The metastore starts to fail at the first, second or third write. The first write precedes the unregister, the second
+// follows it, and the third removes the guard against drops.
 func TestUnfenceGoesOnAfterAnInterruption(t *testing.T) {
 	t.Parallel()
 	const alter, drop = "alter_table_with_environment_context", "drop_table"

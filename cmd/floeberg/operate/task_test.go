@@ -27,7 +27,7 @@ func TestTaskCommands(t *testing.T) {
 		n.RunJSON(t, &tasks, "task", "list", "--status", status)
 		return tasks
 	}
-	// Keep the tasks from the poll that succeeds, because a waiting task may be running again right afterwards.
+	// Save the tasks that the successful poll returns, because a waiting task may be running again right afterwards.
 	var done, stuck management.Task
 	await.Success(t, "one purge to end and one to fail", func() error {
 		ended, waiting := list("done"), list("waiting")

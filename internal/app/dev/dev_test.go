@@ -111,7 +111,7 @@ type session struct {
 	ended   chan error
 }
 
-// rowLength is the number of ports from the proxy's to the last one of three nodes.
+// rowLength is the number of consecutive ports that the proxy and three nodes span.
 const rowLength = 204
 
 // start runs a cluster.
@@ -289,7 +289,8 @@ func TestNodeThatCannotStart(t *testing.T) {
 	}
 }
 
-// A node that is lost may have made the change, so the next node's refusal must not reach the client.
+// A node that dies during a request may have applied the change. If the next node refuses the retry, the client must get
+// a 500 and not that refusal.
 func TestRefusalAfterALoss(t *testing.T) {
 	t.Parallel()
 	s := start(t, dev.Options{Nodes: 2, Dir: filepath.Join(t.TempDir(), "cluster"), Port: port.Row(t, rowLength)})

@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/app/rotation"
 )
 
-// node has stores whose names are single letters. It notices a change only by a check, which takes a second.
+// node has stores whose names are single letters. It notices a store's failure or recovery only when it runs a check,
+// which takes a second.
 type node struct {
 	*rotation.Rotation
 	alarm         rotation.Alarm
@@ -150,7 +151,7 @@ func TestWhichNodesLeave(t *testing.T) {
 	}
 }
 
-// Each combination of problems occurs, and is followed by several others.
+// The test enters each combination of problems, and moves from it to several other combinations.
 func TestRotationIsNeverEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, sets := newGroup(t, ""), []string{"", "a", "b", "ab"}

@@ -40,7 +40,7 @@ func TestAccounts(t *testing.T) {
 	if err := large.Check(64<<20 + 1); !errors.Is(err, budget.ErrTooLarge) || !strings.Contains(err.Error(), "--memory-mb leaves 64 MB") {
 		t.Errorf("beyond the limit: %v", err)
 	}
-	// A stored table of any size fits beside small requests, but not beside a second one.
+	// A stored table of any size is admitted together with small requests, but not together with a second oversized table.
 	if err := errors.Join(small.Grow(1<<20), large.Grow(1<<30), m.Open(bob).Grow(1<<20)); err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ func TestGaugeDoesNotWaitForTheDisk(t *testing.T) {
 		values <- 1
 		synctest.Wait()
 		check(1, nil, time.Second)
-		check(1, nil, 0) // the same reading still hangs
+		check(1, nil, 0) // the previous measurement still hangs
 		values <- 2
 		synctest.Wait()
 		go func() { values <- 3 }()

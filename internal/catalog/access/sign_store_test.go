@@ -69,7 +69,7 @@ func (c *client) do(method, uri, body string, header http.Header, change func(*h
 	return resp.StatusCode, string(raw)
 }
 
-// want is do for a request that must succeed.
+// want calls do, and fails the test unless the request succeeds.
 func (c *client) want(method, uri, body string, header http.Header) string {
 	c.t.Helper()
 	status, response := c.do(method, uri, body, header, nil)

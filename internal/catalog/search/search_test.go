@@ -140,14 +140,14 @@ func TestSearchFindsCommentsLocationsAndUUIDs(t *testing.T) {
 			t.Errorf("%q shows a reader %q", text, got)
 		}
 	}
-	// The index keeps only the folder of a usual location.
+	// For a location of the usual form, the index stores only the directory.
 	page := apitest.Decode[management.SearchResult](t, apitest.Ask{Method: "GET", Path: searchPath + "?q=/plain-"}.Want(t, h, 200))
 	if len(page.Hits) != 1 || !cmp.Equal(page.Hits[0].Matches, []management.SearchMatch{{In: "location", Text: plain.Location}}) {
 		t.Errorf("got %+v, want the location %s", page.Hits, plain.Location)
 	}
 }
 
-// Each table has its own location and UUID. They must not cost the memory of two more texts.
+// Each table has its own location and UUID. The index must store them more compactly than as two more strings per table.
 func TestSearchKeepsLocationsSmall(t *testing.T) {
 	t.Parallel()
 	s, h := admintest.NewNode(t)

@@ -27,7 +27,8 @@ func file(version int, writer string) string {
 	return dir + iceberg.MetadataFileName(version, writer, false)
 }
 
-// metadata returns a version with snapshot 1 and its child head. The files of its log have the time of the first hour.
+// metadata returns table metadata with snapshot 1 and a child snapshot whose id is head. All entries of its metadata log
+// are dated at hour 1.
 func metadata(t *testing.T, uuid string, hour, head int, log ...string) *iceberg.Table {
 	t.Helper()
 	for i, location := range log {

@@ -290,8 +290,8 @@ var opposite = map[string]string{
 	"eq": "not-eq", "not-eq": "eq", "in": "not-in", "not-in": "in", "starts-with": "not-starts-with", "not-starts-with": "starts-with",
 }
 
-// meaning is how a reader understands a filter: whether null matches not-eq, and whether
-// -0.0 is less than 0.0, as for Java.
+// meaning has the semantics with which a reader evaluates a filter: whether null matches not-eq, and whether -0.0 is
+// less than 0.0, as in Java.
 type meaning struct{ nullDiffers, zerosDiffer bool }
 
 func (e *expr) matches(row []any, m meaning, negated bool) bool {
@@ -355,8 +355,7 @@ func (e *expr) matches(row []any, m meaning, negated bool) bool {
 	return strings.HasPrefix(v.(string), e.values[0].(string)) == (op == "starts-with")
 }
 
-// parseResidual reads a residual. It finds the values of its texts in the filters from which
-// it came.
+// parseResidual parses a residual filter. It resolves each literal by looking up its JSON text in the original filters.
 func (d *drawnTable) parseResidual(raw []byte, from ...*expr) (*expr, error) {
 	if s := string(raw); s == "true" || s == "false" {
 		return &expr{op: s}, nil

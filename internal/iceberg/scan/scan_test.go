@@ -172,8 +172,8 @@ func TestFileOfATask(t *testing.T) {
 	}
 }
 
-// TestNullsAndNaNs looks for large values in files without bounds. Engines that order NaN above all numbers
-// find it.
+// TestNullsAndNaNs applies a greater-than filter to files without bounds. A file with a NaN must match, because some
+// engines order NaN above all numbers.
 func TestNullsAndNaNs(t *testing.T) {
 	t.Parallel()
 	const ratio = `{"id":1,"name":"ratio","type":"double","required":false}`
@@ -245,7 +245,7 @@ func TestMaskedValuesDecideNothing(t *testing.T) {
 			keep := f.DataFile
 			f.describe(t, d, i)
 			for id := range len(d.now) {
-				if id != masked { // The drawn omissions must not differ for others.
+				if id != masked { // describe omits statistics at random, so restore those of the unmasked columns.
 					copyStats(&f.DataFile, &keep, id+1)
 				}
 			}

@@ -26,7 +26,7 @@ func TestOnline(t *testing.T) {
 	server.CreateBucket(t, "lake")
 	var wrote, ahead atomic.Bool
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server.Address()})
-	proxy.Transport = &http.Transport{DisableKeepAlives: true} // The check closes the connection of its upload, and a proxy would keep it.
+	proxy.Transport = &http.Transport{DisableKeepAlives: true} // The check closes its upload connection, so the proxy must not keep it open.
 	proxy.ModifyResponse = func(r *http.Response) error {
 		wrote.CompareAndSwap(false, r.Request.Method != http.MethodGet && r.Request.Method != http.MethodHead)
 		if ahead.Load() {
@@ -66,7 +66,7 @@ func TestOnline(t *testing.T) {
 	want("host and port", false)
 }
 
-// A store that refuses only the requests of clients gets warnings with the settings that help.
+// If a store accepts the node's requests but refuses those of clients, the check warns and names the settings that fix it.
 func TestOnlineTriesWhatClientsDo(t *testing.T) {
 	t.Parallel()
 	server := s3server.Start(t)

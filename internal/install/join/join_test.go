@@ -41,7 +41,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// The CA's certificate is public, so a server that returns it is not authenticated by that.
+// The CA's certificate is public, so returning it does not authenticate a server.
 func TestFetchVerifiesBeforeItSendsTheSecret(t *testing.T) {
 	t.Parallel()
 	files, err := certs.MakeCA(certs.CAOptions{Dir: t.TempDir(), Now: time.Now()})

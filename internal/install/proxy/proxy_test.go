@@ -26,7 +26,7 @@ type host struct {
 	cfg     *config.Config
 	ca      *certs.CA
 	calls   string
-	failing string // the start of commands that fail
+	failing string // commands with this prefix fail
 }
 
 func newHost(t *testing.T) *host {

@@ -14,13 +14,13 @@ func (f file) setBounds(id int64, lower, upper string) {
 	f.Bounds = [2][]manifest.Pair[string]{{{ID: id, Value: lower}}, {{ID: id, Value: upper}}}
 }
 
-// claimKeys gives a file the bounds of its key column.
+// claimKeys sets the bounds of the key column in a file's statistics.
 func (f file) claimKeys(lower, upper int64) {
 	f.setBounds(1, string(binary.LittleEndian.AppendUint64(nil, uint64(lower))), string(binary.LittleEndian.AppendUint64(nil, uint64(upper))))
 	f.Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 1}}
 }
 
-// withKeys gives a data file or equality deletes true statistics.
+// withKeys sets correct statistics on a data file or an equality delete file.
 func (l *lake) withKeys(f file) file {
 	f.claimKeys(slices.Min(l.keys[f.Path]), slices.Max(l.keys[f.Path]))
 	return f
@@ -28,7 +28,7 @@ func (l *lake) withKeys(f file) file {
 
 func (l *lake) checkForEngine() error { return rewrite.CheckForEngine(l.t.Context(), l.store, l.table) }
 
-// DuckDB applies position deletes by the paths in them, whatever their manifest says.
+// DuckDB applies position deletes by the data file paths in their rows, regardless of their manifest entry.
 func TestPositionDeletesApplyByTheirPaths(t *testing.T) {
 	t.Parallel()
 	const pathColumn = 2147483546
@@ -67,7 +67,7 @@ func TestPositionDeletesApplyByTheirPaths(t *testing.T) {
 	}
 }
 
-// Data files stay if it is unknown which of their rows are deleted. Newer ones are compacted.
+// Data files are not compacted if it is unknown which of their rows are deleted. Newer ones are compacted.
 func TestPositionDeletesInDoubtKeepFiles(t *testing.T) {
 	t.Parallel()
 	for reason, spoil := range map[string]func(l *lake, old []file) (deletes file, kept int64){
@@ -164,7 +164,7 @@ func TestEqualityDeletesStayForUnreadableFile(t *testing.T) {
 	}
 }
 
-// Replace does not read the files again that its plan has read.
+// Replace does not reread the delete files that the plan has already read.
 func TestReplaceTakesTheDeleteTargetsOfThePlan(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)

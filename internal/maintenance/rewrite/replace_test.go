@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// A compaction follows appends and equality deletes. The new file is as old as the snapshot that was read, so the
-// deletes apply to it. The summary inherits no fields from another writer.
+// A compaction can commit after concurrent appends and equality deletes. The new file has the sequence number of the
+// snapshot that was read, so the deletes apply to it. The summary inherits no fields from another writer.
 func TestReplaceFollowsAppendsAndEqualityDeletes(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)
@@ -50,7 +50,7 @@ func TestReplaceFollowsAppendsAndEqualityDeletes(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
-	// Engines find the files to delete on expiry by the entries of removed files.
+	// When engines expire snapshots, they use the manifest entries of removed files to find the files to delete.
 	removed := 0
 	for e, err := range manifest.ReadEntries(bytes.NewReader(l.store.files[c.Written[0]])) {
 		if succeeded(e, err).Removed {
@@ -102,7 +102,7 @@ func TestReplaceConflicts(t *testing.T) {
 	}
 }
 
-// A new vector in the same Puffin file voids only the group of its data file.
+// A new deletion vector invalidates only the compaction group of its data file, even if its Puffin file is shared.
 func TestConflictNamesVoidGroups(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)
@@ -119,8 +119,8 @@ func TestConflictNamesVoidGroups(t *testing.T) {
 	l.commitKeepingRows(succeeded(l.replace(done[:1])))
 }
 
-// A retry after an unknown outcome overwrites nothing. If the first commit has succeeded, the retry is no conflict, which
-// would allow the caller to delete the new files.
+// A retry after an unknown outcome overwrites nothing. If the first commit has succeeded, the retry must not report a
+// conflict, because the caller would then delete the new files.
 func TestReplaceAfterUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	for _, version := range []int{1, 2} {
@@ -181,7 +181,7 @@ func TestReplaceCountsRows(t *testing.T) {
 	}
 }
 
-// change commits a drawn change of a writer.
+// change commits a randomly generated change, as a writer would.
 func (l *lake) change(draw *rand.Rand) {
 	live := l.files()
 	data := slices.DeleteFunc(slices.Clone(live), func(f file) bool { return f.Content != 0 })
@@ -220,7 +220,8 @@ func (l *lake) commitIfAny(c *rewrite.Change) {
 	}
 }
 
-// Drawn changes come between the plan and the commit, and so does another compaction. Each commit keeps the rows.
+// Random changes and another compaction commit between a compaction's plan and its commit. No compaction may change the
+// table's rows.
 func TestCompactionKeepsRows(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -253,7 +254,8 @@ func TestCompactionKeepsRows(t *testing.T) {
 	}
 }
 
-// PyIceberg finds the vector in the spec with a dropped column only through the other vector of its Puffin file.
+// One deletion vector belongs to a partition spec with a dropped column. PyIceberg finds that vector only because it
+// shares a Puffin file with another vector, so compaction must not remove the other one.
 func TestVectorsOfARefusedSpecStopAllCompaction(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)

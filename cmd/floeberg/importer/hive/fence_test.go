@@ -160,7 +160,8 @@ func TestFenceBesideWritersWithoutLocks(t *testing.T) {
 	}
 }
 
-// TestOverwrittenFence has a writer that has lost its lock, and writes the entry that it read before the fence.
+// TestOverwrittenFence simulates a writer that has lost its lock. The writer overwrites the fence with the metastore
+// entry that it read earlier.
 func TestOverwrittenFence(t *testing.T) {
 	t.Parallel()
 	m, c := withOrders(t, hivetest.Settings{})
