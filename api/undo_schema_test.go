@@ -87,7 +87,8 @@ func (l *lake) write(name string) int64 {
 	return id
 }
 
-// A writer may still use any schema that the table has had since the point in time.
+// An undo never narrows a column, because writers may still use any schema that the table has had since the undo's
+// target time.
 func TestUndoNarrowsNoColumn(t *testing.T) {
 	t.Parallel()
 	one := func(typ string, required bool) string { return structOf(field(1, typ, required)) }

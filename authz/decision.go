@@ -60,7 +60,7 @@ type TreeFilter interface {
 	// TopNamespaces returns the sorted top-level namespaces in which the actions may be allowed. They are denied on
 	// every namespace, table and view elsewhere. all is true if no namespace can be ruled out.
 	TopNamespaces(actions ...Action) (names []string, all bool)
-	// AllowsTablesBelow returns a test that is true only if an action is allowed on each table below a top-level namespace,
-	// without a row filter.
+	// AllowsTablesBelow returns a predicate on top-level namespaces. The predicate is true only if the action is allowed,
+	// without a row filter, on every table below the namespace.
 	AllowsTablesBelow(ctx context.Context, action Action) func(top string) bool
 }

@@ -63,7 +63,7 @@ func (r Resource) GrantName(holder string) state.GrantName {
 	return state.GrantName{Warehouse: r.Warehouse, Holder: holder, Namespace: r.Namespace, Entry: r.Name}
 }
 
-// GrantedOn reverses Resource.GrantName.
+// GrantedOn returns the resource that a grant record refers to. It is the inverse of Resource.GrantName.
 func GrantedOn(n state.GrantName) Resource {
 	r := Resource{Kind: KindWarehouse, Warehouse: n.Warehouse, Namespace: n.Namespace, Name: n.Entry}
 	switch {

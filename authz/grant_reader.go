@@ -27,7 +27,7 @@ func (g *GrantReader) Over(p *Principal, r Resource) iter.Seq[Grant] {
 	}
 }
 
-// HeldOver is Over for one holder.
+// HeldOver returns one holder's grants on a resource and on its ancestors.
 func (g *GrantReader) HeldOver(holder string, r Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		for depth := range len(r.Namespace) + 1 {
@@ -57,8 +57,8 @@ func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 	}
 }
 
-// InChildren returns a principal's grants on or in the namespaces directly in a place. For each namespace and holder
-// it stops at the first record that applies.
+// InChildren returns p's grants on or below the child namespaces of place. For each child and holder, it stops at the
+// first record that applies to p.
 func (g *GrantReader) InChildren(p *Principal, place Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		more := true

@@ -38,7 +38,7 @@ const (
 	// OpOperate covers the other operations that reveal a table's file names or commit to it, but read no rows.
 	// Examples are verifying, exporting and setting properties.
 	OpOperate Operation = "operate"
-	// opRestoreAs is OpRestore with another name than the object's last one.
+	// opRestoreAs restores an object from the history under a different name.
 	opRestoreAs Operation = "restore and rename"
 )
 
@@ -47,19 +47,19 @@ type rule uint8
 
 const (
 	onObject rule = iota
-	// onParent is the parent of the new name.
+	// onParent requires the permission on the parent of the object's new name.
 	onParent
-	// onParentUnlessOwner is like onParent, but the owner of the new name passes without the permission, unless a
-	// policy forbids the action.
+	// onParentUnlessOwner requires the permission on the parent of the new name. The owner of the new name is exempt,
+	// unless a policy forbids the action.
 	onParentUnlessOwner
 	// onName requires the permission on the new name, because a name conflict would reveal an existing object.
 	onName
 	// unrestricted denies a principal that is subject to a row filter or a mask on the object, unless it may drop all of them
 	// (see Binding). Filters and masks are attached to names, so the same files could be read without them under another name.
 	unrestricted
-	// ifNewOwner is like onObject, but applies only if a move to another namespace would make the principal the owner
-	// through its grants. The principal could then purge the object. A rename within a namespace is exempt, because dbt
-	// replaces tables in this way.
+	// ifNewOwner requires the permission on the object, but only if a move to another namespace would make the principal
+	// its owner through grants. The principal could then purge the object. A rename within a namespace is exempt, because
+	// dbt replaces tables in this way.
 	ifNewOwner
 )
 
@@ -82,7 +82,8 @@ var (
 	restoreView      = slices.Concat(needs{{ActionCreateView, onParentUnlessOwner}}, entryName)
 )
 
-// permissions is the table of permissions, for all entry points. They are checked in this order.
+// permissions lists the permissions that each operation requires, in the order in which they are checked. All entry
+// points share this table.
 var permissions = map[Kind]map[Operation]needs{
 	KindWarehouse: {
 		OpCreate: {{ActionCreateWarehouse, onParent}, {ActionShowWarehouse, onName}},
@@ -129,8 +130,8 @@ type Checker interface {
 	Decide(action Action, on Resource) (Decision, error)
 	// Require returns an error unless the action is allowed. If hide is false, the error must not say "not found".
 	Require(action Action, on Resource, hide bool) (Decision, error)
-	// RequireUnrestricted returns an error if the principal has a row filter or a mask on a table or view. An entry point
-	// whose operations return no rows counts only those that are Binding.
+	// RequireUnrestricted returns an error if a row filter or a mask restricts the principal on a table or view.
+	// Implementations whose operations return no rows consider only the restrictions that [Binding] returns.
 	RequireUnrestricted(table Resource) error
 }
 
@@ -167,15 +168,15 @@ type Change struct {
 	From, To Resource
 }
 
-// On returns the operation on an object that has only one name.
+// On returns a Change that applies op to an object without renaming it.
 func (op Operation) On(object Resource) Change { return Change{op, object, object} }
 
-// Move returns the operation on an object that gets another name.
+// Move returns a Change that applies op to an object and changes the object's name.
 func (op Operation) Move(from, to Resource) Change { return Change{op, from, to} }
 
 // Check returns the checker's error for the first permission that is missing. It denies an operation that is not in the table.
 func (ch Change) Check(c Checker) error {
-	op, hide := ch.Operation, ch.Operation != OpRestore // the principal has seen the object in the history
+	op, hide := ch.Operation, ch.Operation != OpRestore // a restore hides nothing: the principal has seen the object in the history
 	if op == OpRestore && !ch.From.Is(ch.To) {
 		op = opRestoreAs
 	}
@@ -209,7 +210,8 @@ func (ch Change) Check(c Checker) error {
 	return nil
 }
 
-// holder returns the new name as a table or as a view, to match the load action. Tables and views share their names.
+// holder returns ch.To with its kind set to match the load action. Tables and views share their names, so either kind
+// of object could already hold the new name.
 func (ch Change) holder(load Action) Resource {
 	for _, kind := range []Kind{KindTable, KindView} {
 		if load == kind.LoadAction() {

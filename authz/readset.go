@@ -7,7 +7,8 @@ import "github.com/floeberg/floeberg/fsm/state"
 type KeyRevision struct {
 	Key      []byte
 	Revision uint64
-	// PermissionsVersion is the state's [state.View.PermissionsVersion], or 0 if that does not cover the record.
+	// PermissionsVersion is the [state.View.PermissionsVersion] at the time of the read. It is 0 if that counter does not
+	// track changes to this record.
 	PermissionsVersion uint64
 }
 

@@ -24,7 +24,7 @@ func (r Resource) RuleScope() state.RuleScope {
 	return state.RuleScope{Warehouse: r.Warehouse, Namespace: r.Namespace, Entry: r.Name}
 }
 
-// RuledOn reverses Resource.RuleScope.
+// RuledOn converts a rule's scope to a resource. It is the inverse of Resource.RuleScope.
 func RuledOn(s state.RuleScope) Resource {
 	return GrantedOn(state.GrantName{Warehouse: s.Warehouse, Namespace: s.Namespace, Entry: s.Entry})
 }

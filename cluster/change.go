@@ -54,7 +54,7 @@ type changer struct {
 	changing chan struct{}
 }
 
-// basis is the term and the configuration that one change depends on.
+// basis holds the term and the Raft configuration against which a membership change is checked.
 type basis struct {
 	term    uint64
 	index   uint64

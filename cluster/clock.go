@@ -178,7 +178,8 @@ func (c *clock) leap() uint64 {
 	return 0
 }
 
-// heardLeap stores the result of the leader's leap method, which arrives in a status request.
+// heardLeap records the time to which the voters' clocks have jumped, or 0 if they have not. The leader sends this
+// value in its status requests; see leap.
 func (c *clock) heardLeap(clocks uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -24,7 +24,8 @@ type consensus struct {
 	// openTerm is the term in which this node, as leader, has applied an entry of
 	// its own; 0 if none. The commit index is valid for reads in that term only.
 	openTerm atomic.Uint64
-	// leaderChanged signals a new leader, or a new role of this node.
+	// leaderChanged is signaled when the leader or this node's role changes. It is also signaled when this node opens its
+	// term, resigns, withdraws, returns to service or stops.
 	leaderChanged *wake.Signal
 	raftEnded     chan struct{} // closed when raft has stopped
 
@@ -65,7 +66,7 @@ func (c *consensus) markOpen(term uint64) {
 	c.leaderChanged.Changed()
 }
 
-// nextChange returns a channel that is closed when the leader or this node's role changes.
+// nextChange returns a channel that is closed at the next leadership event; see leaderChanged.
 func (c *consensus) nextChange() <-chan struct{} { return c.leaderChanged.Next() }
 
 // end stops raft while the node keeps running.
@@ -82,7 +83,7 @@ func (c *consensus) leads() bool {
 // leadsIn reports whether this node is the leader in the term and has opened it.
 func (c *consensus) leadsIn(term uint64) bool { return c.leads() && c.openTerm.Load() == term }
 
-// silenceBound is consensus.silence in heartbeat timeouts.
+// silenceBound is how many heartbeat timeouts a follower may go without hearing from its leader and still be ready.
 const silenceBound = 3
 
 // hearsLeader reports whether this node leads or has heard from its leader lately.

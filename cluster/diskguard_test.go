@@ -127,7 +127,7 @@ func TestDiskReturnsDuringWithdrawal(t *testing.T) {
 	})
 }
 
-// TestNodeWithHangingFileIsNotElected has a node whose Raft log works, so raft would let it lead.
+// A node whose audit log hangs is not elected, even though its Raft log works and raft would let it lead.
 func TestNodeWithHangingFileIsNotElected(t *testing.T) {
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Nodes: 5})
@@ -185,7 +185,7 @@ func TestSlowDisksCauseNoElection(t *testing.T) {
 	}
 }
 
-// TestLeaderStaysIfNobodyCanReplaceIt also checks that such a leader reports a long hang.
+// A leader whose disk hangs remains the leader if no other node can take over. It still reports a long hang.
 func TestLeaderStaysIfNobodyCanReplaceIt(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {

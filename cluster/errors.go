@@ -53,7 +53,7 @@ var (
 	// ErrDisk is returned when this node's disk is full or too slow to replicate the log. Other nodes may be able to
 	// serve the request.
 	ErrDisk = errors.New("cluster: this node's disk is full or too slow")
-	// ErrDiskHangs is the ErrDisk of a node that refuses requests until its disk responds again.
+	// ErrDiskHangs is returned while a node refuses requests because its disk does not respond. It wraps ErrDisk.
 	ErrDiskHangs = fmt.Errorf("%w", ErrDisk)
 	// ErrNoSuchNode is returned when a named node is neither a member nor visible in gossip.
 	ErrNoSuchNode = errors.New("cluster: no such node")

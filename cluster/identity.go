@@ -145,7 +145,7 @@ func (i *identity) adopt(id string) {
 	i.use(id)
 }
 
-// adoptRecovered is adopt for the id of a recovered cluster.
+// adoptRecovered adopts id as the cluster's id, and records that the cluster was recovered from an earlier one.
 func (i *identity) adoptRecovered(id string) {
 	i.recovered.Store(true)
 	i.adopt(id)

@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// flipByte flips a byte after each occurrence of mark in a file. New log entries get into raft.db with a delay.
+// flipByte flips a byte after each occurrence of mark in a file. It first waits for mark to appear, because new log
+// entries reach raft.db with a delay.
 func flipByte(t *testing.T, path, mark string) {
 	t.Helper()
 	var data []byte
@@ -59,7 +60,7 @@ func inDatabase(t *testing.T, file []byte, mark string) error {
 	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true})
 	if err != nil {
-		return err // it was being written
+		return err // the file was copied in the middle of a write
 	}
 	defer db.Close()
 	missing := errors.New("no transaction has written it")

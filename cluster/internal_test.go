@@ -249,7 +249,7 @@ func TestClock(t *testing.T) {
 		if got := c.stamp(); got != m.ms+3 {
 			t.Errorf("stamp behind a leader that was ahead: %d, want %d", got, m.ms+3)
 		}
-		// From there, the time advances more slowly until it is correct again.
+		// Steady time is now ahead, so it advances more slowly until it is correct again.
 		for range 20 {
 			before := c.stamp()
 			time.Sleep(time.Second)
@@ -275,7 +275,7 @@ func TestPauseIsNoWrongClock(t *testing.T) {
 		leader, member := newClock(), newClock()
 		const pause = 3 * time.Second
 		leader.compare(clocksOf(0, -pause, -pause))
-		for range 2 * minComparisons { // such as after an election, before the next comparison
+		for range 2 * minComparisons { // several announcements per comparison, as happens after an election
 			time.Sleep(2 * comparisonPause)
 			if warnings := member.agree(leader.announce()); len(warnings) > 0 || member.ahead() != 0 {
 				t.Fatalf("after one wrong comparison: %q, and the metric is %v", warnings, member.ahead())

@@ -94,7 +94,7 @@ func (l *leaderLog) open() bool {
 	if l.consensus.term() != term {
 		return false
 	}
-	l.succession.successor() // check the now current state for a successor cluster
+	l.succession.successor() // the state is current now, so check whether it records a successor cluster
 	l.consensus.markOpen(term)
 	l.logger.Info("this node leads", "term", term)
 	return true

@@ -28,7 +28,7 @@ func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 	return newestCommand(machine), 0
 }
 
-// memberVersionFrom is the reverse of advertisedVersions.
+// memberVersionFrom builds a memberVersion from the two versions that a member publishes; see advertisedVersions.
 func memberVersionFrom(id string, offered, held uint32) memberVersion {
 	return memberVersion{id: id, newest: orFirstVersion(max(offered, held)), manual: held > 0}
 }

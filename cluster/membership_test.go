@@ -271,7 +271,7 @@ func TestNonvoters(t *testing.T) {
 		if err := c.Node(3).Demote(t.Context(), demoted); err != nil {
 			t.Errorf("a second time: %v", err)
 		}
-		c.StartNode(4) // once this node is promoted, the others have had enough time too
+		c.StartNode(4) // by the time this node is promoted, the others could have been promoted too
 		want[demoted], want["n5"] = cluster.RoleNonvoter, cluster.RoleVoter
 		awaitRoles(t, c, 3, want)
 		mustPropose(t, c.Node(3), put("a", "1"))

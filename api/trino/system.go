@@ -38,7 +38,7 @@ func isOpen(operation string, n name) bool {
 
 func (q *request) checkSystem(operation string, r *resource) error {
 	n := r.subject()
-	// Trino then asks KillQueryOwnedBy.
+	// Anyone may call kill_query, because Trino authorizes the kill separately with KillQueryOwnedBy.
 	kills := operation == "ExecuteProcedure" && n.Schema == "runtime" && r.functionName() == "kill_query"
 	if kills || isOpen(operation, n) {
 		return nil

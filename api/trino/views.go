@@ -10,12 +10,13 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// readForView is the rule for the tables of a view that runs as its owner. The user of this request is the owner.
+// readForView authorizes reading a table through a view that runs as its owner. Trino sends the view's owner as the
+// user of this request.
 func (q *request) readForView(n name) error {
 	if err := q.read(n); err != nil {
 		return err
 	}
-	n.Table, _, _ = strings.Cut(n.Table, "$") // orders$files has the bounds of each column.
+	n.Table, _, _ = strings.Cut(n.Table, "$") // Check the base table, because orders$files reveals its column bounds.
 	o, err := q.existing(n)
 	if err != nil {
 		return err
@@ -49,7 +50,8 @@ func (q *request) checkOpenToViews(on authz.Resource) error {
 	return deniedDefiner
 }
 
-// executeForView is the rule for the functions of a view that runs as its owner. The request about table_changes names no table.
+// executeForView authorizes a function call in a view that runs as its owner. Trino does not say which table the
+// function table_changes reads, so it is denied if any rule in the warehouse denies such views.
 func (q *request) executeForView(n name) error {
 	if err := q.executeFunction(n); err != nil || q.action.Resource.functionName() != "table_changes" {
 		return err

@@ -19,7 +19,7 @@ func inOrder(checks ...func() error) error {
 	return nil
 }
 
-// change is the rule for changing a table or a view.
+// change authorizes a change to an existing table or view.
 func (q *request) change(n name) error {
 	o, err := q.existing(n)
 	switch {
@@ -48,8 +48,8 @@ func (q *request) claim(change authz.Change) error {
 	return cmp.Or(change.Check(q), checkNew(change.To.Name))
 }
 
-// replace is the rule for creating a table or a view whose name is taken, because Trino makes no further check for
-// CREATE OR REPLACE.
+// replace authorizes creating a table or view whose name is taken. It requires the permission to change the existing
+// object, because Trino makes no further check for CREATE OR REPLACE.
 func (q *request) replace(kind authz.Kind, o object, n name) error {
 	if err := q.change(n); err != nil || o.Name == n.Table {
 		return err
@@ -159,7 +159,8 @@ func (q *request) createSchema(n name) error {
 		if strings.Join(o.Namespace, ".") != n.Schema {
 			return deniedAmbiguous
 		}
-		// Nothing is created. Tools send CREATE SCHEMA IF NOT EXISTS before they write into a schema.
+		// The schema exists, so nothing will be created. Allow users who may create tables in it, because tools send CREATE
+		// SCHEMA IF NOT EXISTS before they write.
 		if ok, err := allowed(q.need(authz.ActionCreateTable, o.Resource)); ok || err != nil {
 			return err
 		}
@@ -188,7 +189,8 @@ func drop(kind authz.Kind) rule {
 	return onRelation(kind, func(q *request, _ name, r authz.Resource) error { return authz.OpDrop.On(r).Check(q) })
 }
 
-// onRelation returns the rule for an existing table or view.
+// onRelation returns a rule that looks up the named table or view and passes it to check. The rule denies the request
+// if the object is missing or has a different kind.
 func onRelation(kind authz.Kind, check func(*request, name, authz.Resource) error) rule {
 	return func(q *request, n name) error {
 		o, err := q.existing(n)

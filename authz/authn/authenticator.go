@@ -19,8 +19,7 @@ import (
 // The errors. Metrics show the exact reason. Clients get the same response for every ErrUnauthenticated except
 // ErrMissing, so that it reveals nothing.
 var (
-	// ErrUnauthenticated is returned when the credentials are invalid. It wraps the errors
-	// below.
+	// ErrUnauthenticated is returned when the credentials are invalid. More specific errors, such as ErrMissing, wrap it.
 	ErrUnauthenticated = errors.New("authn: unauthenticated")
 	// ErrMissing is returned when there are no credentials.
 	ErrMissing = fmt.Errorf("%w: no credentials", ErrUnauthenticated)
@@ -42,7 +41,7 @@ var (
 	ErrOthersToken = fmt.Errorf("%w: another's token", ErrUnauthenticated)
 	// ErrForeignToken is returned when a token to be renewed was not issued by a cluster.
 	ErrForeignToken = fmt.Errorf("%w: foreign token", ErrUnauthenticated)
-	// ErrLoginToken is returned when a login token is to be renewed.
+	// ErrLoginToken is returned when a client tries to renew a login token.
 	ErrLoginToken error = &TokenError{Word: "login_token", Err: errors.New("it can't be exchanged")}
 
 	// ErrChanged is returned when a record that the authentication depends on has changed:

@@ -43,7 +43,7 @@ type WithCertificates struct {
 	Authenticator
 	// Name is the field that contains the principal's name.
 	Name CertificateName
-	// Groups are the groups of each name.
+	// Groups maps the name in a certificate to the principal's groups.
 	Groups map[string][]string
 	// Now returns the time. Required.
 	Now func() time.Time

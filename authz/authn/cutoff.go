@@ -15,7 +15,7 @@ type Cutoff struct {
 	// Revision is the cutoff for login tokens and confirmed login codes. A restore or recovery raises it, because the
 	// restored state may lack a revocation.
 	Revision uint64
-	// TimeMs applies to the provider's tokens; 0 revokes none.
+	// TimeMs is the cutoff for the issue time of the identity provider's tokens. If it is 0, none of them is revoked.
 	TimeMs  uint64
 	ReadSet []authz.KeyRevision
 }

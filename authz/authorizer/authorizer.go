@@ -117,14 +117,15 @@ func (a *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) e
 	return nil
 }
 
-// LiftedPolicySets returns the sets with a policy that limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
+// LiftedPolicySets returns the scopes of the policy sets whose limits on reading an object would be lifted by renaming
+// it; see [cedar.Sets.LiftedByRename].
 func (a *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error) {
 	f, err := a.policySets(v, from.Warehouse)
 	if err != nil {
 		return nil, err
 	}
 	if f.broken {
-		return nil, authn.ErrChanged // The policies were still readable when the rename was allowed.
+		return nil, authn.ErrChanged // The policies have become unreadable since the rename was authorized.
 	}
 	for _, name := range []*authz.Resource{&from, &to} {
 		if _, err := name.ReadMissingLabels(v); err != nil {
@@ -147,7 +148,7 @@ func (a *Authorizer) LabelUse(v *state.View, warehouse string) (authz.LabelUse, 
 		return authz.LabelUse{}, err
 	}
 	if f.broken {
-		return authz.LabelUse{}, authn.ErrChanged // The policies were still readable when the change was allowed.
+		return authz.LabelUse{}, authn.ErrChanged // The policies have become unreadable since the change was authorized.
 	}
 	return f.sets.LabelUse(), nil
 }

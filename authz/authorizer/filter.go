@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Filter returns a filter for the resources of a kind directly in the request's resource, and
-// the records that it depends on.
+// Filter returns a filter for listing the children of r.Resource that have the given kind. It also returns the
+// filter's read set.
 func (a *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
 	v, err := a.opts.Local(ctx)
 	if err != nil {
@@ -31,7 +31,8 @@ func (a *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kin
 	return f, found.readSet, nil
 }
 
-// filter takes grants and labels from the state that is listed, so they need not be in the read set.
+// filter decides which entries of a listing are visible. It reads grants and labels from the same state as the
+// listing, so they need not be in the read set.
 type filter struct {
 	*cedar.Filter
 	authorizer *Authorizer

@@ -26,8 +26,8 @@ func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.
 		return nil
 	}
 	if r.Resource.Labels != nil {
-		// An unused name has no labels. If the action would be denied on such a name
-		// with 403, a 404 would reveal that this one exists.
+		// A nonexistent object has no labels. If the request would get a 403 for such an object, then a 404 for this labeled
+		// one would reveal that it exists.
 		missing := r.Resource
 		missing.Labels, missing.ModelLabels = &state.Labels{}, &state.Labels{}
 		if may(see, missing) && !may(r.Action, missing) {

@@ -320,7 +320,7 @@ func findLookalike(text string) *PolicyError {
 		case inStrings && text[i] == '\n':
 			return nil
 		case inStrings:
-		case skip < 0: // a curly quote may end any string of this line
+		case skip < 0: // rescan the line: any of its strings may have been closed with a curly quote
 			i, inStrings = strings.LastIndexByte(text[:i], '\n')+1, true
 			continue
 		case skip > 0:

@@ -90,7 +90,7 @@ var ErrMalformed = errors.New("cedar: unknown action or resource without a name"
 // set's index.
 type preparedRequest struct {
 	asked    *authz.Request
-	request  types.Request // without its context until addContext
+	request  types.Request // its Context is unset until addContext is called
 	entities entities
 	action   int
 	lines    [2][]uint32

@@ -115,7 +115,7 @@ func (e *entities) buildResource(uid types.EntityUID) (types.Entity, bool) {
 	parent := parentOf(uid)
 	if uid.Type == typeTable || uid.Type == typeView {
 		attrs["namespace"] = parent
-		attrs[labelsAttribute] = types.False // of the wrong type, so that a policy that uses unknown labels fails
+		attrs[labelsAttribute] = types.False // the wrong type makes a policy fail if it uses labels that are unknown
 		if uid == e.resource && e.labels != nil {
 			attrs[labelsAttribute] = labelSet(e.labels.GetObject())
 		}

@@ -41,8 +41,8 @@ type policyNames struct {
 	nameSet
 }
 
-// Filter returns a filter for the resources of a kind directly in r.Resource, which
-// is a namespace, or a warehouse if the kind is namespaces.
+// Filter returns a filter for listing the children of r.Resource that have the given kind. r.Resource is a namespace,
+// or a warehouse when top-level namespaces are listed.
 func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 	place := r.Resource
 	entry := authz.Resource{Kind: kind, Warehouse: place.Warehouse, Namespace: place.Namespace, Name: "?"}

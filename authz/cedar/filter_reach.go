@@ -44,7 +44,8 @@ func anyPermits(policies []*policy, actions []authz.Action) bool {
 	})
 }
 
-// AllowsAllTablesOf returns true only if a request for a warehouse is allowed on each of its tables, and no policy restricts it.
+// AllowsAllTablesOf returns true only if r.Action is allowed on every table in the warehouse r.Resource, and no policy
+// adds a restriction.
 func (s Sets) AllowsAllTablesOf(r authz.Request) bool {
 	q, err := s.prepareRequest(&r, authz.Resource{Kind: authz.KindTable, Warehouse: r.Resource.Warehouse, Namespace: []string{"?"}, Name: "?"})
 	if err != nil || r.Resource.Kind != authz.KindWarehouse {

@@ -18,7 +18,7 @@ type Grants interface {
 	Over(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
 	// OnEntries returns the grants on the tables and views directly in a place.
 	OnEntries(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
-	// InChildren returns at least one grant for each child namespace of a place that has a grant on or inside it.
+	// InChildren returns grants on or below the resource's child namespaces: at least one for each child that has any.
 	InChildren(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
 }
 

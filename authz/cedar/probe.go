@@ -13,9 +13,9 @@ import (
 // Probe is a principal whose possible permissions are tested to find warnings. The context of its requests is unknown.
 type Probe struct {
 	authz.Principal
-	// Partial is true if only its id, groups and tenant are known, and none of its attributes.
+	// Partial is true if only the principal's id, groups and tenant are known, but not its attributes.
 	Partial bool
-	// Unrestricted ignores the permits with a row filter or a mask.
+	// Unrestricted makes the probe ignore permit policies that have a row filter or a mask.
 	Unrestricted bool
 }
 
@@ -47,7 +47,7 @@ func (s Sets) MayPermit(by *Probe, action authz.Action, on authz.Resource, budge
 // evaluating one.
 const candidatesPerEvaluation = 100
 
-// guess evaluates expressions of which a part is unknown.
+// guess partially evaluates expressions in which some variables are unknown.
 type guess struct {
 	env eval.Env
 	// unknown are the variables without a value.

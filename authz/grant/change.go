@@ -95,7 +95,7 @@ func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Resul
 		if err != nil {
 			return err
 		}
-		if place.Exists && place.Kind != q.On.Kind { // the caller's permission was checked for another kind
+		if place.Exists && place.Kind != q.On.Kind { // the caller was authorized for a different kind of resource
 			return noSuchPlace(q.On)
 		}
 		missing, kept := true, []string(nil)
@@ -147,7 +147,7 @@ func (r *record) others(ctx context.Context, v *state.View, q Change) ([]string,
 	return named, nil
 }
 
-// SomeOf joins the first texts, and counts the others.
+// SomeOf joins up to maxNamed texts with commas, and summarizes the rest as "and N more".
 func SomeOf(texts []string) string {
 	if len(texts) <= maxNamed {
 		return strings.Join(texts, ", ")
@@ -213,7 +213,8 @@ func readRecord(p *ledger.Plan, h Holder, on authz.Resource) (*record, error) {
 	return &record{Grants: grants, name: name, holder: h, stored: len(grants.GetGrants())}, nil
 }
 
-// writeRecords adds the changed records of a warehouse to a plan, or their deletion, and the new number of records.
+// writeRecords adds the modified grant records to the plan, deleting those that have become empty. It also updates the
+// warehouse's record count.
 func writeRecords(p *ledger.Plan, warehouse string, records []*record) error {
 	before, revision, err := p.View.GrantCount(warehouse)
 	if err != nil {

@@ -79,7 +79,7 @@ func TestGrantShowsTheWayAndNoNeighbour(t *testing.T) {
 	m.Want(404, "ann", "GET", "/v1/config?warehouse=default", nil)
 }
 
-// An owner has exactly these actions beyond those of a writer, and none outside the name that it owns.
+// Each grant level allows exactly the expected actions, and only within the granted resource.
 func TestActionsOfLevels(t *testing.T) {
 	t.Parallel()
 	m := newFixture(t)

@@ -48,7 +48,8 @@ func (h Holder) Stored() string {
 	return authz.HolderUser + h.ID
 }
 
-// HolderOf reverses Holder.Stored, for display. Records keep the name of a key beside its stored holder.
+// HolderOf converts a holder from its stored form (see Holder.Stored) for display. keyName is the API key's name,
+// which records store next to the holder.
 func (g *Grants) HolderOf(v *state.View, stored, keyName string) Holder {
 	return g.Named(v, holderOf(stored, keyName))
 }

@@ -78,7 +78,8 @@ func (g *Grants) Named(v *state.View, h Holder) Holder {
 	return h
 }
 
-// Display is like Named, but uses this node's state. If that is unavailable, it returns the holder unchanged.
+// Display looks up a user's name in this node's local state and adds it to h; see Named. If the state is unavailable,
+// it returns h unchanged.
 func (g *Grants) Display(h Holder) Holder {
 	if _, _, ok := h.atProvider(); !ok {
 		return h
@@ -224,7 +225,7 @@ func (g *Grants) FindPerson(ctx context.Context, read ledger.Read, by authz.Prin
 		return nil, err
 	}
 	defer v.Close()
-	if isAddress { // an API key may have such a name
+	if isAddress { // an API key's name may look like an email address
 		if _, err := identity.FindKey(v, by, text, max(g.Ledger.NowMs(), v.TimeMs)); ledger.KindOf(err) != ledger.KindNoSuchKey {
 			return nil, nil
 		}

@@ -21,7 +21,7 @@ var (
 // the secret.
 type ClientCredentials struct {
 	ID, Secret string
-	// Suspicious is as in authn.Credentials.
+	// Suspicious is true if many recent attempts from the same address failed; see authn.Credentials.
 	Suspicious bool
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// checkPermissions refuses to give or take away groups that the caller is not in.
+// checkPermissions returns an error unless the caller may manage a key with the given groups and tenant. The caller
+// must have access to the tenant, and must be an admin or a member of all the groups.
 func checkPermissions(by authz.Principal, groups []string, tenant string) error {
 	if !by.Knows(tenant) {
 		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: members of tenant %s manage only that tenant's keys", by.Tenant)

@@ -62,7 +62,8 @@ func PrincipalOf(rec *state.APIKey) authz.Principal {
 	return authz.Principal{ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, AuthMethod: authz.AuthKey, Type: authz.TypeService}
 }
 
-// Principal is FindPrincipal in the state of a read.
+// Principal returns the principal of the API key that nameOrID identifies; see FindKey. The read argument determines
+// how current the state must be.
 func (k *Keys) Principal(ctx context.Context, read ledger.Read, by authz.Principal, nameOrID string) (authz.Principal, error) {
 	v, err := k.ledger.View(ctx, read)
 	if err != nil {

@@ -62,7 +62,7 @@ func keyToRevoke(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint
 		}
 		return nil, ambiguous(records)
 	}
-	if key.Creator != nil && key.Creator.Principal == by.ID { // The key's creator has seen the secret, and may have lost it.
+	if key.Creator != nil && key.Creator.Principal == by.ID { // The creator has seen the secret, and may need to revoke the key after losing it.
 		return key, checkPermissions(by, key.Groups, key.Tenant)
 	}
 	return key, checkTakeover(p, by, key.APIKey)

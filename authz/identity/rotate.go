@@ -52,7 +52,7 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 				return err
 			}
 		}
-		if !IsValid(old.APIKey, now) { // Its name may have been reused since.
+		if !IsValid(old.APIKey, now) { // Another key may have taken the name since the old key became invalid.
 			if made.Warnings, err = nameWarnings(p.View, by, next, now); err != nil {
 				return err
 			}

@@ -25,7 +25,7 @@ type Updated struct {
 	Key
 	// Before is the key before the update. It is nil in the response to a retry.
 	Before *Key
-	// Warnings are for the caller.
+	// Warnings are messages about the update to show to the caller.
 	Warnings []string
 }
 
@@ -73,7 +73,7 @@ func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal,
 	return &out, nil
 }
 
-// keysToUpdate returns the key that a text stands for, and then the other valid keys of its principal.
+// keysToUpdate returns the key that nameOrID identifies, followed by the other valid keys of the same principal.
 func keysToUpdate(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) ([]*stored, error) {
 	keys, err := findToChange(p, by, nameOrID, nowMs)
 	if err != nil {

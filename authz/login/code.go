@@ -50,7 +50,8 @@ func noSuchCode() error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "The login code is wrong, expired or already used: run floeberg login again")
 }
 
-// Start starts a login from an IP address in a network. The terminal keeps the device code secret and shows the user code.
+// Start begins a login. source is the client's IP address, and network is the network whose login limit applies. The
+// terminal keeps the device code secret and shows the user code.
 func (l *Logins) Start(ctx context.Context, source, network string) (deviceCode, userCode string, err error) {
 	if err := l.requireSingleSignOn(); err != nil {
 		return "", "", err
@@ -101,7 +102,8 @@ func (l *Logins) readCode(v *state.View, userCode string) (*state.LoginCode, uin
 	return rec, revision, nil
 }
 
-// readPending is readCode for a login that is neither confirmed nor denied.
+// readPending returns the login for a user code, and its revision. It fails if the login has expired, or was already
+// confirmed or denied.
 func (l *Logins) readPending(v *state.View, userCode string) (*state.LoginCode, uint64, error) {
 	rec, revision, err := l.readCode(v, userCode)
 	if rec.GetPerson() != nil || rec.GetDenied() {
@@ -184,7 +186,7 @@ func (l *Logins) Poll(ctx context.Context, deviceCode string) (token *Token, err
 	return token, err
 }
 
-// requireNoCutoff refuses a code if the person's tokens were revoked after the revision that confirmed it.
+// requireNoCutoff rejects a login code if the person's tokens have been revoked since the code was confirmed.
 func requireNoCutoff(p *ledger.Plan, person *state.LoginPerson, confirmed uint64) error {
 	cutoff, err := authn.ReadCutoff(p.View, authn.LoginPrincipal(person))
 	switch {

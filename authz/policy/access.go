@@ -99,7 +99,8 @@ func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, 
 			continue
 		}
 		one, listed := s.accessOf(c)
-		// A permit for everyone must not reveal the names in unrelated policies.
+		// Omit a holder that appears only in policies and has the same access as everyone. Otherwise a permit for everyone
+		// would reveal the holders named in unrelated policies.
 		asEveryone := out.Everyone != nil && one.Level == out.Everyone.Level && slices.Equal(one.Policies, out.Everyone.Policies)
 		if !listed || (c.onlyInPolicies && asEveryone) {
 			continue

@@ -18,7 +18,7 @@ type Access struct {
 	Holder grant.Holder
 	// Level is the highest level with at least one allowed action, or "" if no action is allowed.
 	Level authz.Level
-	// Denied are the tested actions of that level and those below it that are not allowed.
+	// Denied lists the tested actions that are denied although they belong to Level or a lower level.
 	Denied []authz.Action
 	// Restricted is true if policies, masks or filters hide rows or columns.
 	Restricted bool
@@ -43,8 +43,9 @@ type test struct {
 	on     authz.Resource
 }
 
-// testsOn returns the tests of a resource, from the lowest level. For a warehouse or a namespace it tests a new table
-// in it. The permission to load a namespace is not tested, because every grant below the namespace gives it.
+// testsOn returns the sample requests that determine the access level on a resource, lowest level first. For a
+// warehouse or a namespace, they refer to a hypothetical table in it. The permission to load a namespace is not
+// tested, because every grant below the namespace gives it.
 func testsOn(r authz.Resource) []test {
 	const anyName = "*"
 	load, write := authz.ActionLoadTable, []authz.Action{authz.ActionCommitTable, authz.ActionRenameTable, authz.ActionDropTable}
@@ -151,7 +152,8 @@ func (s *accessScan) principalOf(c *candidate) authz.Principal {
 	return p
 }
 
-// decide runs all tests for a principal, and reports whether it has a permission or a grant.
+// decide evaluates the scan's sample requests for p and returns p's access. listed is true if p has a permission or a
+// grant.
 func (s *accessScan) decide(p authz.Principal) (a Access, listed bool) {
 	decisions := make([]cedar.Result, len(s.tests))
 	for i, t := range s.tests {
@@ -194,7 +196,8 @@ func possibleExemption(rule authz.Rule, p *authz.Principal) string {
 	return " (unless in " + strings.Join(groups, " or ") + ")"
 }
 
-// grantsOver has the grants on and above the resource of an accessScan, by holder. They also cover all of its tests.
+// grantsOver maps each holder to its grants on the scanned resource and its ancestors. The same grants apply to every
+// sample request of the accessScan.
 type grantsOver map[string][]grant.Grant
 
 // Over implements cedar.Grants.

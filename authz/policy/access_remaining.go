@@ -36,7 +36,7 @@ func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.
 	if s.SeesKeys {
 		all, err := s.candidates(v, now)
 		i := slices.IndexFunc(all, func(c *candidate) bool { return c.key != nil && c.ID == holder.ID })
-		if i < 0 { // an error, or the key has ended
+		if i < 0 { // the lookup failed, or the key is no longer valid
 			return nil, err
 		}
 		c = all[i]
@@ -60,7 +60,8 @@ func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.
 	return nil, nil
 }
 
-// origin names the policies that give an access without the holder's own grants.
+// origin describes the source of the access that a holder has without its own grants: either permit policies, or a
+// grant to one of its groups.
 func (a *Access) origin() string {
 	var permits []string
 	for _, ref := range a.Policies {

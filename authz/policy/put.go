@@ -41,8 +41,8 @@ type Terms struct {
 	Comment string
 }
 
-// By has the principal and the context of the author. They are used to check that the author
-// could change the set again.
+// By identifies the author of a policy change by principal and request context. Both are needed to check that the new
+// policies don't lock the author out.
 type By = authz.Request
 
 // Put replaces a set with a new version. It changes nothing if the text is the current one.
@@ -117,7 +117,7 @@ func (p *Policies) accept(text, scope string) (*cedar.Set, error) {
 	return set, nil
 }
 
-// change stores the version that next returns, and makes it current.
+// change calls next to build a new version of a policy set, and stores the result as the current version.
 func (p *Policies) change(
 	ctx context.Context, ch ledger.Change, by By, scope string, terms Terms,
 	next func(*state.View, *head) (*state.PolicyVersion, *cedar.Set, error),

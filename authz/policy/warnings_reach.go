@@ -21,7 +21,8 @@ const (
 	maxMembers = 8
 )
 
-// reach tests whether the holders of a text's permits can connect to the warehouse and find the resource.
+// reach checks whether the principals named in permit policies can connect to the warehouse and navigate to the
+// permitted resource.
 type reach struct {
 	*lookup
 	set    *cedar.Set
@@ -129,7 +130,7 @@ func warehouseNamed(name string) authz.Resource {
 	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: name}
 }
 
-// warehousesOf returns the warehouses that a permit is about and the viewer sees.
+// warehousesOf returns the warehouses that a permit applies to, omitting those hidden from the viewer.
 func (r *reach) warehousesOf(permit cedar.Permit) []string {
 	hidden := func(name string) bool { return !r.sees(warehouseNamed(name)) }
 	if name := cmp.Or(permit.On.Warehouse, r.scope); name != "" {

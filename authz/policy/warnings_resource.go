@@ -95,7 +95,7 @@ func split(r authz.Resource) (place authz.Resource, name string) {
 	return place, r.Name
 }
 
-// join reverses split.
+// join returns the child of place that has the given kind and name. It is the inverse of split.
 func join(place authz.Resource, kind authz.Kind, name string) authz.Resource {
 	switch place.Kind = kind; kind {
 	case authz.KindWarehouse:

@@ -90,7 +90,7 @@ func (s Set) Bind(l *types.SchemaHistory) (*Bound, error) {
 	return out, nil
 }
 
-// columns returns the columns that a mask is for. A column that is selected by its label may have been dropped.
+// columns returns the columns that the mask applies to. A column that is selected by its label may have been dropped.
 func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, error) {
 	if m.Nested {
 		return m.columnsAnywhere(l)

@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// BindPast is Bind for an earlier version of a table. A column name also matches the fields that were renamed to it later.
+// BindPast binds the restrictions to an earlier version of a table; see Bind. A column name also matches the fields
+// that were renamed to it later.
 func (s Set) BindPast(then, today *types.SchemaHistory) (*Bound, error) {
 	if _, err := s.Bind(then); err != nil {
 		return nil, err

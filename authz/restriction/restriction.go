@@ -23,9 +23,9 @@ import (
 type Restriction struct {
 	// Policy is the name of the policy.
 	Policy string
-	// IsRule is true for a stored mask or filter, which Policy then describes.
+	// IsRule is true if the restriction comes from a stored mask or filter. Policy then holds a description of that rule.
 	IsRule bool
-	// Scope is the name that such a rule is on.
+	// Scope is the resource that the stored mask or filter is attached to. It is set only if IsRule is true.
 	Scope state.RuleScope
 	// Filter is the condition that rows must satisfy, or nil.
 	Filter *types.Predicate
@@ -36,7 +36,7 @@ type Restriction struct {
 	// IfPresent limits the restriction to tables and views that have, or had, its columns in any letter case. A mask that does
 	// not fit a column's type then becomes the next stricter one.
 	IfPresent bool
-	// staging denies all reading if the restriction applies.
+	// staging is set by ForStaging. An object to which such a restriction applies can't be read at all.
 	staging bool
 }
 

@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Decisions read the whole record of each name above a table, so its size is limited.
+// These limits keep each resource's rule record small, because authorizing a table reads the records of all its
+// ancestors in full.
 const (
 	maxRules       = 200
 	maxRecordBytes = 128 << 10
@@ -111,7 +112,7 @@ func (s *Rules) resolve(v *state.View, q *Change) (Rule, error) {
 	}
 	r.For, r.Except = sortedSet(r.For), sortedSet(r.Except)
 	on, err := grant.Locate(v, q.On)
-	if err == nil && on.Exists && on.Kind != q.On.Kind { // the caller's permission was checked for another kind
+	if err == nil && on.Exists && on.Kind != q.On.Kind { // the caller was authorized for a different kind of resource
 		err = noSuchPlace(q.On)
 	}
 	return s.describe(v, on, r), err
@@ -125,7 +126,7 @@ func noSuchPlace(on authz.Resource) error {
 // the same rule already exists, Create only updates whether it allows definer views, and extends a mask from an older
 // release to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
-	// The report comes first, so that its failure can't hide a successful change.
+	// Compute the report before the commit. If it failed afterwards, a successful change would be returned as an error.
 	out, wanted, err := s.report(ctx, &q)
 	if err != nil {
 		return nil, err
@@ -244,7 +245,8 @@ func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rul
 	return found
 }
 
-// edit writes the record of a name after change has added, updated or removed a rule, and returns the log index.
+// edit runs a transaction that reads a resource's rules, lets the change callback modify them, and writes them back.
+// It returns the log index.
 func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, change func(*state.View, *state.Rules) error) (uint64, error) {
 	scope := on.RuleScope()
 	res, err := s.Grants.Ledger.Transact(ctx, ch.In(on.Warehouse).On(scope.Key()), func(_ context.Context, p *ledger.Plan) error {

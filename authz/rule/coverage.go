@@ -146,7 +146,7 @@ func (s *coverageScan) cover(ctx context.Context, r *Rule, within ...authz.Resou
 	return c
 }
 
-// addNestedFields adds the nested fields of an object that have the name of a mask's column.
+// addNestedFields records in c the object's nested fields that have the same name as the masked column.
 func (s *coverageScan) addNestedFields(c *Coverage, r *Rule, on authz.Resource, l *types.SchemaHistory) {
 	if r.Type != Mask {
 		return

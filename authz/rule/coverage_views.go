@@ -17,7 +17,7 @@ func (s *coverageScan) addDefinerViews(ctx context.Context, r *Rule) {
 	if len(c.restricted) == 0 {
 		return
 	}
-	search := s.newCoverageScan(s.view, s.named) // with a budget of its own
+	search := s.newCoverageScan(s.view, s.named) // a separate scan, so that it has its own work limits
 	var views []authz.Resource
 	namedBy := map[string][]int{}
 	search.walk(ctx, authz.Resource{Kind: authz.KindWarehouse, Warehouse: r.On.Warehouse}, false, func(on authz.Resource) {

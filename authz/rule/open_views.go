@@ -34,7 +34,8 @@ type OpenViews struct {
 	TableSchemaHistory func(context.Context, authz.Resource) (*types.SchemaHistory, error)
 }
 
-// Problems is a health.Check with a problem for each such restriction. It reads all views.
+// Problems is a health.Check that reports each restriction that definer views bypass without an explicit opt-in. It
+// reads all views.
 func (o *OpenViews) Problems(ctx context.Context) ([]health.Problem, error) {
 	s := &openSearch{ctx: ctx, schemaHistoryOf: o.TableSchemaHistory, found: map[bypassed][]string{}}
 	err := s.run(o.Ledger)

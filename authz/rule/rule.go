@@ -31,7 +31,8 @@ type Rules struct {
 	By     authz.Principal
 	// May reports whether the caller has a permission.
 	May func(authz.Action, authz.Resource) bool
-	// Reaches returns false only if the caller lacks a permission in the whole top-level namespace. It is faster than May.
+	// Reaches is a fast precheck for May. It returns false only if the action is denied everywhere in the resource's
+	// top-level namespace.
 	Reaches func(authz.Action, authz.Resource) (bool, error)
 	// Loads reports whether the principal of an API key is permitted to load a table or view.
 	Loads func(authz.Principal, authz.Resource) bool
@@ -72,7 +73,7 @@ func (s *Rules) describe(v *state.View, on grant.Place, r *state.Rule) Rule {
 	return Rule{Record: r, ID: idOf(r), Type: typeOf(r), On: on, For: holders(r.For), Except: holders(r.Except)}
 }
 
-// Summary returns the rule in the words of its command, such as "email with show-last-4 for everyone".
+// Summary describes the rule in the terms of the CLI, such as "email with show-last-4 for everyone".
 func (r *Rule) Summary(withValues bool) string {
 	join := func(holders []grant.Holder) string {
 		var texts []string
@@ -166,7 +167,8 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 	return out, scan.err
 }
 
-// rangesAround returns sorted ranges with the rules on, above and below some names.
+// rangesAround returns the sorted key ranges that hold the rules of the given resources, their ancestors and their
+// descendants.
 func rangesAround(names []authz.Resource) (ranges []state.KeyRange) {
 	for _, name := range names {
 		ranges = append(ranges, name.RuleScope().Tree())

@@ -102,7 +102,8 @@ func leavesNoRows(filter authz.Rule, others []authz.Rule, p *authz.Principal) bo
 	})
 }
 
-// inBoth describes users whom two filters would leave no rows, such as "members of group:eu and group:us", or returns "".
+// inBoth describes the users who would see no rows because both filters apply to them, such as "anyone in both
+// group:eu and group:us". It returns "" if it finds no such users.
 func inBoth(a, b authz.Rule) string {
 	holders := func(r authz.Rule) []string {
 		if len(r.For) == 0 {

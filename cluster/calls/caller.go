@@ -154,7 +154,8 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 	}
 }
 
-// Ask is Call for a node that may be this one. For this node, it calls the handler directly and does not use resp.
+// Ask sends req to the node with the given id and returns the response. If that is the local node, it calls handle
+// directly and does not use resp.
 func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path string,
 	handle func(context.Context, Q) (A, error), req Q, resp A,
 ) (_ A, err error) {

@@ -57,6 +57,6 @@ func reachableWithoutTLS(ctx context.Context, address string) bool {
 	if err != nil {
 		return false
 	}
-	_ = resp.Body.Close() // it is empty
+	_ = resp.Body.Close() // the body is empty
 	return true
 }

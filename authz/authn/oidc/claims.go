@@ -64,7 +64,7 @@ func (c claims) find(name string) (json.RawMessage, bool) {
 	return inner.find(rest)
 }
 
-// with adds the claims of a UserInfo response that a token lacks.
+// with merges the token's claims with those of a UserInfo response. The token's claims take precedence.
 func (c claims) with(info claims) claims {
 	all := claims{}
 	maps.Copy(all, info)

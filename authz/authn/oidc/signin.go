@@ -22,11 +22,11 @@ type SignIn struct {
 	// Scopes are requested besides openid. The default is those of DefaultScopes that the issuer
 	// publishes.
 	Scopes []string
-	// Mapping names the claims that UserInfo is asked for if the ID token lacks them.
+	// Mapping names the claims to fetch from the UserInfo endpoint if the ID token lacks them.
 	Mapping Mapping
 	// Client fetches the issuer's documents; see NewClient.
 	Client *Client
-	// Logger receives the failures that don't end a sign-in. Default: slog.Default().
+	// Logger receives the errors that don't cause a sign-in to fail. Default: slog.Default().
 	Logger *slog.Logger
 }
 
