@@ -44,10 +44,10 @@ func TestDocsListWhatIsServed(t *testing.T) {
 	for _, r := range node(t).Routes() {
 		path := braces.ReplaceAllString(r.Path, "{$1}")
 		if withoutPrefix.MatchString(path) {
-			continue // the page says that these are the same as those with a prefix
+			continue // docs/api.md documents these paths as aliases of the prefixed ones
 		}
 		if inOpenAPI.MatchString(path) {
-			continue // the page refers to the OpenAPI document for these
+			continue // docs/api.md refers to the OpenAPI document for these paths
 		}
 		if last := path[strings.LastIndex(path, "/"):]; refused.MatchString(path) {
 			if !strings.Contains(page, last+"`") {

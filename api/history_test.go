@@ -553,7 +553,7 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 		t.Errorf("the wait ended with %v", got)
 	}
 
-	// Another cluster has the same revisions.
+	// Create a second cluster, whose revision numbers overlap those of the first.
 	other := newLake(t)
 	for i := range 6 {
 		other.create(fmt.Sprint("n.t", i), "")

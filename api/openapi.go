@@ -83,7 +83,8 @@ func Open() []serve.OpenRoute {
 	}}}
 }
 
-// generate adds the operations of routes and their schemas to the document in a text like openapi.yaml.
+// generate builds the OpenAPI document. It parses text, a base document such as openapi.yaml, and adds an operation for
+// each route, along with the schemas that the operations use.
 func generate(text []byte, routes []serve.Route) (*document, error) {
 	doc := &document{}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))

@@ -264,7 +264,7 @@ func seen(w *httptest.ResponseRecorder) string {
 // place is the target of a request.
 type place struct{ warehouse, namespace string }
 
-// fill returns a replacer that puts a place into paths and bodies.
+// fill returns a replacer for the placeholders in request paths and bodies, using the warehouse and namespace of p.
 func (s *tenants) fill(p place, me string) *strings.Replacer {
 	return strings.NewReplacer("{prefix}", p.warehouse, "{warehouse}", p.warehouse, "{namespace}", p.namespace, "{table}", "t", "{view}", "v",
 		"{plan-id}", "1.0.9.e30", "{function}", "f", "NS", p.namespace, "ME", me, "WH", p.warehouse, "ROOT", s.Root+"/"+p.warehouse)

@@ -49,7 +49,7 @@ type Options struct {
 	JoinTokens operate.JoinTokens
 	// Config may be nil.
 	Config operate.Config
-	// Logins refuses all logins if it is zero.
+	// Logins handles logins. Its zero value refuses all of them.
 	Logins login.Logins
 	// Workers handles the messages of remote workers. It is nil if this node has no work for them.
 	Workers func(context.Context, *worker.Message) (*worker.Response, error)

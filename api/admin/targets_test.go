@@ -184,7 +184,7 @@ func TestChangesRecordVerbAndObject(t *testing.T) {
 		method, path, _ := strings.Cut(fillPath.Replace(tc.route), " ")
 		for _, as := range []string{"reader", "admin"} {
 			status, want := tc.status, strings.NewReplacer("[", "", "]", "").Replace(tc.want)
-			if as == "reader" && !strings.HasSuffix(path, "/undo") { // Only the steps of an undo need permissions.
+			if as == "reader" && !strings.HasSuffix(path, "/undo") { // an undo authorizes only its individual steps
 				status, want = http.StatusForbidden, regexp.MustCompile(`\[.*?\]`).ReplaceAllString(tc.want, "")
 			}
 			w := apitest.Ask{Method: method, Path: path + tc.query, Body: tc.body, As: as}.Of(h)

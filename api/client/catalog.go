@@ -180,7 +180,7 @@ func (c *Client) AllNamespaces(ctx context.Context, parent []string) iter.Seq2[N
 	}
 }
 
-// descend yields the namespaces below a parent. Listed is true if the parent's name comes from
+// descend recursively yields the namespaces below parent. The argument listed is true if parent was itself returned by
 // a listing.
 func (c *Client) descend(ctx context.Context, parent []string, listed bool, yield func(Name, error) bool) bool {
 	for child, err := range c.Namespaces(ctx, parent) {

@@ -31,11 +31,11 @@ type Options struct {
 	Addresses []string
 	// Key is the API key. Optional.
 	Key string
-	// Authorize adds other credentials than a key to a request. Optional.
+	// Authorize adds credentials other than an API key to a request. Optional.
 	Authorize func(*http.Request) error
 	// RootCAs replace the CAs of the system. Optional.
 	RootCAs *x509.CertPool
-	// Header has more fields for each request. Optional.
+	// Header contains additional header fields to send with each request. Optional.
 	Header http.Header
 	// Warehouse is the warehouse of catalog paths; default is the server's default one.
 	Warehouse string
@@ -43,7 +43,7 @@ type Options struct {
 	Timeout time.Duration
 	// MaxPause limits the pauses that a server asks for by Retry-After. Default 5 s.
 	MaxPause time.Duration
-	// Transport sends the requests instead of the network. Optional.
+	// Transport replaces the default HTTP transport. Optional.
 	Transport http.RoundTripper
 	// MaxAnswer limits the bytes of a response that a call keeps in memory. A larger one fails with
 	// *http.MaxBytesError. Optional.
@@ -104,8 +104,8 @@ func New(opts Options) (*Client, error) {
 	return c, nil
 }
 
-// NewHTTP returns an HTTP client for the requests of NewRequest. It keeps a number of idle
-// connections to each node.
+// NewHTTP returns an HTTP client for sending the requests that NewRequest builds. The argument idle limits the idle
+// connections per node; 0 disables keep-alives.
 func (c *Client) NewHTTP(idle int) *http.Client {
 	return &http.Client{
 		Transport: cmp.Or[http.RoundTripper](c.opts.Transport, &http.Transport{
@@ -216,7 +216,8 @@ type request struct {
 	body   []byte
 	key    string // the Idempotency-Key of a change
 	header http.Header
-	// stream reads the body of a successful response, which is then not kept. Each retry calls it again. Optional.
+	// stream, if set, consumes the body of a successful response, so that the body is not buffered. Each retry calls it
+	// again.
 	stream func(body io.Reader) error
 	// trim removes parts of a response before it is parsed. Optional.
 	trim func(response []byte) []byte

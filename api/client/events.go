@@ -13,7 +13,7 @@ import (
 type EventQuery struct {
 	Token string `json:"continuation-token,omitempty"`
 	Size  int    `json:"page-size,omitempty"`
-	// SinceMs is where the feed begins without a token.
+	// SinceMs is the time at which the feed begins if Token is empty.
 	SinceMs int64 `json:"since-timestamp-ms,omitempty"`
 	// Names limits the feed to these objects and everything below them.
 	Names []Name `json:"catalog-objects-by-name,omitempty"`

@@ -199,7 +199,7 @@ func emptySnapshotLog(response []byte) []byte {
 
 func timeOfMs(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
 
-// properties returns an empty map instead of null.
+// properties replaces a nil map with an empty one, so that it is not encoded as null.
 func properties(in map[string]string) map[string]string {
 	if in == nil {
 		return map[string]string{}

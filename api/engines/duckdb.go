@@ -17,7 +17,7 @@ func duckdb(d *draft) {
 	// SET GLOBAL covers later sessions. The plain SET covers this session, which may have its own time zone.
 	d.line("SET GLOBAL TimeZone = 'UTC';\nSET TimeZone = 'UTC';")
 	if d.private() {
-		// The file replaces the system's CAs, also for the object store.
+		// ca_cert_file replaces the system's CAs, even for the object store, so the bundle must include them.
 		bundle := d.besideCA("-trust.pem")
 		d.noteCommands("Make a file with the system's CAs and the catalog's. Red Hat has its own in /etc/pki/tls/certs/ca-bundle.crt:",
 			fmt.Sprintf("cat /etc/ssl/certs/ca-certificates.crt %s > %s", usertext.ShellWord(d.CA), usertext.ShellWord(bundle)))

@@ -67,7 +67,7 @@ type Snippet struct {
 	Notes []Note   `json:"notes"`
 }
 
-// Note is something that the user must do or know besides the text.
+// Note is an instruction or a hint that accompanies an engine's configuration text.
 type Note struct {
 	Text string `json:"text"`
 	// Code has the lines that the note introduces.

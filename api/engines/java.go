@@ -14,7 +14,7 @@ func icebergJar(name string) string { return "org.apache.iceberg:iceberg-" + nam
 // clouds has the name of Iceberg's module for each kind of object store.
 var clouds = map[string]string{storeS3: "aws", storeGoogle: "gcp", storeAzure: "azure"}
 
-// withBundle adds the client of the store to some jars.
+// withBundle appends Iceberg's client bundle for the object store to jars, if the store has one.
 func (d *draft) withBundle(jars ...string) []string {
 	if cloud := clouds[d.Store]; cloud != "" {
 		return append(jars, icebergJar(cloud+"-bundle"))

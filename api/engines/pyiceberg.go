@@ -17,7 +17,8 @@ trusted.write(authorities)
 os.environ["REQUESTS_CA_BUNDLE"] = os.environ["SSL_CERT_FILE"] = trusted.name
 `
 
-// pythonLogin is an auth manager, which PyIceberg asks before each request.
+// pythonLogin is the Python code of an auth manager that supplies the saved login token. PyIceberg calls it before each
+// request.
 const pythonLogin = `
 class FloebergLogin(AuthManager):
     """Follows floeberg login, so that a new token needs no restart."""

@@ -18,7 +18,8 @@ type Target struct {
 	Warehouse string
 	// Address is the URL of a node or load balancer.
 	Address string
-	// Key is written into the text. Without it, the text names a variable or has a placeholder.
+	// Key is the API key to embed in the generated configuration. If it is empty, the configuration uses a variable or
+	// a placeholder instead.
 	Key string
 	// TokenCommand prints the token or key that floeberg login has saved. It is nil without a login.
 	TokenCommand []string
@@ -52,7 +53,7 @@ const (
 	storeFolder = "file"
 )
 
-// The settings of a store that some engines don't take from the catalog.
+// Names of storage settings that some engines don't read from the catalog's responses.
 const (
 	s3Endpoint   = "s3.endpoint"
 	s3Region     = "s3.region"

@@ -88,7 +88,8 @@ type Server struct {
 	closePort func() // nil until the port is open
 }
 
-// New binds the port and, unless the node is returning, accepts connections.
+// New creates a server and binds its port. The server accepts connections at once, unless the node is rejoining its
+// cluster (see Options.Returning).
 func New(ctx context.Context, opts Options) (*Server, error) {
 	requests, cancel := context.WithCancel(context.Background())
 	s := &Server{opts: opts, starting: newStartHandler(opts.NodeID), cancel: cancel}
@@ -206,9 +207,9 @@ func (s *Server) URL() string {
 // Handle passes all requests to h from now on.
 func (s *Server) Handle(h http.Handler) { s.starting.serve(h) }
 
-// AwaitReady waits until the node is ready and accepts connections then. It gives up waiting if the node makes no
-// progress or takes too long; progress returns the time of the last progress. It returns nil if the context ends: the
-// node is fully set up by then, and shuts down normally.
+// AwaitReady waits until the node is ready, and then starts accepting connections. It starts earlier if the node stalls
+// or takes too long. The progress function returns the time at which the node last made progress. AwaitReady returns
+// nil if ctx ends, because the node is fully set up by then and can shut down normally.
 func (s *Server) AwaitReady(ctx context.Context, ready func() error, progress func() time.Time) error {
 	if s.isAccepting() {
 		return nil

@@ -1,6 +1,6 @@
 package management
 
-// AdoptTable confirms for good that no other catalog uses a registered table.
+// AdoptTable is a request to confirm, permanently, that no other catalog uses a registered table.
 type AdoptTable struct {
 	DryRun bool `json:"dry_run,omitempty" nullable:"true"`
 }

@@ -31,7 +31,7 @@ type PolicyHistory struct {
 	NextPageToken string          `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// PutPolicies is a request to activate a text.
+// PutPolicies is a request to activate a new version of a policy set.
 type PutPolicies struct {
 	Text string `json:"text" doc:"The policies, in Cedar; at most 4 MiB."`
 	PolicyTerms
@@ -43,7 +43,7 @@ type RollbackPolicies struct {
 	PolicyTerms
 }
 
-// PolicyTerms are the conditions of a change.
+// PolicyTerms holds the precondition and the options of a policy change.
 type PolicyTerms struct {
 	ExpectedVersion *uint64 `json:"expected_version,omitempty" doc:"This version must be active before the change. Null accepts any."`
 	Comment         string  `json:"comment,omitempty" schema:"maxLength: 1024"`
@@ -51,12 +51,12 @@ type PolicyTerms struct {
 	Force bool `json:"force,omitempty"`
 }
 
-// ValidatePolicies is a request to check a text.
+// ValidatePolicies is a request to validate a policy text.
 type ValidatePolicies struct {
 	Text string `json:"text"`
 }
 
-// PolicyVerdict is the result of a check.
+// PolicyVerdict is the result of validating a policy text.
 type PolicyVerdict struct {
 	Valid    bool            `json:"valid"`
 	Policies int             `json:"policies" doc:"Number of policies. 0 if the text is invalid."`
@@ -77,7 +77,7 @@ type PolicyWarnings struct {
 	Unchecked int             `json:"unchecked" doc:"Number of ids that the caller may not look up, or that are too many."`
 }
 
-// PolicyProblem is an error or a warning in a text.
+// PolicyProblem is an error or a warning about a policy text.
 type PolicyProblem struct {
 	Policy  *string `json:"policy" doc:"Null if the problem concerns the whole text."`
 	Line    *int    `json:"line"`

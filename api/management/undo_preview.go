@@ -1,6 +1,6 @@
 package management
 
-// UndoRequest brings a table, a view, or a namespace with all below it back to a point in time.
+// UndoRequest is a request to revert a table, a view or an entire namespace to a point in time.
 type UndoRequest struct {
 	Path           []string `json:"path" schema:"minItems: 1"`
 	To             string   `json:"to" doc:"An age, a time with its zone, or a revision such as r1234."`

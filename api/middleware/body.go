@@ -81,7 +81,8 @@ func (b Bodies) checkSize(size int64, account *budget.Account) error {
 	return account.Check(size * b.Copies)
 }
 
-// read returns its buffer also after an error. The buffer grows as the body arrives, so that a header alone holds no memory.
+// read reads the request body, and returns the buffer even after an error. The buffer grows as data arrives, so a
+// client can't reserve memory just by declaring a large Content-Length.
 func (b Bodies) read(r *http.Request, account *budget.Account) (body []byte, err error) {
 	from, err := b.source(r)
 	if err != nil {

@@ -33,7 +33,7 @@ func BoundWrites(whole, stalled time.Duration) gin.HandlerFunc {
 type boundWriter struct {
 	gin.ResponseWriter
 	control *http.ResponseController
-	end     time.Time // for the whole response
+	end     time.Time // deadline for the whole response
 	stalled time.Duration
 }
 
@@ -99,7 +99,7 @@ func BoundReads(whole, stalled time.Duration) gin.HandlerFunc {
 type boundBody struct {
 	io.ReadCloser
 	control *http.ResponseController
-	end     time.Time // for the whole body
+	end     time.Time // deadline for the whole body
 	stalled time.Duration
 	ended   bool
 }

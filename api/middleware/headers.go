@@ -11,8 +11,8 @@ import (
 var ErrHeaders = errors.New("too many header fields")
 
 // SecureHeaders sets headers that keep browsers from rendering, running, framing or sniffing a response. A handler that
-// serves a page sets its own Content-Security-Policy. With TLS, browsers are told to use nothing else, because an
-// attacker could redirect a first request in plain text.
+// serves a page sets its own Content-Security-Policy. If encrypted is true, SecureHeaders also enables HSTS, because an
+// attacker could redirect an initial plain HTTP request.
 func SecureHeaders(h http.Header, encrypted bool) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Frame-Options", "DENY")

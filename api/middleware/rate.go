@@ -51,7 +51,7 @@ const rateWindow = 10 * time.Second
 // RateOptions are the limits, in requests per second for the whole cluster; 0 sets no
 // limit.
 type RateOptions struct {
-	// PerPrincipal is for each principal, PerAddress for each client address.
+	// PerPrincipal is the limit for each principal. PerAddress is the limit for each client address.
 	PerPrincipal, PerAddress int
 	// Failures limits failed authentications from one address. Above it, failed
 	// requests get a 429, and this node no longer asks other nodes about unknown keys
@@ -60,8 +60,8 @@ type RateOptions struct {
 	Failures int
 	// Nodes returns the number of nodes that share the limits. Each node enforces an equal fraction of them. Default 1.
 	Nodes func() int
-	// Keys is how many principals, and as many addresses, are tracked. Default 65,536,
-	// which takes ten megabytes. An evicted one starts with a full bucket.
+	// Keys limits the number of tracked principals, and separately the number of tracked addresses. The default is
+	// 65,536, which uses ten megabytes. An evicted principal or address starts again with a full bucket.
 	Keys int
 	Now  func() time.Time
 	// Limited is called for each rejected request. Optional.

@@ -102,7 +102,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		Locations: folders.Locations(), Write: f.permissions == authz.AccessWrite, Session: cmp.Or(c.Principal.Tenant, string(c.Principal.Type)),
 	}, current)
 	if errors.Is(err, storage.ErrNotIssued) {
-		return out, nil // The client may have its own credentials.
+		return out, nil // not an error, because the client may have its own credentials
 	}
 	if err != nil {
 		return nil, err
@@ -185,7 +185,7 @@ func (a *api) accessAfter(ctx context.Context, c *serve.Call, table authz.Resour
 // planningMode is the name of a client setting: "client" or "server" plans the scans.
 const planningMode = "scan-planning-mode"
 
-// settings returns how the client finds the files of a table. None of the settings is secret.
+// settings returns the configuration that the client needs to reach a table's files. It contains no secrets.
 func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string {
 	out := map[string]string{}
 	if f.offer != nil {

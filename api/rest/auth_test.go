@@ -222,7 +222,7 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 		meanwhile = once(func() { s.giveKey("w", "auditor") })
 		a.wantError(t, h, 404, "NoSuchWarehouseException")
 	}
-	// The same holds if a change of the policies revokes the permission.
+	// A request in progress also fails if a policy change revokes its permission.
 	harmless := map[string]string{"": cedar.DefaultText, "default": ""}
 	for scope, text := range harmless {
 		for _, a := range []ask{load, commit, miss} {

@@ -254,8 +254,8 @@ func parseTask(text string) (*wire.PlanScan, planner.Part, error) {
 	return q, part, nil
 }
 
-// outdated returns the error of a plan id or plan task that is invalid, or that does not fit the table any
-// more, for example because its snapshot has expired. It returns other errors unchanged.
+// outdated converts err to a "plan does not exist" refusal if the plan id or plan task is invalid or no longer matches
+// the table, for example because its snapshot has expired. It returns other errors unchanged.
 func outdated(kind ledger.Kind, err error) error {
 	if errors.Is(err, errNoTask) || errors.Is(err, formaterr.ErrInvalid) {
 		return ledger.RefuseBecause(kind, err, "The plan does not exist (%v): plan the scan again", err)

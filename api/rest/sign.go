@@ -21,9 +21,10 @@ import (
 )
 
 const (
-	// signingPeriod is how long one audit record covers a caller's further signatures. It is also the lifetime of a signature.
+	// signingPeriod is the interval at which a caller's repeated signing requests are audited. It is also the lifetime
+	// of a signature.
 	signingPeriod = 15 * time.Minute
-	// maxSignings limits how many such records a node remembers.
+	// maxSignings limits the entries in the cache of recently audited signing requests.
 	maxSignings = 10_000
 )
 
@@ -97,7 +98,7 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	}
 	rep, err := serve.JSON(0, signed)
 	if err == nil {
-		rep.CacheControl = caching // Clients compare the whole value.
+		rep.CacheControl = caching // clients match this header's exact value, so add no other directives
 	}
 	return rep, err
 }

@@ -24,7 +24,8 @@ type staging struct {
 	renew ask
 }
 
-// newStaging stages the table with more fields, in which ROOT stands for the warehouse's root.
+// newStaging creates a site and stages the table a.t. The argument fields holds extra JSON members for the create
+// request, in which ROOT stands for the warehouse's root.
 func newStaging(t *testing.T, fields string) *staging {
 	t.Helper()
 	s := &staging{site: newSite(t), store: newFakeStore()}

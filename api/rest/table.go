@@ -137,7 +137,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return nil, err
 	}
 	if len(limits.Masked()) > 0 {
-		delete(access.Config, planningMode) // plans can't hide the values of identity partitions
+		delete(access.Config, planningMode) // a server-side plan can't mask the values of identity partitions
 	}
 	rep.Document, rep.Secret = document(t, refs), access.HasSecrets()
 	// Compute the ETag last. It depends on the lifetime of the credentials, and newly vended ones may have a different lifetime.
@@ -147,7 +147,8 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	return rep, err
 }
 
-// outlineReply returns the response with a restricted table's outline. It names a metadata file only if one is given.
+// outlineReply returns a reply that contains a restricted table's outline. The reply omits the metadata location if
+// metadataLocation is empty.
 func outlineReply(t *catalog.Table, visible catalog.Visibility, metadataLocation string) (*serve.Reply, error) {
 	outline, err := visible.Outline().Table(t.Metadata)
 	if err != nil {

@@ -43,14 +43,13 @@ func (noAuditor) Announce(audit.Record) (func(context.Context) error, error) {
 	return func(context.Context) error { return nil }, nil
 }
 
-// audited reports whether the audit log has a record when this operation is allowed.
-// Denials are always recorded.
+// audited reports whether allowed requests to this route are written to the audit log. Denials are always recorded.
 func (r *Route) audited() bool {
 	return r.Change || r.Sensitive || r.Action.Class() == authz.ClassAudit
 }
 
-// recordAuthFailure records that credentials were rejected. An authenticator that is
-// unavailable says nothing about them, so that is not recorded.
+// recordAuthFailure writes an audit record if err means that the credentials were rejected. It ignores other errors,
+// such as an unavailable authenticator, because the credentials may be valid.
 func (s *server) recordAuthFailure(g *gin.Context, err error) {
 	if !errors.Is(err, authn.ErrUnauthenticated) {
 		return
@@ -78,8 +77,7 @@ func TokenRecord(ctx context.Context, p *authz.Principal, grant string) audit.Re
 	return r
 }
 
-// recordDenial writes a denial to the audit log and counts it, also if the client is
-// told that the resource does not exist.
+// recordDenial writes a denial to the audit log and counts it, even if the client only sees "not found".
 func (c *Call) recordDenial(action authz.Action, resource authz.Resource, decision authz.Decision) {
 	if c.Route.Change {
 		c.denied = true

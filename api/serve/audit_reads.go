@@ -16,7 +16,7 @@ import (
 const (
 	// readPeriod is how long one audit record covers further reads of the same table by the same caller.
 	readPeriod = time.Hour
-	// maxReads limits how many such records a node remembers.
+	// maxReads limits the entries in the cache of recently audited reads.
 	maxReads = 100_000
 )
 
@@ -33,7 +33,7 @@ func newRecordedReads() recordedReads {
 // RecordRead writes to the audit log that the caller has read a table, once in readPeriod.
 func (c *Call) RecordRead(ctx context.Context, table authz.Resource) {
 	if c.viewedAs != "" {
-		return // recordAllowed has a record of each such request
+		return // recordAllowed already audits every request that uses ViewAsHeader
 	}
 	reads, now := c.server.reads, time.Now()
 	key := maphash.Comparable(reads.seed, [...]string{c.Principal.ID, c.Principal.KeyID, table.Warehouse, strings.Join(table.Namespace, Separator), table.Name})

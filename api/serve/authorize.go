@@ -24,8 +24,8 @@ type Authorizer interface {
 	// Authorize decides a request. If firm is true, a denial is based on a state that is confirmed to be current, or an
 	// error is returned.
 	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error)
-	// Filter returns a filter for the resources of a kind directly in the request's
-	// resource, and the records that it depends on.
+	// Filter returns a listing filter for the direct children of r.Resource that have the given kind. It also returns
+	// the filter's read set.
 	Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error)
 	// LabelUse returns how the policies that apply in a warehouse depend on labels.
 	LabelUse(v *state.View, warehouse string) (authz.LabelUse, error)
@@ -47,8 +47,8 @@ func (c *Call) Authorize(ctx context.Context, action authz.Action, resource auth
 
 func (c *Call) authorize(ctx context.Context, action authz.Action, resource authz.Resource, hide bool) (authz.Decision, error) {
 	c.noteCheck(Check(action))
-	// A read that accepts an older state is authorized by that state. So is work on the
-	// cluster itself, which must be possible without a leader.
+	// Only changes and linearizable reads need a denial to be confirmed against the current state. Operations on the
+	// cluster itself are exempt, because they must work without a leader.
 	firm := !c.Route.Operates && (c.Route.Change || c.Read.Consistency == cluster.Linearizable)
 	decision, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), firm)
 	if err != nil {
@@ -168,7 +168,7 @@ func versions(of map[string]uint64) string {
 // authn.ErrChanged if an earlier check saw another revision of one of them.
 func (c *Call) addToReadSet(readSet []authz.KeyRevision) error {
 	if c.authorization.readSet == nil {
-		c.authorization.readSet = slices.Clip(readSet) // others may share it
+		c.authorization.readSet = slices.Clip(readSet) // the slice may be shared, so a later append must copy it
 		return nil
 	}
 	for _, e := range readSet {

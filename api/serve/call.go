@@ -57,7 +57,7 @@ type Call struct {
 	// allowed is true once an audit record says that the change was allowed. denied is true once a record says that it
 	// was denied.
 	allowed, denied bool
-	// targets are the objects of a change; nil until they are needed.
+	// targets lists the objects that the call changes, for the audit log. It is computed on first use.
 	targets []Target
 	// parsed is the last result of Parsed.
 	parsed any
@@ -98,8 +98,8 @@ func (s *server) newCall(g *gin.Context, r *Route) (*Call, error) {
 	}
 	for _, param := range g.Params {
 		if param.Value == "" {
-			// The router matches "//" with an empty name. No resource has one, and an
-			// empty warehouse would be the default one.
+			// The router matches "//" as an empty parameter. Reject it, because no resource has an empty name, and an
+			// empty warehouse name would select the default warehouse.
 			return nil, errNoRoute
 		}
 	}

@@ -25,20 +25,22 @@ func (c *Call) For(user authz.Principal) Delegate {
 	return Delegate{c, user}
 }
 
-// Decide decides a request of the user by this node's state.
+// Decide returns the authorization decision for the engine's user, based on this node's state.
 func (d Delegate) Decide(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Decision, error) {
 	r := authz.Request{Principal: d.user, Action: action, Resource: resource, Context: authz.Context{Access: access}}
 	return d.call.server.opts.Authorizer.Authorize(ctx, r, false)
 }
 
-// Filter is Call.Filter for the user.
+// Filter returns a listing filter that matches the resources on which the engine's user may perform action. See
+// Call.Filter.
 func (d Delegate) Filter(ctx context.Context, action authz.Action, in authz.Resource, kind authz.Kind) (authz.Filter, error) {
 	r := authz.Request{Principal: d.user, Action: action, Resource: in, Context: authz.Context{Access: authz.AccessNone}}
 	filter, _, err := d.call.server.opts.Authorizer.Filter(ctx, r, kind)
 	return filter, err
 }
 
-// SchemaHistory returns the schemas of a table's document, from the cache of restricted tables if possible.
+// SchemaHistory returns the schemas in a table's metadata document. It shares its cache with loads of restricted
+// tables.
 func (d Delegate) SchemaHistory(document [][]byte, name Document) (*types.SchemaHistory, error) {
 	return Reading{schemaHistories: d.call.server.schemaHistories}.schemaHistory(document, name)
 }
@@ -55,7 +57,7 @@ type DelegatedCheck struct {
 	Allowed   bool
 	// Reason is a fixed keyword that is set if the denial does not come from the authorizer.
 	Reason string
-	// Action is "" if no policy was asked.
+	// Action is "" if no policy was evaluated.
 	Action   authz.Action
 	Resource authz.Resource
 	Access   authz.Access
@@ -67,7 +69,7 @@ func (d Delegate) Record(of DelegatedCheck) {
 	c := d.call
 	r := recordOf(c.Request.Context(), &d.user)
 	r.Event, r.Decision, r.Reason, r.Action = audit.Decision, audit.Allow, of.Reason, string(of.Action)
-	r.Source = "" // The address is the engine's, and no policy has seen it.
+	r.Source = "" // omit the address: it is the engine's, and played no part in the decision
 	if of.Resource.Kind != "" {
 		r.Resource = new(c.AuditResource(of.Resource))
 	}

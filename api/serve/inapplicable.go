@@ -19,7 +19,7 @@ import (
 type inapplicable struct {
 	on  authz.Resource
 	set restriction.Set
-	// revision is the revision of the state in which they did not apply.
+	// revision is the state revision at which the restrictions were found not to apply.
 	revision uint64
 }
 
@@ -48,8 +48,8 @@ func (c *Call) SchemaHistory(ctx context.Context, of authz.Resource) (*types.Sch
 	return all[0], nil
 }
 
-// narrow removes the inapplicable restrictions from a decision that the call depends on. The call starts over if the
-// table or view with that name gets one of their columns.
+// narrow removes the inapplicable restrictions from decision, and remembers them for the recheck. The call is restarted
+// if the table or view gains one of the restricted columns in the meantime.
 func (c *Call) narrow(ctx context.Context, on authz.Resource, decision *authz.Decision) error {
 	applying, rest, err := c.split(ctx, on, decision.Restrictions)
 	if err != nil {
@@ -76,7 +76,7 @@ func (c *Call) split(ctx context.Context, on authz.Resource, set restriction.Set
 	return applying, inapplicable{on, rest, v.Revision}, err
 }
 
-// warehouseOf returns the warehouse of a resource, also for a path without a prefix.
+// warehouseOf returns the warehouse that r names, or the default warehouse if it names none.
 func (s *server) warehouseOf(r authz.Resource) string {
 	if r.Warehouse == "" && s.opts.DefaultWarehouse != nil {
 		return s.opts.DefaultWarehouse()
@@ -103,8 +103,8 @@ func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) 
 	return applying, rest, nil
 }
 
-// splitForVersion is like splitIn for one version of an object. If the schemas can't be read, all restrictions apply,
-// so that one damaged table does not fail a listing.
+// splitForVersion splits set into the restrictions that apply to the columns of an object version, and the rest. If the
+// schemas can't be read, all restrictions apply, so that one damaged table does not fail a listing.
 func (s *server) splitForVersion(v *state.View, seen *catalog.ObjectVersion, set restriction.Set) (applying, rest restriction.Set) {
 	schemaHistories, err := seen.SchemaHistories(v, s.schemaHistories)
 	if err != nil || len(schemaHistories) == 0 {
@@ -113,7 +113,7 @@ func (s *server) splitForVersion(v *state.View, seen *catalog.ObjectVersion, set
 	return set.Split(schemaHistories...)
 }
 
-// applyingTo returns those of the restrictions that apply to an object of the history.
+// applyingTo returns the restrictions in set that apply to the given version of an object.
 func (s *server) applyingTo(ctx context.Context, seen *catalog.ObjectVersion, set restriction.Set) (restriction.Set, error) {
 	if !set.DependsOnColumns() {
 		return set, nil

@@ -56,7 +56,8 @@ type checker struct {
 	ctx     context.Context
 	call    *Call
 	audited bool
-	// past is the object of the change, if it is from the history. Its name may be free now, or belong to another object.
+	// past is set if the change concerns a past version of an object. That object's name may now be unused, or belong
+	// to another object.
 	past *catalog.ObjectVersion
 }
 

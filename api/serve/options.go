@@ -22,7 +22,8 @@ type Options struct {
 	// Authenticator and Authorizer are required.
 	Authenticator authn.Authenticator
 	Authorizer    Authorizer
-	// Ledger lets bounded and stale reads show this node's own changes and their age; nil omits both.
+	// Ledger lets bounded and stale reads wait for the changes that this node has acknowledged, and report the age of
+	// their state. If it is nil, they do neither.
 	Ledger Ledger
 	// FindPerson returns the user of an identity provider that ViewAsHeader names, or nil. Optional.
 	FindPerson func(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error)
@@ -59,7 +60,7 @@ type Options struct {
 	// Console returns the handler of /ui/. Its argument is the API's handler, for the console to call. If it is nil,
 	// /ui/ is not served.
 	Console func(api http.Handler) http.Handler
-	// Open are more routes without authentication.
+	// Open lists additional routes that need no authentication.
 	Open []OpenRoute
 	// Proxies are trusted to name the client's address.
 	Proxies middleware.Proxies
@@ -67,23 +68,24 @@ type Options struct {
 	Origins []string
 	// Rates limits the rate of requests; nil sets no limits.
 	Rates *middleware.Rates
-	// ReadRestrictions enables read restrictions: clients that apply them can load a
-	// table that policies restrict. Without it such a table can't be loaded.
+	// ReadRestrictions lets a client load a restricted table if the client enforces read restrictions. If it is false,
+	// such a table can't be loaded.
 	ReadRestrictions bool
-	// GuardViewOwners lets only principals with authz.ActionDecideForUsers write views that Trino runs as their owner.
+	// GuardViewOwners makes authz.ActionDecideForUsers a requirement for writing a view that Trino runs as the view's
+	// owner.
 	GuardViewOwners bool
 
 	// Consistency applies to reads that do not choose one. Default linearizable.
 	Consistency cluster.Consistency
 	// MaxStaleness is the limit for bounded reads. Default 5 s.
 	MaxStaleness time.Duration
-	// RequestTimeout limits the time after the body has arrived. Default 30 s: enough
-	// for an election and a slow object store.
+	// RequestTimeout limits the time for handling a request once its body has arrived. Default 30 s: enough for an
+	// election and a slow object store.
 	RequestTimeout time.Duration
 	// BodyTimeout limits the time in which a body must arrive. Default 60 s: the
 	// largest allowed one at 10 Mbit/s.
 	BodyTimeout time.Duration
-	// BodyStall limits the time in which nothing of a body arrives. Default 15 s.
+	// BodyStall limits how long the server waits for the next bytes of a request body. Default 15 s.
 	BodyStall time.Duration
 	// SlowRequest is the threshold for logging a request as slow; 0 disables that.
 	SlowRequest time.Duration

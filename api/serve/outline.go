@@ -48,7 +48,8 @@ func (r Reading) Outline() (catalog.Visibility, bool) {
 	return r.outline, r.outline != catalog.Invisible
 }
 
-// AuthorizeFileNames returns an error unless a response may name a table's files, as a verification does.
+// AuthorizeFileNames returns an error unless the caller may see the names of a table's files, for example in the result
+// of a verification.
 func (c *Call) AuthorizeFileNames(ctx context.Context, table authz.Resource) error {
 	if c.Visibility(ctx, table) == catalog.Whole || c.operates(ctx, table, nil) {
 		return nil
@@ -57,8 +58,8 @@ func (c *Call) AuthorizeFileNames(ctx context.Context, table authz.Resource) err
 	return err
 }
 
-// Diagnostic returns a message about a table, or a substitute if it may have a path or a count that is hidden from the caller.
-// Dropped is nil for a table in the catalog.
+// Diagnostic returns text, a message about a table, if the caller may see it. If the message could reveal a hidden path
+// or count, it returns a placeholder instead. The argument dropped is nil unless the table has been dropped.
 func (c *Call) Diagnostic(ctx context.Context, table authz.Resource, dropped *catalog.Dropped, v catalog.Visibility, text string) string {
 	if text == "" || v == catalog.Whole || v == catalog.WithoutFiles && !strings.Contains(text, "/") || c.operates(ctx, table, dropped) {
 		return text

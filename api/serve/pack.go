@@ -26,9 +26,9 @@ const (
 	zstdWindow = 1 << 20
 )
 
-// packer compresses responses. It caches the compressed document and appends the rest of the response to it
-// uncompressed, in the same gzip or zstd stream. A cache of whole responses would compress 1 MB again, which takes 10
-// ms, after each commit and for each client with a different rest, such as its read restrictions.
+// packer compresses responses. It caches the compressed document, and appends the rest of the response uncompressed to
+// the same gzip or zstd stream. That rest varies between clients, for example in its read restrictions. Caching whole
+// responses would mean compressing each variant again after every commit, at 10 ms per megabyte.
 type packer struct {
 	cache       *newest.Cache[packed]
 	packing     singleflight.Group
@@ -42,7 +42,7 @@ type Document struct {
 	Revision uint64
 }
 
-// packed is a compressed stream without its end.
+// packed is an unterminated compressed stream, to which more blocks can be appended.
 type packed struct {
 	stream [][]byte
 	// sum is the CRC-32 of the uncompressed bytes, and size their number.
@@ -137,7 +137,7 @@ func (p *packer) compressDocument(e encoding, document [][]byte) (packed, error)
 	return packed{stream: s.Blocks, sum: s.Sum, size: s.Size}, err
 }
 
-// compress starts a stream with some pieces.
+// compress compresses pieces into a new stream, and leaves the stream unterminated.
 func (p *packer) compress(e encoding, pieces [][]byte) (packed, error) {
 	var out bytes.Buffer
 	var start packed
@@ -157,7 +157,7 @@ func (p *packer) compress(e encoding, pieces [][]byte) (packed, error) {
 	return start, nil
 }
 
-// end returns the end of the stream, with the rest of the body in uncompressed blocks.
+// end returns the bytes that complete the stream: rest as uncompressed blocks, followed by the stream's trailer.
 func (s packed) end(e encoding, rest []byte) []byte {
 	var out []byte
 	for block := range slices.Chunk(rest, math.MaxUint16) { // the limit of gzip; zstd allows more

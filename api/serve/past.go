@@ -112,7 +112,7 @@ func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *cat
 			one.ReadSet = slices.Concat(one.ReadSet, readSet)
 			if waived := j > 0 && s.Rebuilt && one.LacksPermit(); err != nil || !one.Allowed && !waived {
 				if i+j > 0 {
-					one.Missing = &then // The response must not reveal another name.
+					one.Missing = &then // the error must not reveal the object's other names
 				}
 				return one, err
 			}

@@ -151,7 +151,7 @@ func (p permissions) Sees(s catalog.ObjectVersion) (catalog.Visibility, error) {
 	switch {
 	case err != nil || !decision.Allowed:
 		return catalog.Invisible, err
-	case s.Kind != catalog.TableObject: // The metadata of a view has no rows.
+	case s.Kind != catalog.TableObject: // only a table's metadata can reveal row data
 		return catalog.Whole, nil
 	}
 	return VisibilityUnder(decision.Restrictions), nil

@@ -101,7 +101,8 @@ func (n *NamespaceDecisions) MightAllow(action authz.Action, on authz.Resource) 
 	return i < len(d.ranges) && d.ranges[i].From <= name, nil
 }
 
-// Reaches returns false only if an action is denied in the whole top-level namespace of a resource.
+// Reaches reports whether action might be allowed in the resource's top-level namespace. It returns false only if the
+// action is denied throughout that namespace.
 func (n *NamespaceDecisions) Reaches(action authz.Action, on authz.Resource) (_ bool, err error) {
 	key := warehouseAction{on.Warehouse, action}
 	tops, known := n.tops[key]
@@ -118,8 +119,8 @@ func (n *NamespaceDecisions) Reaches(action authz.Action, on authz.Resource) (_ 
 	return found, nil
 }
 
-// SurelyAllows returns true only if actions on a table are allowed without a row filter. If it returns false, the table
-// needs its own decision, which also reports errors.
+// SurelyAllows returns true only if all the given actions are allowed on table without a row filter. A false result is
+// inconclusive: the caller must then authorize the table individually, which also surfaces any error.
 func (n *NamespaceDecisions) SurelyAllows(table authz.Resource, actions ...authz.Action) bool {
 	for _, action := range actions {
 		if n.allowsWholeTop(action, table) {
@@ -139,7 +140,8 @@ func (n *NamespaceDecisions) SurelyAllows(table authz.Resource, actions ...authz
 	return true
 }
 
-// allowsWholeTop is SurelyAllows for all tables below a table's top-level namespace. It decides once for the warehouse.
+// allowsWholeTop reports whether action is certainly allowed, without a row filter, on all tables below the given
+// table's top-level namespace. It consults the authorizer once per warehouse and action.
 func (n *NamespaceDecisions) allowsWholeTop(action authz.Action, table authz.Resource) bool {
 	key := warehouseAction{table.Warehouse, action}
 	allows, known := n.whole[key]

@@ -36,7 +36,7 @@ func (s *server) unknownPath(g *gin.Context) {
 	r := g.Request
 	browser := r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html")
 	if s.opts.Console != nil && browser && (r.URL.Path == "/" || r.URL.Path == "/ui") {
-		public, _ := s.opts.Proxies.Public(r) // the console shows the error
+		public, _ := s.opts.Proxies.Public(r) // ignore the error, because the console reports it after the redirect
 		g.Redirect(http.StatusSeeOther, public.Path+"/ui/")
 		return
 	}
@@ -45,7 +45,7 @@ func (s *server) unknownPath(g *gin.Context) {
 
 type status struct {
 	Status string `json:"status"`
-	// Warnings are no reason to send requests elsewhere.
+	// Warnings lists problems that don't affect the node's readiness.
 	Warnings []string `json:"warnings,omitempty"`
 }
 

@@ -132,7 +132,7 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 		// A request without credentials does not count as an attempt to guess them.
 		if errors.Is(err, authn.ErrUnauthenticated) && !errors.Is(err, authn.ErrMissing) {
 			if !middleware.HasSlot(ctx) {
-				return p, middleware.ErrBusy // the key may be new: no other node was asked
+				return p, middleware.ErrBusy // not a 401: the key may be new, and was not looked up on other nodes
 			}
 			if tooOften := s.opts.Rates.Failed(from); tooOften != nil {
 				return p, tooOften

@@ -39,7 +39,7 @@ type Reading struct {
 type load struct {
 	table    authz.Resource
 	set      restriction.Set
-	versions map[string]uint64 // of the policies
+	versions map[string]uint64 // the version of each policy set used in the decision
 }
 
 // Identity returns a string that is equal for equal restrictions, and "" if there are
@@ -84,8 +84,7 @@ func (r Reading) bind(schemas *types.SchemaHistory, today [][]byte) (*restrictio
 	return r.set.BindPast(schemas, later)
 }
 
-// schemaHistory parses the schemas of a document. The result is cached if the document has a
-// name.
+// schemaHistory parses the schemas in a metadata document. It caches the result under name, unless name is zero.
 func (r Reading) schemaHistory(document [][]byte, name Document) (*types.SchemaHistory, error) {
 	if kept, ok := r.schemaHistories.Get(name.Name, name.Revision); ok {
 		return kept, nil
@@ -97,9 +96,8 @@ func (r Reading) schemaHistory(document [][]byte, name Document) (*types.SchemaH
 	return l, err
 }
 
-// RestrictionsAfter returns the restrictions of a table that was just changed. The
-// change was made, so instead of an error the reader is told to skip every row if the
-// restrictions no longer fit the schema.
+// RestrictionsAfter returns the restrictions of a table that was just changed. If they no longer fit the schema, it
+// returns a filter that matches no row instead of an error, because the change has already been committed.
 func (r Reading) RestrictionsAfter(document [][]byte, name Document) ([]byte, error) {
 	r.set, r.inapplicable = slices.Concat(r.set, r.inapplicable), nil
 	bound, err := r.Bind(document, name, nil)
@@ -158,9 +156,9 @@ func (c *Call) restrictions(ctx context.Context, table authz.Resource) (set rest
 	return decision.Restrictions, decision.Versions, err
 }
 
-// FileAccess returns the access to a table's files that the principal may be given: to
-// read if it may load the table, and to write if it may also commit to it. Policies can
-// distinguish both from a request without access to files, by context.access.
+// FileAccess returns the principal's level of access to a table's files. Read access requires the permission to load
+// the table, and write access also requires the permission to commit to it. Policies can use context.access to
+// distinguish these checks from requests that need no file access.
 func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Access, error) {
 	if c.viewedAs != "" {
 		return authz.AccessNone, nil

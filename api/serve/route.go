@@ -34,14 +34,13 @@ type Route struct {
 	// Checks declares the permission check that Handle must perform before it changes anything or responds. It is
 	// required for a change with ByBody, and if Action is GetConfig, because every user has that permission.
 	Checks Check
-	// Change is true if the operation changes something: it accepts an Idempotency-Key
-	// and takes no consistency.
+	// Change is true if the operation is a write. A write accepts an Idempotency-Key, but has no consistency option.
 	Change bool
 	// Operation is the verb of a change in the audit log, one of audit.Operations. New returns
 	// an error if a change has none.
 	Operation string
-	// Targets returns the objects of a change, if they are not its Resource. It is called before
-	// the body is read and again afterwards, also for a body that is invalid.
+	// Targets returns the changed objects for the audit log. It is needed only if they differ from Resource. It is
+	// called before the body is read and again afterwards, even if the body is invalid.
 	Targets func(*Call) []Target
 	// Store is true if a read waits for the object store. It then counts against the
 	// limit of changes, so that a slow store does not block other reads.
@@ -54,7 +53,8 @@ type Route struct {
 	Sensitive bool
 	// Body is true if the request has a body.
 	Body bool
-	// BodyCost estimates the memory for a body that is only decoded. Default: that for a commit.
+	// BodyCost estimates the memory needed for a request body, on routes that only decode it. If it is nil, the
+	// estimate for a commit is used.
 	BodyCost func(body []byte) int64
 	// ByBody is true if only the body names the resource. Then only Handle checks permissions.
 	ByBody bool
@@ -74,14 +74,16 @@ func Bind[Request, Response any](op management.Operation[Request, Response], r R
 	return r
 }
 
-// Check is an authz.Operation for Call.Require, an authz.Action for Call.Authorize, or one of the constants. A read may
-// use Call.Preview or Call.Sees instead.
+// Check identifies the permission check that a handler must perform. Its value is an authz.Operation to pass to
+// Call.Require, an authz.Action to pass to Call.Authorize, ChecksHistory or ChecksNothing. A read may use Call.Preview
+// or Call.Sees for the check instead.
 type Check string
 
 const (
-	// ChecksHistory means that Call.Permissions decides about each object of the history.
+	// ChecksHistory means that the handler authorizes each object in the history through Call.Permissions.
 	ChecksHistory Check = "history"
-	// ChecksNothing is for a response that shows only the connection or the caller, and for Call.OwnChange.
+	// ChecksNothing means that the handler needs no further check, because it only describes the connection or the
+	// caller, or because it uses Call.OwnChange.
 	ChecksNothing Check = "nothing"
 )
 
@@ -111,7 +113,7 @@ type Reply struct {
 	Stream func(io.Writer) error
 	// Close is called once, when the reply was written or is dropped. Optional.
 	Close func()
-	// Document names all pieces of Body but the last; their compressed form is cached.
+	// Document is the cache key for the compressed form of Body, excluding its last piece.
 	Document Document
 	// ETag identifies the content; a suffix for the encoding is added to it.
 	ETag string

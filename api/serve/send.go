@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/listener"
 )
 
-// Bodies from minJoined to maxJoined are copied, to send them in one system call with their headers. The buffer of net/http
-// does that for smaller ones. Larger ones seldom fit into a socket at once.
+// A body between minJoined and maxJoined bytes long is copied, so that it can be sent with its headers in one system
+// call. Smaller bodies are already buffered by net/http, and larger ones seldom fit into the socket buffer.
 const minJoined, maxJoined = 2 << 10, 128 << 10
 
 // send writes a body of size bytes. The body is written piece by piece if there is no memory for the copy.

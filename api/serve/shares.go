@@ -38,7 +38,8 @@ func newShares(opts *Options) *shares {
 	}
 }
 
-// owner returns the client whose share a call uses.
+// owner returns the client to which the call's slot and memory are charged: the principal, or the address of an
+// anonymous caller.
 func (c *Call) owner() budget.Owner {
 	if c.Principal.ID == authn.AnonymousID {
 		return budget.Owner{Address: middleware.Block(middleware.Client(c.Request.Context()))}
@@ -53,7 +54,7 @@ func (r *Route) administers() bool {
 	return !r.ByBody && r.Action != authz.ActionDecideForUsers && (class == authz.ClassManage || class == authz.ClassAudit)
 }
 
-// takeSlot gives an authenticated call a slot of its principal. It returns false if the principal has used up its share.
+// takeSlot acquires a request slot for an authenticated call. It returns false if the principal has used up its share.
 func (s *shares) takeSlot(ctx context.Context, c *Call) bool {
 	pool := s.reads
 	if c.Route.Change || c.Route.Store {

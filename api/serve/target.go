@@ -21,7 +21,8 @@ type Target struct {
 const (
 	// maxTargets is the number of tables that a transaction may have.
 	maxTargets = 1000
-	// maxDeniedTargets and maxDeniedBody limit the records and the memory for a principal without permissions.
+	// maxDeniedTargets limits the audit records that a denied change can cause. maxDeniedBody limits the memory used
+	// for its request body.
 	maxDeniedTargets = 16
 	maxDeniedBody    = 64 << 10
 )
@@ -37,7 +38,7 @@ func (c *Call) SetTargets(found []Target) {
 	}
 }
 
-// allTargets returns the objects of a change; there is at least one.
+// allTargets returns the call's audit targets. There is always at least one.
 func (c *Call) allTargets() []Target {
 	if c.targets == nil {
 		c.findTargets()
@@ -45,7 +46,7 @@ func (c *Call) allTargets() []Target {
 	return c.targets
 }
 
-// findTargets sets the objects of a change, from the parts of the request that have been read.
+// findTargets derives the call's audit targets from the parts of the request that have been read so far.
 func (c *Call) findTargets() {
 	var found []Target
 	if c.Route.Targets != nil {
@@ -70,7 +71,7 @@ func (c *Call) readDeniedBody() {
 	}
 }
 
-// targetFor returns the object of a change for which a permission on a resource is checked.
+// targetFor returns the audit target that matches r, or the first target if none matches.
 func (c *Call) targetFor(r authz.Resource) *Target {
 	targets := c.allTargets()
 	i := slices.IndexFunc(targets, func(t Target) bool {
@@ -101,8 +102,7 @@ func (c *Call) NameInBody() string {
 	return body.Name
 }
 
-// AuditResource returns a resource as the audit log names it: always with its warehouse, also if the
-// request has left out the default one.
+// AuditResource converts r to its form in the audit log. It fills in the default warehouse if the request omitted it.
 func (c *Call) AuditResource(r authz.Resource) audit.Resource {
 	if r.Warehouse == "" && r.Kind != authz.KindCluster && r.Kind != authz.KindPolicySet && c.server.opts.DefaultWarehouse != nil {
 		r.Warehouse = c.server.opts.DefaultWarehouse()

@@ -17,7 +17,8 @@ import (
 // response that this principal would get, but shows nothing that the caller may not see.
 const ViewAsHeader = "Floeberg-View-As"
 
-// viewAs makes the following checks of a call also apply to the principal in its header.
+// viewAs handles ViewAsHeader. If the header is set, the call's later permission checks must pass both for the caller
+// and for the principal that the header describes.
 func (c *Call) viewAs(ctx context.Context) error {
 	c.authorizer, c.viewedAs = c.server.opts.Authorizer, ""
 	values := c.Request.Header[ViewAsHeader]
@@ -53,8 +54,8 @@ func (c *Call) viewAs(ctx context.Context) error {
 	return nil
 }
 
-// withPerson fills in a user of an identity provider. If the header has no groups and the caller may list keys, the
-// last sign-in gives the groups and the tenant.
+// withPerson looks up other among the users of identity providers, and completes it. The groups and the tenant come
+// from the user's last sign-in if ViewAsHeader sets neither and the caller may list keys.
 func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Principal, error) {
 	find := c.server.opts.FindPerson
 	if find == nil {
@@ -71,15 +72,15 @@ func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Pri
 	return *found, nil
 }
 
-// withKey replaces the name or id of an API key by the id of its principal, if the caller may list keys. If the
-// header has only the id, the key also gives the groups and the tenant.
+// withKey resolves other.ID, an API key's name or id, to the id of the key's principal, provided that the caller may
+// list keys. If onlyID is true, it also copies the key's groups and tenant.
 func (c *Call) withKey(ctx context.Context, other authz.Principal, onlyID bool) (authz.Principal, error) {
 	l := c.server.opts.Ledger
 	if l == nil || other.Type == authz.TypeUser || !c.Sees(ctx, authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}) {
 		return other, nil
 	}
 	read := c.Read
-	if c.Route.Operates { // It must work without a leader.
+	if c.Route.Operates { // cluster operations must work without a leader
 		read = ledger.Read{Consistency: cluster.Stale}
 	}
 	v, err := l.View(ctx, read)

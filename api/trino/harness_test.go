@@ -145,7 +145,8 @@ func nameOf(name string) object {
 	return out
 }
 
-// on returns the resource of a catalog, a schema or a table, with further fields in pairs.
+// on returns the Trino resource for the named catalog, schema or table. The remaining arguments are extra fields, as
+// alternating keys and values.
 func on(name string, more ...any) object {
 	fields := nameOf(name)
 	kind := []string{"", "catalog", "schema", "table"}[len(fields)]

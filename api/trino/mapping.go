@@ -25,7 +25,7 @@ const (
 // systemCatalog is the catalog that each Trino has.
 const systemCatalog = "system"
 
-// Mapping describes the catalogs of a Trino.
+// Mapping maps a Trino cluster's catalogs to warehouses.
 type Mapping struct {
 	// Warehouses has the warehouse of each catalog that floeberg serves.
 	Warehouses map[string]string

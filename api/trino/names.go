@@ -106,8 +106,9 @@ func (q *request) relationIn(in authz.Resource, table string) (object, error) {
 	return o, nil
 }
 
-// existing is like relation for a table or a view that must exist. Trino has loaded it before it asks, so a missing one
-// has just been renamed or dropped, and the permissions on its name say nothing about it.
+// existing looks up a table or view, and returns a denial if it is missing. Trino loads an object before it asks for
+// authorization, so a missing object has just been renamed or dropped. The permissions on its old name no longer apply
+// to it.
 func (q *request) existing(n name) (object, error) {
 	o, err := q.relation(n)
 	if err == nil && !o.exists {

@@ -146,7 +146,8 @@ func onNamespace(action authz.Action) rule {
 	}
 }
 
-// actAsEngine is the rule of operations that use the permissions of Trino's own key, without a check for each table.
+// actAsEngine requires ActionActAsEngine. It is the rule for operations that run with the permissions of Trino's own
+// key, without a check for each table.
 func (q *request) actAsEngine(name) error { return q.need(authz.ActionActAsEngine, onCluster) }
 
 // executeFunction lets every user call system.bucket, which reads no data. The connector's other functions must pass

@@ -22,7 +22,7 @@ type action struct {
 	Resource  *resource `json:"resource"`
 	// Target is the new name in a rename.
 	Target *resource `json:"targetResource"`
-	// Batch replaces Resource in a batch.
+	// Batch lists the resources of a batch request, which does not use Resource.
 	Batch []resource `json:"filterResources"`
 }
 
@@ -116,7 +116,7 @@ type expression struct {
 	SQL string `json:"expression"`
 }
 
-// mask replaces the column at an index of the batch.
+// mask is the SQL expression that masks a column. Index is the column's position in the batch request.
 type mask struct {
 	Index int        `json:"index"`
 	Value expression `json:"viewExpression"`

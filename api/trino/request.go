@@ -19,7 +19,7 @@ type request struct {
 	action   action
 	identity identity
 	user     serve.Delegate
-	// state is current. Names and labels are read from it.
+	// state is a linearizable view, from which names and labels are read.
 	state *state.View
 	// audited is the check to write to the audit log: the denied one if there is one, and otherwise the first.
 	audited serve.DelegatedCheck

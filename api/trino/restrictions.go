@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// restrictions returns the restrictions with which the user may read a table or a view of a warehouse, nil if there are none,
-// or a denial.
+// restrictions returns the user's row filters and masks for a table or view in a warehouse, or nil if there are none.
+// It returns a denial if the user may not read the object.
 func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 	if isMetadataTable(n.Table) {
 		return nil, q.readMetadataTable(n)
@@ -69,8 +69,8 @@ func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.
 	return err
 }
 
-// appliedRecently returns some of the inapplicable restrictions that did apply to a table or view of this name within
-// swapWindowMs.
+// appliedRecently looks for restrictions that are inapplicable now, but applied to a table or view of this name within
+// the last swapWindowMs. The result may not include all of them.
 func (q *request) appliedRecently(on authz.Resource, inapplicable restriction.Set) (restriction.Set, error) {
 	if len(inapplicable) == 0 {
 		return nil, nil
@@ -113,7 +113,7 @@ func (q *request) schemaHistory(table authz.Resource) (*types.SchemaHistory, err
 	id := catalog.Identifier{Namespace: table.Namespace, Name: table.Name}
 	t, err := q.opts.Catalog.FindTable(q.ctx, table.Warehouse, id, catalog.LoadOptions{Read: ledger.Read{Consistency: cluster.Local}})
 	if ledger.KindOf(err) == ledger.KindNoSuchTable || err == nil && !bytes.Equal(t.ID, rec.GetId()) {
-		return nil, authn.ErrChanged // The call starts over.
+		return nil, authn.ErrChanged // the table was removed or replaced, so restart the call
 	}
 	if err != nil {
 		return nil, err

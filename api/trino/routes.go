@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The addresses that Trino calls.
+// The URL paths that Trino calls.
 const (
 	pathAllow = "/trino/v1/allow"
 	pathBatch = "/trino/v1/batch"
@@ -36,7 +36,7 @@ var mappingQuery = []management.Parameter{
 
 // Options configure the routes.
 type Options struct {
-	// Enabled is false if all requests are refused. If it is true, serve.Options.GuardViewOwners must be true too.
+	// Enabled turns the routes on; otherwise they refuse all requests. It requires serve.Options.GuardViewOwners.
 	Enabled bool
 	Users   Users
 	// Certificates may be nil.
@@ -44,14 +44,14 @@ type Options struct {
 	Ledger       interface {
 		View(ctx context.Context, read ledger.Read) (*state.View, error)
 	}
-	// NowIn is ledger.Ledger.NowIn.
+	// NowIn returns the current replicated time, computed with the calendar of v. See ledger.Ledger.NowIn.
 	NowIn   func(v *state.View) uint64
 	Catalog interface {
 		FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	}
 }
 
-// Routes returns the addresses for Trino.
+// Routes returns the routes that Trino's access control plugin calls.
 func Routes(opts Options) []serve.Route {
 	route := func(d management.Declaration, handle func(*request) (any, error)) serve.Route {
 		d.Tag, d.Method, d.Permission, d.Query = "trino", http.MethodPost, string(authz.ActionDecideForUsers), mappingQuery
@@ -93,7 +93,8 @@ func (o *Options) handle(ctx context.Context, c *serve.Call, handle func(*reques
 		return nil, err
 	}
 	user.Tenant = c.Principal.Tenant
-	// Each decision reads a state that is at least as new as this one, whatever the node's default for reads is.
+	// Read linearizably, regardless of the node's default consistency. All later decisions then see a state that is at
+	// least as new as this view.
 	c.Read = ledger.Read{Consistency: cluster.Linearizable}
 	v, err := o.Ledger.View(ctx, c.Read)
 	if err != nil {
@@ -108,7 +109,8 @@ func (o *Options) handle(ctx context.Context, c *serve.Call, handle func(*reques
 	if err != nil {
 		return nil, err
 	}
-	// An idle connection breaks unnoticed when a machine fails, and Trino retries no request.
+	// Close the connection after the response. An idle connection would break unnoticed when a machine fails, and Trino
+	// never retries a request.
 	reply.NoKeepAlive = true
 	return reply, nil
 }

@@ -118,7 +118,7 @@ func (a *API) keyOwner(ctx context.Context, c *serve.Call, id string) (string, e
 // lastMarkAge is the usual lag between a node's newest audit record and the head that the cluster has stored for that node.
 const lastMarkAge = 2 * time.Minute
 
-// formerNodes returns a warning for each node that has left the cluster with records that the filter may select.
+// formerNodes returns a warning for each former cluster member whose audit log may contain records that match q.
 func (a *API) formerNodes(ctx context.Context, q *audit.Query) (out []string) {
 	heads, err := a.Audit.Heads(ctx, localState)
 	if err != nil || q.Node != "" {

@@ -247,7 +247,8 @@ func (l releasedLogs) Ask(ctx context.Context, node string, request []byte) ([]b
 	return l.logs.Ask(ctx, node, []byte(strings.NewReplacer(`"caller"`, `"x"`, `"changes"`, `"y"`).Replace(string(request))))
 }
 
-// The new filters also apply to the records of nodes that don't support them, with any page size.
+// Filtering by caller and by changes also works for the records of older nodes, which ignore these filters. The page
+// size does not affect the result.
 func TestFiltersOnOlderNodes(t *testing.T) {
 	t.Parallel()
 	l := logs{"n1": admintest.OpenAuditLog(t, "n1"), "n2": admintest.OpenAuditLog(t, "n2")}

@@ -15,7 +15,7 @@ import (
 // policyScope returns the warehouse whose policies are requested, or "" for the cluster's.
 func policyScope(c *serve.Call) string { return c.Query.Get(route.WarehouseQuery) }
 
-// checkScope refuses an empty warehouse, which would select the cluster's policies by mistake.
+// checkScope wraps handle to reject an empty warehouse parameter, which would select the cluster's policies by mistake.
 func checkScope[Request, Response any](handle route.Handler[Request, Response]) route.Handler[Request, Response] {
 	return func(ctx context.Context, c *serve.Call, payload route.Body[Request]) (*route.Reply[Response], error) {
 		if c.Query.Has(route.WarehouseQuery) && policyScope(c) == "" {

@@ -94,7 +94,8 @@ func (a *API) connectable(ctx context.Context, c *serve.Call) ([]string, error) 
 	return names, nil
 }
 
-// actionsOnName returns the allowed actions on the namespace with a name, and on the table or view with that name.
+// actionsOnName returns the actions that the caller may perform on the named object. It considers name both as a
+// namespace and as a table or view.
 func (a *API) actionsOnName(ctx context.Context, c *serve.Call, warehouse string, name []string) []string {
 	actions := allowedActions(ctx, c, authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: name})
 	id := catalog.Identifier{Namespace: name[:len(name)-1], Name: name[len(name)-1]}

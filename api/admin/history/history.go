@@ -31,7 +31,7 @@ type Histories interface {
 	// PlanUndo returns the plan of an undo, and Undo applies that plan.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
-	// Status, Configure and Forget show, limit and erase the history of the cluster.
+	// Status describes the cluster's history. Configure sets its limits, and Forget erases it up to a point in time.
 	Status(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
 	Configure(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)
 	Forget(ctx context.Context, change ledger.Change, before catalog.PointInTime) error

@@ -22,7 +22,7 @@ func onLabelled(c *serve.Call) authz.Resource {
 	return out
 }
 
-// labelled returns the table or view that the query names, if the principal may do the action to it.
+// labelled returns the table or view that the query names, and authorizes the given action on it.
 func labelled(ctx context.Context, c *serve.Call, action authz.Action) (authz.Resource, error) {
 	if (c.Query.Get("table") == "") == (c.Query.Get("view") == "") || c.Query.Get("namespace") == "" {
 		return authz.Resource{}, serve.BadRequest("Invalid query: name a namespace, and either a table or a view")

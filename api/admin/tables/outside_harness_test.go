@@ -132,7 +132,7 @@ func (m fixture) wantOutside(got management.OutsideFiles, want ...string) {
 	}
 }
 
-// wantAdded checks the directories that were added to a table in sales.
+// wantAdded asserts that want lists exactly the added, unshared directories of a table in the namespace sales.
 func (m fixture) wantAdded(table string, want ...string) {
 	m.T.Helper()
 	var got []string

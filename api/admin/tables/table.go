@@ -33,7 +33,7 @@ func (a *API) verifyTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 		switch report, err := a.Maintenance.VerifyFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier(), found); {
 		case err == nil:
 			out.Files, out.Matches = fileCheckOf(report), out.Matches && len(report.Defects) == 0
-		case found.Problem == "": // Otherwise the problem is the better explanation.
+		case found.Problem == "": // if found.Problem is set, it explains the failure better than err
 			return nil, err
 		}
 	}

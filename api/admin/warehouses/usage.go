@@ -126,7 +126,8 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 	return route.JSON(index, *out)
 }
 
-// usageWarehouses returns the warehouse of the query, or else all that the caller may use.
+// usageWarehouses returns the warehouse that the query names. If it names none, the result lists all warehouses that
+// the caller may connect to.
 func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.Namespace) (names []string, err error) {
 	if name := c.Query.Get(route.WarehouseQuery); name != "" {
 		if err := c.Authorize(ctx, authz.ActionGetConfig, route.OnWarehouseNamed(name)); err != nil {
@@ -144,7 +145,7 @@ func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 	for _, wh := range list.Warehouses {
 		names = append(names, wh.Name)
 	}
-	if len(names) == 0 { // An empty response would not show the caller that it has no permissions at all.
+	if len(names) == 0 { // prefer a denial, because an empty response would hide that the caller has no permissions
 		return nil, c.Authorize(ctx, authz.ActionListWarehouses, route.OnCluster(c))
 	}
 	return names, nil
@@ -170,7 +171,7 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 	visible, byNamespace := make([]visibleTable, 0, len(tables)), c.ByNamespace()
 	for _, usage := range tables {
 		var err error
-		t := visibleTable{TableUsage: usage, visibility: catalog.WithoutFiles} // Enough unless there are messages, which may name files.
+		t := visibleTable{TableUsage: usage, visibility: catalog.WithoutFiles} // this visibility suffices without messages, which may name files
 		table := t.resource(warehouse)
 		switch {
 		case t.Dropped != nil && (t.HasMessages() || !byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped)):

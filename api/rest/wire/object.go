@@ -20,7 +20,7 @@ func (o *object) separate() {
 	}
 }
 
-// name begins a member.
+// name appends the key of a JSON member. The caller appends the value.
 func (o *object) name(name string) {
 	o.separate()
 	o.dst = append(append(append(o.dst, '"'), name...), `":`...)
@@ -66,7 +66,7 @@ func (o *object) texts(name string, values map[string]string) {
 	o.end()
 }
 
-// number appends a member unless it is unknown, which is -1.
+// number appends an integer member. It omits a negative value, which means unknown.
 func (o *object) number(name string, value int64) {
 	if value >= 0 {
 		o.name(name)

@@ -15,7 +15,7 @@ type PlanScan struct {
 	StartSnapshotID   *jsonbody.Integer `json:"start-snapshot-id,omitempty"`
 	EndSnapshotID     *jsonbody.Integer `json:"end-snapshot-id,omitempty"`
 	Filter            json.RawMessage   `json:"filter,omitempty"`
-	CaseSensitive     *bool             `json:"case-sensitive,omitempty"` // nil is true
+	CaseSensitive     *bool             `json:"case-sensitive,omitempty"` // defaults to true
 	UseSnapshotSchema bool              `json:"use-snapshot-schema,omitempty"`
 	StatsFields       []string          `json:"stats-fields,omitempty"`
 	Select            []string          `json:"select,omitempty"`
@@ -160,12 +160,13 @@ func (o *object) file(f *scan.File) {
 	o.end()
 }
 
-// counts appends the known counts of columns.
+// counts appends a member that maps each column's field id to its count. It omits unknown counts.
 func (o *object) counts(name string, all []scan.Stats, count func(*scan.Stats) int64) {
 	o.stats(name, all, func(s *scan.Stats) bool { return count(s) >= 0 }, func(s *scan.Stats) { o.dst = strconv.AppendInt(o.dst, count(s), 10) })
 }
 
-// stats appends a map of field ids to values, in the protocol's form of two lists.
+// stats appends a member that maps field ids to values. The protocol encodes such a map as two parallel lists, "keys"
+// and "values".
 func (o *object) stats(name string, all []scan.Stats, known func(*scan.Stats) bool, value func(*scan.Stats)) {
 	var columns []*scan.Stats
 	for i := range all {

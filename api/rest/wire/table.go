@@ -124,7 +124,7 @@ type Loaded struct {
 	Metadata         [][]byte
 	// Access is nil in responses to commits and removals. Clients then continue to use their previous storage settings.
 	Access *Access
-	// Restrictions are the ones that a reader must apply, or nil.
+	// Restrictions holds the encoded read restrictions that the client must apply, or nil if there are none.
 	Restrictions []byte
 	Labels       Labels
 	// Hidden is set if Metadata is only an outline.
@@ -143,8 +143,8 @@ type FieldLabels struct {
 	Labels map[string]string `json:"labels"`
 }
 
-// Pieces returns the response in pieces. The metadata may be large, so it is neither parsed nor copied. All that
-// depends on the client is in the last piece.
+// Pieces returns the response as a sequence of byte slices. The metadata may be large, so it is neither parsed nor
+// copied. Only the last piece contains client-specific data.
 func (l *Loaded) Pieces() ([][]byte, error) {
 	head := object{make([]byte, 0, 256)}
 	head.begin()

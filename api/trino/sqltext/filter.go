@@ -19,7 +19,8 @@ type Restrictions struct {
 	schemas [][]types.Field
 }
 
-// Translate returns restriction.ErrUnfit or ErrUntranslatable if nothing of the table may be read.
+// Translate converts a table's restrictions to Trino SQL. It returns restriction.ErrUnfit or ErrUntranslatable if they
+// can't be applied, in which case the table must not be read.
 func Translate(set restriction.Set, l *types.SchemaHistory) (*Restrictions, error) {
 	bound, err := set.Bind(l)
 	if err != nil {
@@ -59,7 +60,7 @@ var forms = map[string]string{
 	"in": "(%s IN (%s))", "not-in": "(%s NOT IN (%s))",
 }
 
-// emptySets has the forms of the predicates with a set of no values, which SQL can't write.
+// emptySets holds the SQL format strings for "in" and "not-in" with an empty set, because SQL has no empty IN list.
 var emptySets = map[string]string{"in": "IF(%s IS NOT NULL, false)", "not-in": forms["not-null"]}
 
 func (r *Restrictions) condition(c types.Condition) (string, error) {
