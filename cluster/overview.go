@@ -21,11 +21,11 @@ const (
 
 // The health of members.
 const (
-	// HealthHealthy is a member that responds, hears from its leader and is not far behind.
+	// HealthHealthy means that the member responds, hears from its leader and is not far behind.
 	HealthHealthy = "healthy"
-	// HealthUnhealthy is a member that responds but is not healthy, or not yet.
+	// HealthUnhealthy means that the member responds, but is no longer or not yet healthy.
 	HealthUnhealthy = "unhealthy"
-	// HealthUnreachable is a member that does not respond.
+	// HealthUnreachable means that the member does not respond.
 	HealthUnreachable = "unreachable"
 )
 

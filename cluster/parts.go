@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 )
 
-// newNode returns a node with the parts that need neither files nor sockets.
+// newNode returns a node with only the components that need neither files nor sockets.
 func newNode(opts *Options, machine Machine) *Node {
 	running, cancel := context.WithCancel(context.Background())
 	n := &Node{opts: opts, machine: machine, logger: opts.Logger.With("component", "cluster"), cancel: cancel}
@@ -43,7 +43,8 @@ func (n *Node) makeHandshakes() error {
 	return errors.Join(n.memory.load(), n.admission.minVoteIndex.load())
 }
 
-// makeParts makes the parts that need raft and gossip. Each part gets only the parts and options that it uses.
+// makeParts creates the components that need raft and gossip. Each receives only the components and options that it
+// uses.
 func (n *Node) makeParts(streams *raftStreams) {
 	o := n.opts
 	n.peers = &peers{
@@ -118,7 +119,7 @@ func (n *Node) makeProposals() {
 	n.proposals.forwarder = newBatcher(o.QueueLength, o.QueueBytes, callsInFlight, n.proposals.forward)
 }
 
-// makeMembership makes the parts that change the membership, or depend on its changes.
+// makeMembership creates the components that change the membership or depend on membership changes.
 func (n *Node) makeMembership() {
 	o := n.opts
 	n.joining = &joining{

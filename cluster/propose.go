@@ -127,7 +127,7 @@ func (q *proposals) deadline(ctx context.Context) uint64 {
 	return q.clock.now() + left - min(left/marginShare, maxMargin)
 }
 
-// attempts is the state of one transaction between its attempts.
+// attempts holds the state of one transaction across retries.
 type attempts struct {
 	proposer interface {
 		submit(ctx context.Context, p *proposal) *ProposalResult
@@ -144,7 +144,7 @@ type attempts struct {
 	maybeLogged bool
 }
 
-// next makes one attempt; done is false if another one may succeed.
+// next makes one attempt to propose the transaction; done is false if a retry may succeed.
 func (t *attempts) next(ctx context.Context) (result command.Result, done bool, err error) {
 	p := newProposal(t.tx, t.requestID)
 	p.again, p.span = t.maybeLogged, t.span
@@ -242,7 +242,7 @@ func (q *proposals) forward(batch []*proposal) {
 	q.forwarded(batch, resp, err)
 }
 
-// forwarded gives the leader's results to the callers that wait for them.
+// forwarded delivers the leader's results for a forwarded batch to the waiting callers.
 func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err error) {
 	switch {
 	case errors.Is(err, calls.ErrNotDialled):

@@ -15,7 +15,7 @@ import (
 // Consistency is how current a read must be.
 type Consistency uint8
 
-// The consistencies.
+// The consistency levels of a read.
 const (
 	// Linearizable reads show everything that was acknowledged before they began.
 	Linearizable Consistency = iota
@@ -23,8 +23,8 @@ const (
 	Bounded
 	// Stale reads show this node's local state. They are refused if this node may have served a newer state earlier.
 	Stale
-	// Local reads are like Stale reads, but skip the check for an older state. They are for internal work whose result
-	// is validated later. Clients can't request them.
+	// Local reads show this node's local state, even if the node may have served a newer state earlier. They are for
+	// internal use, such as status, metrics, and work whose result is validated later. Clients can't request them.
 	Local
 )
 

@@ -140,7 +140,7 @@ func (r *RaftFiles) ClusterID(machine *fsm.Machine) (string, error) {
 		header, err := fsm.ReadHeader(stream)
 		return header.ClusterID, errors.Join(err, stream.Close())
 	}
-	// One of the first entries has the id, and without a snapshot the log has them all.
+	// One of the first entries writes the cluster id. Without a snapshot, the log still contains those entries.
 	for index := uint64(1); index <= r.facts.LastIndex; index++ {
 		var entry raft.Log
 		if err := r.store.Log().Read(index, &entry); err != nil {

@@ -69,7 +69,7 @@ func (n *Node) handleService(ctx context.Context, in *ServiceRequest) (*ServiceR
 	return &ServiceResponse{Body: body}, nil
 }
 
-// ServicePeers reaches a service on all nodes.
+// ServicePeers is a client for one service that can call any node.
 type ServicePeers struct {
 	Node    *Node
 	Service string

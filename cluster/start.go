@@ -36,7 +36,7 @@ func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
 // start starts the components in dependency order: the files, the port, raft, gossip (through which others find this
 // node), and finally the call server and the background work.
 func (n *Node) start(ctx context.Context) (err error) {
-	var found atomic.Pointer[gossip.Gossip] // some parts need gossip and start before it
+	var found atomic.Pointer[gossip.Gossip] // some components need gossip, but start before gossip does
 	logger := logging.NewRaft(n.opts.Logger)
 	logger.MayBeAbsent = func(node string) bool { return found.Load().MayBeAbsent(node) }
 	if err := n.openStore(ctx, logger); err != nil {
@@ -102,7 +102,7 @@ func (n *Node) openStore(ctx context.Context, logger *logging.Raft) (err error) 
 	return err
 }
 
-// openPort opens the cluster port, and makes the parts that use it before gossip has started.
+// openPort opens the cluster port, and creates the components that use the port before gossip has started.
 func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, err error) {
 	n.admission = &admission{
 		self: n.opts.ID, clusterID: n.clusterID, expect: n.opts.expects(), others: func() []string { return found.Load().Others() },
@@ -169,7 +169,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 	return nil
 }
 
-// runParts starts the work in the background.
+// runParts starts the components' background goroutines.
 func (n *Node) runParts() {
 	createID := func(ctx context.Context) {
 		n.upgrades.begin(ctx)

@@ -41,7 +41,7 @@ type Peer struct {
 	ID string
 	// Member is set if the node is in the Raft configuration. Voter is set if it is a voter.
 	Member, Voter bool
-	// Seen reports whether gossip sees it now.
+	// Seen reports whether gossip currently sees the node.
 	Seen                  bool
 	Cluster, HTTP, Gossip string
 	Version               string
@@ -196,11 +196,11 @@ type Stats struct {
 	TimeAhead time.Duration
 	// DiskHang is how long the disk has been hanging; 0 while it works.
 	DiskHang time.Duration
-	// LogStore are the statistics of the Raft log's database.
+	// LogStore holds the statistics of the Raft log's database.
 	LogStore bbolt.Stats
 }
 
-// Stats returns the present values.
+// Stats returns the current values for the node's metrics.
 func (n *Node) Stats() (Stats, error) {
 	applied, _ := n.machine.Applied()
 	f := Stats{

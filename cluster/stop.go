@@ -75,7 +75,7 @@ func (n *Node) stop() error {
 		n.store.Release()
 		// Stop raft before closing the coalescer, which waits until raft has completed the pending proposals.
 		stopped := n.raft.Shutdown()
-		n.transport.Resign(n.raft.CurrentTerm()) // heartbeats would go on while raft waits for the disk
+		n.transport.Resign(n.raft.CurrentTerm()) // otherwise heartbeats would continue while raft waits for the disk
 		errs = append(errs, stopped.Error(), n.transport.Close())
 		close(n.consensus.raftEnded)
 		n.transport.CloseStreams()
@@ -95,7 +95,7 @@ func (n *Node) stop() error {
 	}
 	n.background.Wait()
 	if n.calls != nil {
-		n.memory.save() // raft may have applied entries since the work in the background ended
+		n.memory.save() // raft may have applied entries since the background goroutines ended
 	}
 	if n.store != nil {
 		errs = append(errs, n.store.Close())
@@ -106,7 +106,7 @@ func (n *Node) stop() error {
 // closeDeadline bounds Close.
 const closeDeadline = 10 * time.Second
 
-// Close is Shutdown with a deadline of its own.
+// Close shuts the node down as Shutdown does, with a timeout of closeDeadline.
 func (n *Node) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeDeadline)
 	defer cancel()

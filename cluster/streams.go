@@ -49,8 +49,8 @@ func (s *raftStreams) openTerms(ctx context.Context, node, address string) (net.
 	return s.open(ctx, port.TermHeader(s.clusterID(), node, s.self), node, address)
 }
 
-// open opens a stream to a node. The address in the configuration may belong to another node by now. So if gossip knows
-// another address, open asks which node responds there. The context has a deadline.
+// open opens a stream to a node. The configured address may belong to another node by now, so if gossip knows a
+// different address, open first finds the address at which the node responds. ctx must have a deadline.
 func (s *raftStreams) open(ctx context.Context, header []byte, node, address string) (_ net.Conn, err error) {
 	if addresses := s.addresses(node, address); len(addresses) > 1 {
 		if address, err = s.locate(ctx, node, addresses); err != nil {
@@ -110,7 +110,7 @@ func (l *checkedListener) Accept() (net.Conn, error) {
 	return &checkedConn{Conn: conn, check: l.check}, nil
 }
 
-// servedListener accepts the streams of Raft.
+// servedListener accepts Raft streams, and wraps each in a servedConn.
 type servedListener struct {
 	net.Listener
 	ended chan<- struct{}

@@ -66,7 +66,7 @@ func (s *succession) calledBy(clusterID, host string) bool {
 	return true
 }
 
-// callers describes the hosts of predecessors that have called lately.
+// callers describes the hosts of predecessor clusters that have recently called this node.
 func (s *succession) callers() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,7 +96,7 @@ func (s *succession) successorIn(rec *state.Cluster) *state.Successor {
 	return rec.GetSuccessor()
 }
 
-// successor calls successorIn with this node's state.
+// successor returns the cluster that has superseded this one according to this node, or nil; see successorIn.
 func (s *succession) successor() *state.Successor {
 	found := s.successorIn(s.record())
 	if found != nil {
@@ -105,7 +105,7 @@ func (s *succession) successor() *state.Successor {
 	return found
 }
 
-// check returns ErrSuperseded if a transaction must not be proposed.
+// check returns ErrSuperseded if a transaction must not be proposed because this cluster has a successor.
 func (s *succession) check(tx *command.Transaction) error {
 	if s.seen.Load() && !isAboutNodes(tx) && s.successor() != nil {
 		return ErrSuperseded
@@ -178,7 +178,8 @@ func (n *Node) SupersededBy(clusterID string) {
 	}
 }
 
-// Predecessors describes the hosts that have called in the last minute, and belong to a cluster from which this one was recovered.
+// Predecessors describes the hosts of predecessor clusters that have called this node in the last minute. A predecessor
+// is a cluster from which this one was recovered.
 func (n *Node) Predecessors() []string { return n.succession.callers() }
 
 // Keep makes this cluster accept changes again, and ignore its successor from now on. Without a successor it does

@@ -49,7 +49,7 @@ func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (
 		s.to = to
 	}
 	conn := s.conn
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // fails only if it is closed
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // fails only if the connection is closed
 	var buf [responseBytes]byte
 	binary.BigEndian.PutUint64(buf[:], term)
 	if _, err = conn.Write(buf[:requestBytes]); err == nil {
@@ -67,7 +67,7 @@ func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (
 
 func (s *termStream) close() {
 	if s.conn != nil {
-		_ = s.conn.Close() // an error changes nothing
+		_ = s.conn.Close() // a failure to close is harmless
 		s.conn = nil
 	}
 }
@@ -87,7 +87,7 @@ func (r *readIndexes) handleTermStreams(streams net.Listener) {
 			return
 		}
 		handlers.Go(func() {
-			defer func() { _ = conn.Close() }() // an error changes nothing
+			defer func() { _ = conn.Close() }() // a failure to close is harmless
 			defer background.Recover(r.logger, nil)
 			r.handleTermStream(conn)
 		})

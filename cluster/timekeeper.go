@@ -111,7 +111,7 @@ func (k *timekeeper) compare(ctx context.Context, servers []raft.Server) error {
 	return nil
 }
 
-// setNow makes replicated time follow a leap at once, at an operator's request.
+// setNow sets replicated time to the clocks immediately if they have leaped. It runs at an operator's request.
 func (k *timekeeper) setNow(ctx context.Context, servers []raft.Server) error {
 	if err := k.compare(ctx, servers); err != nil {
 		return err

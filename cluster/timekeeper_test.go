@@ -15,7 +15,7 @@ const (
 	month     = 30 * 24 * time.Hour
 )
 
-// leaping is a cluster whose clocks a test sets.
+// leaping is a test cluster with adjustable clocks.
 type leaping struct {
 	*clustertest.Cluster
 	t   *testing.T
@@ -41,7 +41,7 @@ func inLeaping(t *testing.T, test func(*testing.T, *leaping)) {
 	})
 }
 
-// leap sets the clocks of the first nodes.
+// leap applies the clock offset off to the given number of nodes, beginning with node 0.
 func (c *leaping) leap(nodes int, off time.Duration) {
 	for i := range nodes {
 		c.off.set(i, off)

@@ -133,7 +133,7 @@ func TestMutualTLS(t *testing.T) {
 	// A settings frame follows the preface of every HTTP/2 client.
 	hello := append([]byte{0x02}, http2Preface+"\x00\x00\x00\x04\x00\x00\x00\x00\x00"...)
 	dial := func(conf *tls.Config) (net.Conn, error) {
-		conf.InsecureSkipVerify = true // it is the server's check that is tested
+		conf.InsecureSkipVerify = true // the test is about the server's verification, not the client's
 		return tls.Dial("tcp", c.Address(0), conf)
 	}
 	pair := func(files *cluster.TLSFiles) []tls.Certificate {

@@ -24,7 +24,7 @@ type lossyDialer struct {
 	came int // number of reads that returned data after the drop
 }
 
-// loseResponse drops the next response from an address after a condition holds.
+// loseResponse drops the first response that arrives from the given address once due returns true.
 func (w *lossyDialer) loseResponse(from string, due func() bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -19,8 +19,8 @@ import (
 // upgradePoll is how often a leader checks whether all members know a newer version.
 const upgradePoll = time.Second
 
-// upgrades raises the cluster's command version as soon as every member applies a
-// newer one than is in use. If a member has ManualUpgrade, it waits for FinishUpgrade.
+// upgrades raises the cluster's command version as soon as every member supports a newer version. If a member has
+// ManualUpgrade, the raise waits for FinishUpgrade.
 type upgrades struct {
 	consensus interface {
 		leads() bool
@@ -85,12 +85,12 @@ func (u *upgrades) run(ctx context.Context) {
 func (u *upgrades) begin(ctx context.Context) {
 	view, err := u.machine.View()
 	if err != nil {
-		return // the node stops
+		return // the node is stopping
 	}
 	_, hasID, err := view.Cluster()
 	view.Close()
 	if err == nil && !hasID {
-		_ = u.raiseIfBehind(ctx, commonVersion) // run reports why the version is not raised
+		_ = u.raiseIfBehind(ctx, commonVersion) // if this fails, upgrades.run reports the reason later
 	}
 }
 
@@ -123,7 +123,7 @@ func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
 	return nil
 }
 
-// decide applies a rule to the members' versions.
+// decide returns the command version in use, and the version that rule chooses based on the members' versions.
 func (u *upgrades) decide(ctx context.Context, rule versionRule) (inUse, to uint32, err error) {
 	versions, err := u.memberVersions(ctx)
 	if err != nil {
@@ -158,8 +158,8 @@ func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 // orFirstVersion returns the version that a node sent, or command.FirstVersion for the earliest binaries, which sent 0.
 func orFirstVersion(version uint32) uint32 { return max(version, command.FirstVersion) }
 
-// checkCompatible refuses a node whose binary does not apply the command version in use: it would stop at the first log
-// entry.
+// checkCompatible refuses a node whose binary does not support the command version in use, because that node would stop
+// at the first log entry.
 func checkCompatible(hello *HelloResponse, inUse uint32) error {
 	oldest, newest := orFirstVersion(hello.GetOldestCommand()), orFirstVersion(hello.GetNewestCommand())
 	switch {

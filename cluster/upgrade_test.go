@@ -22,7 +22,7 @@ const (
 	newer = command.FirstVersion + 1
 )
 
-// binaries holds the newest command version that each node's binary supports.
+// binaries holds, for each node, the newest command version that its binary supports.
 type binaries []atomic.Uint32
 
 func (p binaries) options() clustertest.Options {
@@ -37,7 +37,7 @@ func (p binaries) replace(c *clustertest.Cluster, i int, version uint32) {
 	c.WaitReady()
 }
 
-// awaitWaits waits until the leader reports why it does not raise the version.
+// awaitWaits waits until the leader reports why it does not raise the command version.
 func awaitWaits(t *testing.T, c *clustertest.Cluster, what string) {
 	t.Helper()
 	c.Await("the leader to wait for "+what, func() string {
@@ -163,7 +163,7 @@ func TestVersionOfANewCluster(t *testing.T) {
 	})
 }
 
-// manualOn returns the options for nodes of which some run with ManualUpgrade.
+// manualOn returns cluster options that set ManualUpgrade on the given nodes.
 func (p binaries) manualOn(nodes ...int) clustertest.Options {
 	opts := p.options()
 	opts.Adjust = func(i int, o *cluster.Options) { o.ManualUpgrade = slices.Contains(nodes, i) }

@@ -25,7 +25,7 @@ const (
 	// verifyTries limits the attempts of a comparison, each at the latest applied index. A retry is needed if a node
 	// has restarted or restored a snapshot after the chosen index, and so has no checksum for it.
 	verifyTries = 3
-	// maxDiskVerifyTime bounds the reading of a disk.
+	// maxDiskVerifyTime limits how long a member may take to verify its disk.
 	maxDiskVerifyTime = time.Hour
 )
 
@@ -227,12 +227,12 @@ func compare(index uint64, responses []NodeVerification) Verification {
 // state returns a key that is equal for members that have the same state.
 func (a *NodeVerification) state() string { return fmt.Sprintf("%d %x", a.term, a.Checksum) }
 
-// verifyDisks has all members that responded read their disks.
+// verifyDisks asks each member that has responded to verify its files on disk.
 func (v *Verifier) verifyDisks(ctx context.Context, result *Verification) {
 	result.Deep = true
 	servers, err := v.consensus.servers()
 	if err != nil {
-		return // raft has stopped, and so does this node
+		return // raft has stopped, so this node is stopping too
 	}
 	servers = slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool {
 		return result.node(string(s.ID)) == nil || result.node(string(s.ID)).Result == VerifiedUnreachable
@@ -296,7 +296,7 @@ func (v *Verifier) verifyDisk(ctx context.Context) error {
 	return nil
 }
 
-// run has the leader compare the states at an interval.
+// run periodically compares the members' states while this node leads.
 func (v *Verifier) run(ctx context.Context) {
 	if v.interval <= 0 {
 		return
@@ -310,7 +310,7 @@ func (v *Verifier) run(ctx context.Context) {
 			return
 		}
 		if !v.consensus.leads() {
-			v.last.Store(nil) // the leader has a newer comparison
+			v.last.Store(nil) // only the current leader's comparison is up to date
 			continue
 		}
 		result, err := v.Verify(ctx, false)

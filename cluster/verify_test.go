@@ -89,8 +89,8 @@ func halted(c *clustertest.Cluster, i int) func() string {
 	}
 }
 
-// tampered returns a cluster that compares its states constantly, with a stopped node that has a
-// row which the others lack.
+// tampered returns a cluster that compares its members' states frequently. The node odd is stopped, and its state has a
+// row that the other nodes lack.
 func tampered(t *testing.T, told bool) (c *clustertest.Cluster, odd int) {
 	t.Helper()
 	c = clustertest.Start(t, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.VerifyInterval = 50 * time.Millisecond }})
@@ -169,7 +169,7 @@ func TestDeepVerifyFindsChangedRows(t *testing.T) {
 	t.Parallel()
 	for name, find := range map[string]func(t *testing.T, c *clustertest.Cluster, odd int){
 		"verify": func(t *testing.T, c *clustertest.Cluster, odd int) {
-			for range 3 { // the automatic comparison finds nothing
+			for range 3 { // comparing checksums alone does not detect the change
 				if v := verify(t, c.Node(odd), false); !v.OK() {
 					t.Errorf("%+v", v)
 				}

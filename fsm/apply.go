@@ -38,7 +38,7 @@ func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	return results
 }
 
-// applyAll returns how many of the entries it applied, and the error that stopped it.
+// applyAll applies the entries in order. It returns how many it applied, and the error that stopped it.
 func (m *Machine) applyAll(logs []*raft.Log, results []any) (applied int, err error) {
 	for applied < len(logs) && err == nil {
 		var n int

@@ -139,7 +139,7 @@ func (b *batch) writeBookkeeping() error {
 	return nil
 }
 
-// finish writes the position of the state.
+// finish adds the state's log position to the batch.
 func (b *batch) finish() error {
 	b.value = b.pos.position.append(b.value[:0])
 	if err := b.rows.Set(positionKey, b.value, nil); err != nil {

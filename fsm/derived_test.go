@@ -107,7 +107,7 @@ func TestDerivedValueIsRefreshed(t *testing.T) {
 	for index := uint64(1); index <= 3; index++ {
 		applyTransaction(t, m, index, index, transaction(index, put("a", "1"), command.PutValue(untracked, []byte("1"))))
 		v := view(t, m)
-		if index == 3 { // more changes than are remembered
+		if index == 3 { // invalidate more keys than the caches can track
 			for i := range 60_000 {
 				v.Caches.Invalidate(key(fmt.Sprint(i)), index)
 			}

@@ -21,13 +21,13 @@ const (
 const (
 	// expiresSoon is how long before its expiry a certificate causes a warning.
 	expiresSoon = 30 * 24 * time.Hour
-	// warnInterval is how often the warning is repeated.
+	// warnInterval is how often the warning about an expiring certificate is repeated.
 	warnInterval = 24 * time.Hour
 )
 
 // Certificate describes a certificate that this node needs for connections between nodes.
 type Certificate struct {
-	// Use is one of the uses above.
+	// Use is the certificate's purpose, such as CertificateNode or CertificateCA.
 	Use     string
 	Subject string
 	Expires time.Time
@@ -76,7 +76,7 @@ func (c *credentials) certificates() []Certificate {
 	return []Certificate{own, {Use: CertificateCA, Subject: root.Subject.String(), Expires: root.NotAfter}}
 }
 
-// warn logs certificates that have expired or will soon, once in warnInterval.
+// warn logs certificates that have expired or will expire soon, at most once per warnInterval.
 func (c *credentials) warn(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

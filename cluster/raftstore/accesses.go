@@ -15,10 +15,10 @@ import (
 // but no caller waits for it.
 var backgroundWrite = disk.Access{Part: disk.RaftLog, Timeout: 5 * time.Second}
 
-// valueWrite is the disk access that writes the term, the vote or acknowledgedFile.
+// valueWrite describes the disk access for writing the term, the vote or acknowledgedFile.
 var valueWrite = disk.Access{Part: disk.RaftLog}
 
-// entriesWrite returns the access that stores entries.
+// entriesWrite describes the disk access for storing the given entries.
 func entriesWrite(entries []*raft.Log) disk.Access {
 	a := disk.Access{Part: disk.RaftLog}
 	for _, entry := range entries {

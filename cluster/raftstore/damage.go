@@ -29,7 +29,7 @@ type damage struct {
 	ended atomic.Bool
 }
 
-// err returns the damage, or nil.
+// err returns the error for the recorded damage, or nil if none was found.
 func (d *damage) err() error {
 	if err := d.found.Load(); err != nil {
 		return *err
@@ -76,7 +76,7 @@ func catchPanic(do func() error) (err error) {
 	return do()
 }
 
-// guard calls into bolt unless damage was found before.
+// guard runs do, which calls into bolt, unless damage was already found.
 func (s *Store) guard(do func() error) error {
 	if err := s.damage.err(); err != nil {
 		return err

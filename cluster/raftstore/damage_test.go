@@ -31,7 +31,7 @@ func openIn(dir string) (*Store, error) {
 	return Open(Options{Dir: dir})
 }
 
-// wholeLog returns a folder with a vote and a log of some entries.
+// wholeLog returns a directory that contains a vote and an undamaged log with the given number of entries.
 func wholeLog(t *testing.T, entries uint64) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "raft")
@@ -191,7 +191,7 @@ type behind struct {
 func (b *behind) Applied() (index, term uint64)   { return b.applied, 1 }
 func (b *behind) NeedsRestore(latest uint64) bool { return b.applied < latest }
 
-// A node does not start if its log lacks the beginning or the end.
+// A node does not start if entries are missing at the beginning or the end of its log.
 func TestShortLog(t *testing.T) {
 	t.Parallel()
 	for what, cut := range map[string]func(*Log) error{
@@ -356,7 +356,7 @@ func TestDamageEndsRaftWithoutAPanic(t *testing.T) {
 			if next < 0 {
 				return b
 			}
-			// Open reads the last entry.
+			// Leave the last entry intact, because Open reads it.
 			if at += next; !bytes.HasPrefix(b[at:], []byte("payload of entry 000060")) {
 				b[at] ^= 0x20
 			}

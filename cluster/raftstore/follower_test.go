@@ -146,7 +146,8 @@ func TestFollowerRefusesASnapshotOfAnotherHistory(t *testing.T) {
 // emptyState is a snapshot of the follower's state machine without entries.
 const emptyState = "\x90"
 
-// appendRequest has the entries of a leader's log that come after an index. The log is given by the terms of its entries.
+// appendRequest returns a request that carries a leader's entries from index after+1 on. terms lists the term of each
+// entry in the leader's log.
 func appendRequest(after int, terms ...uint64) *raft.AppendEntriesRequest {
 	req := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader")},

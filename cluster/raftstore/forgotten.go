@@ -14,7 +14,7 @@ import (
 )
 
 // A node that has forgotten a term, a vote or an entry must not vote: it could elect a leader that lacks acknowledged
-// changes. So the files are compared with each other at the start, before any of them is replaced or removed.
+// changes. So Raft's files are checked against each other at startup, before any of them is replaced or removed.
 
 // lost returns an ErrLogLost, with repair advice, for a file that has lost data.
 func lost(path, format string, args ...any) error {
@@ -59,7 +59,7 @@ func (c *contents) reaches(p position) bool {
 	return !c.last.before(p) || c.snapshot.index >= p.index || c.snapshot.term > p.term
 }
 
-// end returns the index at which log and snapshots end.
+// end returns the last index that the log or the newest snapshot covers.
 func (c *contents) end() uint64 { return max(c.last.index, c.snapshot.index) }
 
 // readContents reads term, vote and the end of the log. left are the batches that a crash has left in the journal.
@@ -206,7 +206,8 @@ func (s *Store) restore(known marks) error {
 		return err
 	}
 	now := marks{term: markedTerm(c.term), vote: c.vote, last: c.last, committed: known.committed}
-	// The marks of a clean stop are exact only if log and term are unchanged: an earlier release may have run since.
+	// Trust the marks of a clean stop as exact only if the log and the term still match them. An earlier release, which
+	// does not update the marks, may have run since that stop.
 	if now.exact = known.exact && !crashed && known.last == now.last && known.term == now.term; !now.exact {
 		s.uncertain = c.last
 	}

@@ -33,12 +33,13 @@ func copyOf(t *testing.T, dir string) string {
 	return to
 }
 
-// history has copies of one node's folder at several times. The node has term 3 and has voted in it.
+// history holds copies of one node's directory, taken at different times. The node is in term 3 and has voted in that
+// term.
 type history struct {
 	// earlier is a copy taken during an earlier run, as after a crash. stopped is a copy taken after that run's clean
 	// stop. Both have 10 entries.
 	earlier, stopped string
-	// running has 15 entries and crashed has 20. Those after 10 are only in the journal.
+	// running is a copy with 15 entries, and crashed is a copy with 20. Entries after index 10 are only in the journal.
 	running, crashed string
 }
 

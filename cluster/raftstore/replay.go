@@ -63,7 +63,7 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 	return nil
 }
 
-// readAheadEntries is the number of entries from which it pays off to read the whole file in advance.
+// readAheadEntries is the minimum number of entries for which it pays off to read the whole log file in advance.
 const readAheadEntries = 1000
 
 // readAhead loads the log file into the page cache. Startup reads each entry since the last snapshot, and bbolt

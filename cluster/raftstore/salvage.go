@@ -135,7 +135,7 @@ func copyFile(from, to string) (err error) {
 	return errors.Join(err, in.Close())
 }
 
-// removeSalvaged removes the copy of a salvaged store.
+// removeSalvaged removes the copy of the log file that Salvage has made.
 func (s *Store) removeSalvaged() error {
 	if s.file != salvagedFile {
 		return nil

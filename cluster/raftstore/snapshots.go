@@ -124,7 +124,7 @@ func (f *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 func (f *snapshotFiles) checkMeta(id string) error {
 	want, err := f.sum(id)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil // it was removed meanwhile, or raft ignores it
+		return nil // the snapshot was removed meanwhile, or raft ignores it
 	}
 	if err != nil {
 		return err

@@ -186,7 +186,8 @@ func Open(opts Options) (_ *Store, err error) {
 	return s, nil
 }
 
-// openSnapshots runs after openLog, whose lock makes sure that no other process writes snapshots.
+// openSnapshots opens the snapshot store. It must run after openLog, whose lock ensures that no other process writes
+// snapshots.
 func (s *Store) openSnapshots() (err error) {
 	if err = removePartialSnapshots(s.dir); err == nil {
 		s.files, err = openSnapshots(s.dir, s.logger)

@@ -62,7 +62,7 @@ func (w *wire) accept(r *reply) {
 	w.done <- r
 }
 
-// stage is a pipeline to a wire, with a commit index that the test sets.
+// stage is a test fixture: a pipeline that is connected to a fake peer (wire), and a commit index that the test sets.
 type stage struct {
 	*wire
 	p    *pipeline

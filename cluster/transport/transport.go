@@ -36,7 +36,7 @@ type Transport struct {
 	acks     *acks
 	opts     Options
 	mainLoop chan<- raft.RPC
-	// handingOver is set during a transfer of leadership. Then awaitReturn must not wait.
+	// handingOver is set during a leadership transfer, when awaitReturn must not wait.
 	handingOver atomic.Bool
 	withdrawal  withdrawal
 
@@ -250,7 +250,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	return p, nil
 }
 
-// Announce has the pipelines send the commit index to all followers. It never blocks.
+// Announce makes the pipelines send the commit index to all followers. It never blocks.
 func (t *Transport) Announce() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

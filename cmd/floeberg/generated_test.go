@@ -152,7 +152,7 @@ func commandsPage() string {
 	return strings.ReplaceAll(strings.TrimSpace(b.String()), "\n\n\n", "\n\n") + "\n"
 }
 
-// writeSummary links to the commands of a group.
+// writeSummary writes links to the commands of a group.
 func writeSummary(b *strings.Builder, cmd *cobra.Command) {
 	name := strings.TrimPrefix(cmd.CommandPath(), "floeberg ")
 	fmt.Fprintf(b, "| [%s](#%s) | %s |\n", name, anchor(name), tableText(cmd.Short))

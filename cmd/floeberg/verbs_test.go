@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// ownVerbs has the synonyms that have a meaning of their own, with the groups that use them.
+// ownVerbs lists the words that are both synonyms and real commands, and maps each to the groups that have that
+// command.
 var ownVerbs = map[string][]string{
 	"status": {"cluster", "maintenance", "secret"}, // the health of something that runs
 	"remove": {"cluster", "keyring"},               // takes a member out

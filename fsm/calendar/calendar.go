@@ -5,7 +5,7 @@ package calendar
 
 import "slices"
 
-// The numbers below are part of the replicated format.
+// The constants below are part of the replicated format.
 const (
 	// MaxStepMs is the largest jump of the clocks that is not treated as a leap. Iceberg's Java client tolerates
 	// metadata timestamps that are twice this far in the future.

@@ -15,7 +15,7 @@ type Gap struct {
 	Off bool `json:"Off"`
 }
 
-// Gaps are sorted, and don't overlap.
+// Gaps is a sorted list of gaps that don't overlap.
 type Gaps []Gap
 
 // End returns the time at which a delay that began at sinceMs ends.
@@ -44,7 +44,8 @@ func (gaps Gaps) Before(nowMs, delayMs uint64) uint64 {
 // TrustedFrom returns the time at which the cluster has run for TrustDelayMs after a gap.
 func (gaps Gaps) TrustedFrom(g Gap) uint64 { return gaps.skip(g.ToMs, TrustDelayMs) }
 
-// At returns the gaps that still don't count toward delays at nowMs.
+// At returns the gaps that are still excluded from delays at nowMs. Downtime is no longer excluded once the cluster
+// trusts the clocks.
 func (gaps Gaps) At(nowMs uint64) (open Gaps) {
 	for _, g := range gaps {
 		if !g.Off || nowMs < gaps.TrustedFrom(g) {
@@ -68,7 +69,7 @@ func (gaps Gaps) skip(sinceMs, delayMs uint64) uint64 {
 // sum returns a + b, saturating at math.MaxUint64.
 func sum(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
-// After returns the length of the gaps after a time.
+// After returns the total time that the gaps have skipped after the time ms.
 func (gaps Gaps) After(ms uint64) (skipped uint64) {
 	for _, g := range gaps {
 		skipped += max(g.ToMs, ms) - max(g.FromMs, ms)

@@ -6,7 +6,7 @@ import "strconv"
 // never change them.
 type Outcome uint8
 
-// The outcomes.
+// The possible outcomes of a transaction.
 const (
 	// Applied means that all writes took effect.
 	Applied Outcome = 1

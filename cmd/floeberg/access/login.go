@@ -131,7 +131,7 @@ func login(cmd *cobra.Command, p *cli.Printer, args []string) error {
 	if err != nil {
 		return err
 	}
-	if old.Token != c.Token { // before Save replaces the old context's CA
+	if old.Token != c.Token { // revoke the old token now, before Save replaces the old context's CA
 		if err := endLogin(cmd, old); err != nil {
 			p.Warn([]string{fmt.Sprintf("copies of your previous token stay valid until %s: %v", cli.TimeOr(old.Expires, "it expires"), err)})
 		}
@@ -204,7 +204,7 @@ func loginInBrowser(cmd *cobra.Command, c *contexts.Context, old contexts.Contex
 	}
 }
 
-// endsPolling reports whether the cluster has refused the code. After other errors, the next poll may succeed.
+// endsPolling reports whether the cluster has refused the login code. After other errors, the next poll may succeed.
 func endsPolling(err error) bool {
 	var refusal *client.Error
 	return errors.As(err, &refusal) && refusal.Type != "" && refusal.Status < http.StatusInternalServerError && refusal.Status != http.StatusTooManyRequests
@@ -267,7 +267,7 @@ func logout(cmd *cobra.Command, p *cli.Printer, _ []string) error {
 	if err != nil || used.Name == "" {
 		return cmp.Or(err, errNotLoggedIn)
 	}
-	c, err := contexts.Named(used.Name) // with all its addresses
+	c, err := contexts.Named(used.Name) // reload the context to get all of its addresses
 	if err != nil {
 		return err
 	}

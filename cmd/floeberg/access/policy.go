@@ -54,10 +54,11 @@ type policySet struct {
 	query url.Values
 }
 
-// openPolicies reads the flags of a command on policies. The caller must close the result.
+// openPolicies connects to the cluster, and selects the policy set that a command's flags name. The caller must close
+// the result.
 type openPolicies func(cmd *cobra.Command) (*policySet, error)
 
-// policyQuery returns the query parameters that select the set.
+// policyQuery returns the query parameters that select the policies of --warehouse, or else those of the cluster.
 func policyQuery(cmd *cobra.Command) (url.Values, error) {
 	query := url.Values{}
 	if !cmd.Flags().Changed("warehouse") {

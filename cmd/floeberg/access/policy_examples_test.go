@@ -75,7 +75,7 @@ func newTestServer(t *testing.T) *testServer {
 
 var listedName = regexp.MustCompile(`(?:[\[,]\[|"name":)"(\w+)"`)
 
-// try returns the result of a line of examplePermissions.
+// try makes the request that a line of examplePermissions describes, and returns the result.
 func (s *testServer) try(t *testing.T, key, verb, path string) string {
 	t.Helper()
 	warehouse, namespace, _ := strings.Cut(path, "/")

@@ -72,7 +72,7 @@ func (l *live) may(ctx context.Context, action authz.Action, on place) bool {
 	return slices.Contains(allowed, string(action))
 }
 
-// validKeys returns nil if the caller may not list keys.
+// validKeys returns the valid API keys, or nil if the caller may not list keys.
 func (l *live) validKeys(ctx context.Context) []management.Key {
 	if !slices.Contains(l.caller(ctx).OnCluster, string(authz.ActionListKeys)) {
 		return nil
@@ -84,7 +84,7 @@ func (l *live) validKeys(ctx context.Context) []management.Key {
 	})
 }
 
-// warehouse returns nil if the warehouse is absent, or if the caller may not see its settings.
+// warehouse returns the named warehouse, or nil if it does not exist or the caller may not see its settings.
 func (l *live) warehouse(ctx context.Context, name string) *management.Warehouse {
 	return cached(l, "warehouse "+name, func() (*management.Warehouse, error) {
 		return client.Call(ctx, l.client, management.OpShowWarehouse.In(name))
@@ -119,7 +119,7 @@ func (l *live) policies(ctx context.Context, warehouse string) *policies {
 	}, http.StatusNotFound, http.StatusForbidden)
 }
 
-// properties returns nil if the caller sees no such warehouse or namespace.
+// properties returns the properties of a warehouse or namespace, or nil if the caller can't see it.
 func (l *live) properties(ctx context.Context, on place) map[string]string {
 	if on.kind == kindWarehouse {
 		return cmp.Or(l.warehouse(ctx, on.warehouse), &management.Warehouse{}).Properties
@@ -158,7 +158,8 @@ func (l *live) exists(ctx context.Context, on place) bool {
 	return true
 }
 
-// hasTable also finds a table or view that listings hide, if the caller may see its grants.
+// hasTable reports whether a table or view exists. It also finds one that listings hide, if the caller may see its
+// grants.
 func (l *live) hasTable(ctx context.Context, on place) bool {
 	if slices.ContainsFunc(l.tables(ctx, on.parent()), on.is) {
 		return true
@@ -168,7 +169,7 @@ func (l *live) hasTable(ctx context.Context, on place) bool {
 		if err != nil {
 			return false, err
 		}
-		return len(page.Warnings) == 0, nil // This list warns only about an absent name.
+		return len(page.Warnings) == 0, nil // The grant listing has a warning only if the name does not exist.
 	})
 }
 

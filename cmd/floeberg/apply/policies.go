@@ -66,14 +66,15 @@ func (p *policies) errorAt(line *int, message string) error {
 	return fmt.Errorf("%s:%d: %s", p.file, p.linesBefore+max(*cmp.Or(line, new(1)), 1), message)
 }
 
-// canonical returns the text without the differences between editors.
+// canonical returns the policy text with normalized line endings and surrounding white space, and without a byte order
+// mark.
 func (p *policies) canonical() string {
 	text := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(p.text, "\ufeff"))
 	return strings.TrimPrefix(strings.TrimSpace(text)+"\n", "\n")
 }
 
-// beyond returns the names of the policies that another set lacks. It also reports whether any of them permits, and
-// whether any forbids or restricts.
+// beyond returns the names of the policies that are in p but not in other. It also reports whether any of them permits
+// access, and whether any forbids or restricts access.
 func (p *policies) beyond(other *policies) (names []string, permits, limits bool) {
 	restricting := p.set.Restricting()
 	for _, ref := range p.set.Without(other.set) {

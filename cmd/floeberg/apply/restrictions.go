@@ -137,7 +137,7 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 	}
 }
 
-// missesAllTables reports whether a rule's place has tables or views, and none of them has its column.
+// missesAllTables reports whether there are tables or views in a rule's scope, but none of them has the rule's column.
 func missesAllTables(c *management.Coverage) bool {
 	return c != nil && !c.Incomplete && c.Covered.Count+c.Denied.Count == 0 && c.Uncovered.Count > 0
 }

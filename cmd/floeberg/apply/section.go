@@ -16,7 +16,7 @@ import (
 // maxErrors limits how many problems one error message lists.
 const maxErrors = 10
 
-// section is the wanted state of a place.
+// section is the desired state of one place, as a file declares it.
 type section struct {
 	place
 	at           value
@@ -24,7 +24,7 @@ type section struct {
 	properties   map[string]value
 	grants       []grant
 	restrictions []rule
-	policies     *policies // nil leaves them unchanged
+	policies     *policies // nil leaves the policies unchanged
 	// dropped is true if the file marks the namespace as dropped, so apply does not create it. The section is still
 	// needed, because grants and restrictions outlive their namespace.
 	dropped bool
@@ -68,7 +68,7 @@ func readFiles(cmd *cobra.Command, paths []string) (all []*section, _ error) {
 
 func readSections(cmd *cobra.Command, root value) (all []*section) {
 	root.allow(kindCluster, kindWarehouse, kindNamespace, kindTable, "end")
-	// Half a file can be valid TOML, with a grant but without its mask.
+	// Require the end marker, because a truncated file can be valid TOML and contain a grant without its mask.
 	if end := root.get("end"); end.raw == nil {
 		end.offset = len(strings.TrimRight(root.file.text, "\n"))
 		end.refuse("the file may be truncated: if it is complete, add the last line [end]")

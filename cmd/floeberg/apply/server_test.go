@@ -96,7 +96,8 @@ func isChange(r *http.Request) bool {
 	return r.Method != http.MethodGet && !slices.Contains([]string{"preview", "validate", "try"}, filepath.Base(r.URL.Path))
 }
 
-// unchanging returns the node behind a proxy that fails the test if a request would change something.
+// unchanging returns a testServer that calls the node through a proxy. The proxy fails the test on any request that
+// would change something.
 func (n *testServer) unchanging(t *testing.T) *testServer {
 	t.Helper()
 	return n.behind(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {

@@ -29,7 +29,7 @@ type value struct {
 	file   *file
 	path   string
 	offset int
-	raw    any // nil if the file lacks it
+	raw    any // nil if the value is missing from the file
 }
 
 func (f *file) parse() (value, error) {
@@ -201,7 +201,7 @@ func format(v any) string {
 	switch v := v.(type) {
 	case string:
 		var text strings.Builder
-		_ = cli.WriteJSON(&text, v) // TOML has the escapes of JSON
+		_ = cli.WriteJSON(&text, v) // TOML uses the same escapes as JSON
 		return strings.TrimSpace(text.String())
 	case []string:
 		for _, item := range slices.Sorted(slices.Values(v)) {

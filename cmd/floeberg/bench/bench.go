@@ -26,16 +26,17 @@ type Options struct {
 	Client *client.Client
 	// Operations are the names of the operations to measure; default is all.
 	Operations []string
-	// Connections are the numbers of connections to measure with. Each operation has a default.
+	// Connections lists the connection counts at which each operation is measured. Each operation has a default.
 	Connections []int
 	// Duration is the time of each measurement.
 	Duration time.Duration
 	// Rate is the number of requests to begin per second. With 0, each connection sends its next request after the
 	// previous response.
 	Rate float64
-	// Timeout limits a request, and an append to a shared table with all its attempts.
+	// Timeout limits each request. For an append to a shared table, it covers all attempts together.
 	Timeout time.Duration
-	// PIDs are the server's processes on this machine. Without them, its metrics are read.
+	// PIDs are the ids of the server's processes on this machine. If there are none, resource usage is read from the
+	// server's metrics.
 	PIDs []int
 	// Progress is called before each measurement.
 	Progress func(text string, done, total int)
@@ -48,7 +49,7 @@ const (
 	setupRequests = 16
 )
 
-// run is the state of a run.
+// run holds the state of one benchmark run.
 type run struct {
 	Options
 	http      *http.Client
@@ -63,7 +64,7 @@ type run struct {
 	mu       sync.Mutex
 	head     *manifest.List // the shared table's manifest list, as last read
 	response []byte         // the last decoded response for the shared table
-	latest   *table         // the table in that response
+	latest   *table         // the table that was decoded from the field response
 	spare    []string       // paths of created objects, for the drop requests to consume
 }
 

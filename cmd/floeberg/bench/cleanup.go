@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
-// cleanupTime limits the removal, which must outlast the election of a leader.
+// cleanupTime is the timeout of cleanUp. It must be longer than a leader election.
 const cleanupTime = 2 * time.Minute
 
 // cleanUp removes everything that the run created. It lists and drops repeatedly until nothing is left, because a

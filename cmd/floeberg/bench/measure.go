@@ -13,10 +13,10 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// schedule gives the workers of a phase the times of their requests.
+// schedule determines when the workers of a phase send their requests.
 type schedule struct {
 	began, end time.Time
-	rate       float64 // requests per second, or 0
+	rate       float64 // requests per second; 0 for no fixed rate
 	begun      atomic.Int64
 }
 
@@ -39,16 +39,16 @@ func (s *schedule) next(ctx context.Context) (due time.Time, ok bool) {
 	return due, ctx.Err() == nil
 }
 
-// maxLatency is the range of the histograms.
+// maxLatency is the largest latency that the histograms can record.
 const maxLatency = time.Hour
 
 // recorder collects the responses to one kind of request.
 type recorder struct {
 	mu     sync.Mutex
-	times  *hdrhistogram.Histogram // of successful requests, in microseconds
+	times  *hdrhistogram.Histogram // latencies of successful requests, in microseconds
 	errors map[string]int
 	first  error
-	last   time.Time // the last success, or the beginning
+	last   time.Time // time of the last success, initially the start of the measurement
 	gap    time.Duration
 }
 
@@ -66,7 +66,7 @@ func (c *recorder) add(took time.Duration, at time.Time, err error) {
 		}
 		return
 	}
-	_ = c.times.RecordValue(min(took, maxLatency).Microseconds()) // fails only beyond the range
+	_ = c.times.RecordValue(min(took, maxLatency).Microseconds()) // fails only for a value outside the histogram's range
 	if at.After(c.last) {
 		c.gap, c.last = max(c.gap, at.Sub(c.last)), at
 	}
@@ -75,7 +75,7 @@ func (c *recorder) add(took time.Duration, at time.Time, err error) {
 // measure sends the requests in part repeatedly, over the given number of connections. It returns a result for each
 // kind of request.
 func (r *run) measure(ctx context.Context, part []*request, connections int) []Result {
-	before, _ := r.usage(ctx) // nil if the server does not show it
+	before, _ := r.usage(ctx) // nil if the server's resource usage is unavailable
 	began := time.Now()
 	s := &schedule{began: began, end: began.Add(r.Duration), rate: r.Rate}
 	found := map[*request]*recorder{}
@@ -94,7 +94,7 @@ func (r *run) measure(ctx context.Context, part []*request, connections int) []R
 	var all int64
 	for _, q := range part {
 		if c := found[q]; c != nil {
-			delete(found, q) // a part can have a request several times
+			delete(found, q) // report each request once, even if part lists it several times
 			res := c.result(began, ended)
 			res.Operation, res.Write, res.Connections = q.name, q.write, connections
 			results = append(results, res)

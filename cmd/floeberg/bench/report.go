@@ -18,7 +18,7 @@ type Report struct {
 	Results   []Result  `json:"results"`
 }
 
-// Result is the measurement of one kind of request with a number of connections.
+// Result holds the measurements for one kind of request at one connection count.
 type Result struct {
 	Operation   string  `json:"operation"`
 	Write       bool    `json:"write"`
@@ -46,10 +46,10 @@ type Result struct {
 	Unsupported string `json:"unsupported,omitempty"`
 }
 
-// rounded returns a number with two decimals.
+// rounded rounds x to two decimal places.
 func rounded(x float64) float64 { return math.Round(x*100) / 100 }
 
-// Table has results as rows of cells. Columns are named as in JSON.
+// Table holds results as rows of cells. Its columns have the same names as the JSON fields.
 type Table struct {
 	Title   string     `json:"title"`
 	Columns []string   `json:"columns"`

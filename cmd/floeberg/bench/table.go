@@ -85,7 +85,7 @@ func (w *worker) tablePath(name string) string {
 	return w.prefix + "/namespaces/" + w.namespace + "/tables/" + name
 }
 
-// createTable creates a table, with some properties set to true.
+// createTable creates a table, and sets each property in enabled to "true".
 func (w *worker) createTable(ctx context.Context, enabled ...string) (*table, error) {
 	name := w.newName()
 	properties := object{}
@@ -164,7 +164,7 @@ func (w *worker) writeList(t *table, id int64) error {
 	return os.WriteFile(localPath(t.manifestList(id)), list.File(parent, t.SequenceNumber+1, 0), 0o644)
 }
 
-// readHead returns the manifest list of a table's snapshot. The workers read each one once.
+// readHead returns the manifest list of the snapshot with the given id. It caches the last list for all workers.
 func (r *run) readHead(t *table, id int64) (*manifest.List, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,17 +12,17 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// worker sends one request at a time, as one connection.
+// worker simulates one connection, which sends one request at a time.
 type worker struct {
 	*run
-	address      int // counts up when an address fails
+	address      int // selects the server address; incremented after a failure
 	sent         int
 	lastResponse time.Time // when the last response ended
 
 	// The table in read is never changed, so that its size is constant. The tables in write and second are replaced
 	// with new ones after a change with an unknown outcome.
 	read, write, second *table
-	shared              *table // as this worker last saw it
+	shared              *table // the shared table as this worker last saw it
 }
 
 // send sends a request to the worker's address. After a failure it uses the next address.

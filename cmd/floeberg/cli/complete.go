@@ -35,7 +35,7 @@ type Choice struct {
 // the typed text.
 type Source func(cmd *cobra.Command, typed string) []Choice
 
-// argumentSources returns the sources of a command's arguments, by position.
+// argumentSources returns the completion sources for a command's arguments, by position.
 func argumentSources(path string) []Source {
 	tables, views, namespaces := names(client.KindTable), names(client.KindView), names(client.KindNamespace)
 	switch path {
@@ -73,7 +73,7 @@ func argumentSources(path string) []Source {
 	return nil
 }
 
-// flagSources has the sources of flags that mean the same in all commands that call a node.
+// flagSources returns the completion sources for the flags that mean the same in all commands that call a node.
 func flagSources() map[string]Source {
 	return map[string]Source{
 		"warehouse": warehouses, "namespace": names(client.KindNamespace), "node": nodes, "principal": principals,

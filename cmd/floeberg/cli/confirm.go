@@ -39,7 +39,8 @@ func YesFlag(cmd *cobra.Command) func(prompt string) error {
 	}
 }
 
-// AskAtTerminal is YesFlag for a command that scripts may call without --yes.
+// AskAtTerminal adds --yes. The returned function asks for confirmation only if --yes is not set and the input is a
+// terminal, so scripts don't need the flag.
 func AskAtTerminal(cmd *cobra.Command) func(prompt string) error {
 	confirm := YesFlag(cmd)
 	return func(prompt string) error {

@@ -51,7 +51,8 @@ func ActiveContext(cmd *cobra.Command) (contexts.Context, error) {
 	return contexts.Context{Addresses: c.Addresses, CAFile: c.CAFile, Token: key}, nil
 }
 
-// ParseAddresses parses a comma-separated list. Errors begin with source.
+// ParseAddresses parses a comma-separated list of addresses. The source argument is used as the prefix of error
+// messages.
 func ParseAddresses(source, list string) (addresses []string, err error) {
 	if list == "" {
 		return nil, nil
@@ -69,7 +70,7 @@ func ParseAddresses(source, list string) (addresses []string, err error) {
 	return addresses, nil
 }
 
-// trustedCAs returns the system's CAs with those of a file, or nil without a file.
+// trustedCAs returns the system's CAs plus those in the given file, or nil if no file is given.
 func trustedCAs(file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil
@@ -78,7 +79,7 @@ func trustedCAs(file string) (*x509.CertPool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the CA certificate: %w", err)
 	}
-	system, _ := x509.SystemCertPool() // a container may have none
+	system, _ := x509.SystemCertPool() // a container may have no system CAs
 	pool := cmp.Or(system, x509.NewCertPool())
 	if !pool.AppendCertsFromPEM(text) {
 		return nil, fmt.Errorf("%s has no certificate in PEM format: download the CA from the console's Connect page", file)

@@ -18,7 +18,7 @@ func (e *UsageError) Unwrap() error { return e.error }
 // AsUsage marks an error as caused by an invalid command line.
 func AsUsage(err error) error { return &UsageError{err} }
 
-// Usagef is fmt.Errorf for an invalid command line.
+// Usagef returns a UsageError whose message is formatted as by fmt.Errorf.
 func Usagef(format string, args ...any) error { return &UsageError{fmt.Errorf(format, args...)} }
 
 // DidYouMean returns a suggestion with the commands whose names resemble a misspelled one, or "".
@@ -31,12 +31,12 @@ func DidYouMean(group *cobra.Command, name, prefix string) string {
 	return "; did you mean " + prefix + strings.Join(similar, " or "+prefix) + "?"
 }
 
-// FlagError adds similar flags to the error about an unknown one.
+// FlagError adds suggestions of similar flags to an unknown-flag error.
 func FlagError(cmd *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		switch f := invalid.GetFlag(); f.Value.(type) {
-		case *durationValue, *lifetimeValue, *timeValue, *pastValue, *RevisionValue: // their errors already quote the value
+		case *durationValue, *lifetimeValue, *timeValue, *pastValue, *RevisionValue: // the errors of these types already quote the value
 			return Usagef("--%s: %w", f.Name, invalid.Unwrap())
 		}
 	}

@@ -90,7 +90,7 @@ func (v *timeValue) Set(text string) (err error) {
 		return nil
 	}
 	if v.at, err = timetext.ParsePointInTime(text, time.Now()); err == nil && v.at.IsZero() {
-		return errors.New("expected a time after the year 1") // it would count as missing
+		return errors.New("expected a time after the year 1") // the zero time means that the flag is not set
 	}
 	return err
 }

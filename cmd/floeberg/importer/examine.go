@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// plan examines an item in the first pass.
+// plan checks whether an item can be imported. It runs in the import's first pass.
 func (i *Import) plan(ctx context.Context, it *Item) (err error) {
 	e := it.listed
 	if e == nil {
@@ -59,7 +59,7 @@ func (i *Import) examineNew(ctx context.Context, it *Item, e *entry) error {
 		if it.Reason = onlyCurrent; i.isMetastore() {
 			it.Reason = "" // Trino's views have no earlier versions
 		}
-	} else if err := i.checkLocations(it, e); err != nil && (i.DryRun || it.here != "") { // in a real register, the node reports the reason itself
+	} else if err := i.checkLocations(it, e); err != nil && (i.DryRun || it.here != "") { // otherwise the node will report the reason
 		return skipped(err)
 	}
 	if it.Kind == client.KindTable {

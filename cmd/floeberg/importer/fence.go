@@ -33,7 +33,7 @@ func (i *Import) checkMovedHere(e *entry) error {
 	return nil
 }
 
-// adopt confirms that no other catalog uses a table. It reports whether that was needed.
+// adopt declares to the cluster that no other catalog uses a table. It reports whether the table needed this adoption.
 func (i *Import) adopt(ctx context.Context, it *Item, dryRun bool) (needed bool, err error) {
 	err = repeat(func() error {
 		adoption, err := client.Send(ctx, i.Target, management.OpAdoptTable.Of(it.Name), management.AdoptTable{DryRun: dryRun})
@@ -114,7 +114,8 @@ func (i *Import) move(ctx context.Context, it *Item) error {
 	return nil
 }
 
-// warnOfMaintenance warns before a fence if the adoption starts scheduled maintenance.
+// warnOfMaintenance warns that fenced tables may lose their old snapshots, if Fence is set and the warehouse has
+// maintenance on.
 func (i *Import) warnOfMaintenance() {
 	if parts := i.Warehouse.Maintenance; i.Fence && parts != "" && parts != "off" {
 		i.warn(fmt.Sprintf("maintenance is on in warehouse %s: it can expire the old snapshots of a fenced table. "+
@@ -125,7 +126,7 @@ func (i *Import) warnOfMaintenance() {
 // errUnknownOutcome marks a register request that may still succeed. The fence must not be lifted in that case.
 var errUnknownOutcome = errors.New("it may be missing here")
 
-// arrive makes sure that the warehouse has all commits of a fenced entry.
+// arrive brings the warehouse up to date with a fenced metastore entry, so that no commit is missing.
 func (i *Import) arrive(ctx context.Context, it *Item, e *entry, wasFenced bool) (err error) {
 	// A commit may have landed in either catalog since the first pass.
 	if it.Fenced = true; e.file != it.file || it.here != "" {
@@ -148,7 +149,8 @@ func (i *Import) arrive(ctx context.Context, it *Item, e *entry, wasFenced bool)
 	return err
 }
 
-// fenceFailed finds out whether the metastore has set a fence in spite of its error.
+// fenceFailed handles a failed attempt to fence an item. It reads the entry again, because the metastore may have set
+// the fence despite the error.
 func (i *Import) fenceFailed(ctx context.Context, it *Item, failed error) error {
 	switch t, err := i.metastore().Table(ctx, it.Name[0], it.Name[1]); {
 	case errors.Is(err, hive.ErrNotFound):

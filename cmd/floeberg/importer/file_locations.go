@@ -51,7 +51,8 @@ func isUnknownRoute(err error) bool {
 	return ok && (refusal.Type == "NoSuchEndpointException" || refusal.Status == http.StatusMethodNotAllowed)
 }
 
-// locatePresent finds the file locations of a table that is already in the warehouse, unless that was done for its metadata file.
+// locatePresent finds the file locations of a table that is already in the warehouse, unless they are known for its
+// current metadata file.
 func (i *Import) locatePresent(ctx context.Context, it *Item) error {
 	if it.fileLocations != nil && it.fileLocations.file == it.here {
 		return nil
@@ -103,7 +104,7 @@ func (i *Import) foldersToAdd(it *Item) (folders []string) {
 	return folders
 }
 
-// addFolders adds the result of foldersToAdd to a table that is in the warehouse.
+// addFolders adds the directories that foldersToAdd selects to a table that is already in the warehouse.
 func (i *Import) addFolders(ctx context.Context, it *Item) error {
 	folders := i.foldersToAdd(it)
 	if len(folders) == 0 {

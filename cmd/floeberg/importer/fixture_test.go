@@ -118,7 +118,8 @@ func (s *sourceTable) isFenced() bool {
 	return entry.Parameters["metadata_location"] != s.file
 }
 
-// wantMoved checks whether the table is fenced. A fenced table must also be in the warehouse, with its last commit.
+// wantMoved asserts that the table has moved: it is fenced in the metastore, and the warehouse has its last commit. If
+// moved is false, it asserts only that the table is not fenced.
 func (s *sourceTable) wantMoved(moved bool) {
 	s.fixture.t.Helper()
 	lacksCommit := moved && s.fileHere() != s.file
@@ -127,7 +128,7 @@ func (s *sourceTable) wantMoved(moved bool) {
 	}
 }
 
-// wantAdopted checks whether maintenance may work on the table.
+// wantAdopted asserts that the table is adopted for maintenance or, if adopted is false, that it is not.
 func (s *sourceTable) wantAdopted(adopted bool) {
 	s.fixture.t.Helper()
 	_, response := clitest.Request(s.fixture.t, clitest.AdminKey, "POST",

@@ -24,7 +24,7 @@ func TestGuardFollowsTheFences(t *testing.T) {
 	f.want(importResults{"orders": "registered", "items": "registered"})
 	f.wantGuarded()
 	f.metastore.Before(func(method string) {
-		if method == "lock" { // the first call of a fence
+		if method == "lock" { // fencing begins with this call
 			f.wantGuarded("orders")
 		}
 	})

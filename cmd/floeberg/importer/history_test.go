@@ -141,7 +141,7 @@ func TestImportOfLabels(t *testing.T) {
 		}
 	}
 
-	// A writer may register, but not label.
+	// A writer may register tables, but may not set labels.
 	var writer struct{ Key string }
 	target.RunJSON(t, &writer, "key", "create", "etl", "--group", "writer")
 	wantImport(t, target, both("skipped: its labels can't be set"), old.URL, "--key", writer.Key, "--dry-run")

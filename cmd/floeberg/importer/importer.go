@@ -27,22 +27,22 @@ const tablesAtOnce = 8
 // Status is the result for an item.
 type Status string
 
-// The statuses.
+// The possible statuses of an item.
 const (
-	Importable Status = "importable" // only in a dry run
+	Importable Status = "importable" // a dry run found that the item can be imported
 	Registered Status = "registered"
-	Created    Status = "created"    // a view without a metadata file
-	Present    Status = "present"    // the warehouse had it before
-	Updated    Status = "updated"    // the warehouse had an earlier version
+	Created    Status = "created"    // the view was created, because it has no metadata file to register
+	Present    Status = "present"    // the item was already in the warehouse
+	Updated    Status = "updated"    // the item has replaced an earlier version in the warehouse
 	Unreadable Status = "unreadable" // the warehouse has the table, but clients get no access to some of its files
 	Skipped    Status = "skipped"
-	Omitted    Status = "omitted"    // it is no Iceberg table or view, or the user has excluded it
-	Gone       Status = "gone"       // the source dropped it during the import
+	Omitted    Status = "omitted"    // the item is not an Iceberg table or view, or the user has excluded it
+	Gone       Status = "gone"       // the source dropped the item during the import
 	Absent     Status = "absent"     // the warehouse keeps an imported object that the source does not list
-	Removable  Status = "removable"  // only in a dry run
-	Removed    Status = "removed"    // the source has dropped or renamed it
-	Returnable Status = "returnable" // only in a dry run with Unfence
-	Returned   Status = "returned"   // the metastore has it again, and the warehouse does not
+	Removable  Status = "removable"  // a dry run found that the item would be removed
+	Removed    Status = "removed"    // the item was removed, because the source has dropped or renamed it
+	Returnable Status = "returnable" // a dry run with Unfence found that the item can be returned
+	Returned   Status = "returned"   // the item is back in the metastore, and no longer in the warehouse
 )
 
 // Item is a table or a view of the source, or a namespace that can't be imported.
@@ -78,7 +78,7 @@ type Item struct {
 	inTransit bool
 }
 
-// Import is an import of a catalog.
+// Import copies the entries of a source catalog into a warehouse.
 type Import struct {
 	Source Source
 	// Target is the client of the warehouse.
@@ -89,7 +89,7 @@ type Import struct {
 	Namespaces []client.Name
 	// Exclude names the tables and views that must not be imported.
 	Exclude []client.Name
-	// DryRun changes nothing.
+	// DryRun reports the planned changes without making them.
 	DryRun bool
 	// AddFolders adds to each table the outside directories in which it has files.
 	AddFolders bool
@@ -103,7 +103,7 @@ type Import struct {
 
 	mu      sync.Mutex
 	items   []*Item
-	absent  []*Item // objects here that the source lacks
+	absent  []*Item // objects in the warehouse that the source lacks
 	warned  []string
 	needed  map[string]bool // locations that the warehouse lacks
 	oldNode sync.Once
@@ -300,7 +300,7 @@ func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 	if err != nil {
 		return ofSource(err)
 	}
-	delete(properties, "location") // A drop at the source may delete that directory, with the new tables in it.
+	delete(properties, "location") // Dropping the namespace at the source may delete its directory, including new tables.
 	i.omitInherited(name, properties)
 	if i.DryRun {
 		return nil
@@ -308,7 +308,7 @@ func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 	failed := repeat(func() error {
 		return i.Target.PostCatalog(ctx, map[string]any{"namespace": name, "properties": properties}, nil)
 	})
-	if _, err := i.Target.Namespace(ctx, name); err != nil { // An earlier attempt or a sibling may have created it.
+	if _, err := i.Target.Namespace(ctx, name); err != nil { // The namespace may have been created by an earlier attempt, or as the parent of a sibling.
 		return cmp.Or(failed, err)
 	}
 	return nil

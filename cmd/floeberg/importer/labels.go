@@ -13,7 +13,7 @@ import (
 // The protocol can't register a table together with its labels, and policies depend on them. So the import checks its
 // permission first, sets the labels at once, and removes the table if that fails.
 
-// maxNamedLabels limits the labels that a reason names.
+// maxNamedLabels limits how many labels an item's Reason lists.
 const maxNamedLabels = 5
 
 // labelSet returns the labels as texts: KEY=VALUE, with the field id if they belong to a column.
@@ -56,7 +56,7 @@ func (i *Import) setLabels(ctx context.Context, it *Item, labels client.LoadedLa
 	})
 }
 
-// labelNew sets the labels of an item that was just added, or else removes the item again.
+// labelNew sets the labels of an item that was just added. If that fails, it removes the item again.
 func (i *Import) labelNew(ctx context.Context, it *Item, source *entry) error {
 	err := i.setLabels(ctx, it, source.labels)
 	if err == nil {

@@ -17,7 +17,7 @@ import (
 // metastoreSource is a Hive metastore. Its databases are namespaces of one level.
 type metastoreSource struct{ *hive.Client }
 
-// Metastore returns a Hive metastore as a source. Only this source has fences.
+// Metastore returns a Source that reads a Hive metastore. It is the only source that supports fencing.
 func Metastore(c *hive.Client) Source { return metastoreSource{c} }
 
 func (s metastoreSource) namespaces(ctx context.Context, only []client.Name, _ func(string)) (all []client.Name, err error) {
@@ -42,7 +42,8 @@ func (s metastoreSource) namespaces(ctx context.Context, only []client.Name, _ f
 	return all, nil
 }
 
-// namesDatabase ignores case: a metastore keeps names in lower case, and finds them in any case.
+// namesDatabase reports whether name refers to the database. It ignores case, as the metastore does, which stores names
+// in lower case.
 func namesDatabase(name client.Name, database string) bool {
 	return len(name) == 1 && strings.EqualFold(database, name[0])
 }

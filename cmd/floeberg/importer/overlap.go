@@ -30,7 +30,8 @@ type claim struct {
 	use    use
 }
 
-// separate skips tables that can't both be in the warehouse, and records the other overlaps in the items.
+// separate finds tables whose directories overlap. It skips those that can't be in the warehouse together, and records
+// the remaining overlaps in the items.
 func separate(items []*Item) {
 	var claims []claim
 	for _, it := range items {

@@ -104,7 +104,7 @@ func (s restSource) classify(ctx context.Context, kind client.Kind, name client.
 	case client.MissingKind(err) == "":
 		return &itemError{Skipped, explain(err)}
 	}
-	// The source may have an item that it can't serve: because of characters in its name, for example.
+	// The source may list an item that it can't serve, for example because of characters in the item's name.
 	switch listed, listErr := s.isListed(ctx, kind, name); {
 	case listErr != nil:
 		return errors.New(explain(listErr))
@@ -114,7 +114,8 @@ func (s restSource) classify(ctx context.Context, kind client.Kind, name client.
 	return &itemError{Gone, explain(err)}
 }
 
-// isListed reports whether a new listing has a name. A dropped namespace has none.
+// isListed lists the parent namespace again, and reports whether it contains name. It returns false if the parent was
+// dropped.
 func (s restSource) isListed(ctx context.Context, kind client.Kind, name client.Name) (bool, error) {
 	parent, last := name.Split()
 	names := s.Entries(ctx, kind, parent)
@@ -122,7 +123,7 @@ func (s restSource) isListed(ctx context.Context, kind client.Kind, name client.
 		names = s.Namespaces(ctx, parent)
 	}
 	for listed, err := range names {
-		if client.IsNotFound(err) && client.IsUnsupported(err) { // at the first page
+		if client.IsNotFound(err) && client.IsUnsupported(err) { // the first page was not found, so the parent is gone
 			break
 		}
 		if err != nil || listed[len(listed)-1] == last {

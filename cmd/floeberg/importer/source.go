@@ -14,7 +14,7 @@ type Source interface {
 	// namespaces returns the given namespaces and those in them, or all if none are given.
 	namespaces(ctx context.Context, only []client.Name, warn func(string)) ([]client.Name, error)
 	properties(ctx context.Context, namespace client.Name) (map[string]string, error)
-	// items yields the tables and views of a namespace. Those that the import leaves out have a status already.
+	// items yields the tables and views of a namespace. It sets Status on the items that the import must leave out.
 	items(ctx context.Context, namespace client.Name, warn func(string)) iter.Seq2[*Item, error]
 	load(ctx context.Context, it *Item) (*entry, error)
 	Close()

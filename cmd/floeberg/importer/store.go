@@ -21,7 +21,7 @@ func (i *Import) carryOut(ctx context.Context, it *Item) error {
 	case it.Status == Present:
 		return i.addFolders(ctx, it)
 	}
-	e, err := i.Source.load(ctx, it) // the first pass may be minutes ago
+	e, err := i.Source.load(ctx, it) // reload, because the first pass may have run minutes ago
 	if err != nil {
 		return ofSource(err)
 	}
@@ -33,7 +33,8 @@ func (i *Import) carryOut(ctx context.Context, it *Item) error {
 	return i.store(ctx, it, e)
 }
 
-// markImported marks a table that a client has registered, so that a purge here keeps the source's files.
+// markImported marks a table that a client has registered as imported, so that purging it from the warehouse does not
+// delete the source's files.
 func (i *Import) markImported(ctx context.Context, it *Item) error {
 	if it.Status != Present || it.Kind != client.KindTable {
 		return nil
@@ -70,7 +71,8 @@ func (i *Import) store(ctx context.Context, it *Item, e *entry) error {
 	return nil
 }
 
-// checkStored returns nil if the warehouse has the source's version in spite of an error.
+// checkStored checks whether a failed attempt to store an item took effect anyway. If the warehouse has the source's
+// version, it goes on to add the item's folders. Otherwise it returns an error.
 func (i *Import) checkStored(ctx context.Context, it *Item, e *entry, failed error) error {
 	have, err := client.Load[metadata](ctx, i.Target, it.Kind, it.Name)
 	switch {
@@ -134,7 +136,7 @@ func (i *Import) createView(ctx context.Context, it *Item, raw json.RawMessage) 
 	return errors.New("its metadata has no current version")
 }
 
-// maxAttempts limits how often a change with an unknown outcome is made.
+// maxAttempts limits the attempts at a change while its outcome is unknown.
 const maxAttempts = 4
 
 // repeat retries an idempotent change until its outcome is known.

@@ -14,7 +14,7 @@ import (
 // trinoView is the definition that Trino stores in a metastore.
 type trinoView struct {
 	OriginalSQL string `json:"originalSql"`
-	// Catalog and Schema complete the names in the query.
+	// Catalog and Schema are the defaults for unqualified names in the query.
 	Catalog, Schema string
 	Columns         []struct{ Name, Type, Comment string }
 	Comment, Owner  string

@@ -76,7 +76,8 @@ func isLater(file, other string) bool {
 	return iceberg.MetadataVersion(file) > iceberg.MetadataVersion(other)
 }
 
-// checkRemoved returns an error if a table is missing here for another reason than an interrupted command.
+// checkRemoved checks why a table is missing from the warehouse. It returns an error if it finds a cause other than an
+// interrupted unfence, such as a drop or a rename.
 func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 	if it.Kind == client.KindView {
 		it.remark("it was no longer here: if you have dropped or renamed it, do the same in the metastore")
@@ -111,7 +112,7 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 		old, err := it.listed.document(raw)
 		sameTable := err == nil && strings.EqualFold(old.Metadata.TableUUID, have.Metadata.TableUUID)
 		lacksCommits := sameTable && (!isLater(it.here, it.file) || shareFile(&old.Metadata, &have.Metadata))
-		trialCopy := unadopted && old.Metadata.UpdatedMs >= have.Metadata.UpdatedMs // If the table here is newer, someone registered it by hand.
+		trialCopy := unadopted && old.Metadata.UpdatedMs >= have.Metadata.UpdatedMs // If the warehouse's table is newer, someone registered it by hand.
 		switch {
 		case (lacksCommits || trialCopy) && verified.AsRegistered:
 			it.remark("the metastore keeps its own version; the unchanged copy here was " + it.here)
@@ -150,7 +151,8 @@ func (i *Import) checkBorrowed(ctx context.Context, outside []management.Outside
 	return err
 }
 
-// handOver saves the item's last metadata file in the metastore, and removes the item here. Its files stay.
+// handOver saves the item's last metadata file in the metastore, and removes the item from the warehouse without
+// deleting its files.
 func (i *Import) handOver(ctx context.Context, it *Item, have *loaded) error {
 	for range maxReturns {
 		if err := i.metastore().SetReturn(ctx, it.Name[0], it.Name[1], it.file, have.Metadata.Location); err != nil {
@@ -161,7 +163,7 @@ func (i *Import) handOver(ctx context.Context, it *Item, have *loaded) error {
 			return err
 		}
 		if have, err = client.Load[metadata](ctx, i.Target, it.Kind, it.Name); client.IsNotFound(err) {
-			// An earlier attempt or another client has removed it, and that client may have renamed it.
+			// An earlier attempt has removed the item, or another client has removed or renamed it.
 			return &itemError{Skipped, "it is no longer here under this name, and still FENCED in the metastore; repeat the command"}
 		} else if err != nil {
 			return err

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
-// wantReturned checks that only the metastore has the table, with a metadata file and its directory.
+// wantReturned asserts that the table has left the warehouse, and that its metastore entry points to the given metadata
+// file and to the matching table location.
 func (s *sourceTable) wantReturned(file string) {
 	s.fixture.t.Helper()
 	entry, _ := s.fixture.metastore.Table("sales", s.name)

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// maxDevPort leaves ports for all nodes.
+// maxDevPort is the highest base port that leaves room for the ports of all nodes.
 const maxDevPort = 64900
 
 // DevCommand returns "floeberg dev".

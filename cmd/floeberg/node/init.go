@@ -131,7 +131,7 @@ func machineFlags(cmd *cobra.Command, r *install.Request) {
 
 // runInstallation checks, writes and starts an installation. It calls complete when the node is ready.
 func runInstallation(cmd *cobra.Command, r install.Request, complete func(context.Context, *install.Installation) error) error {
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // to delete the temporary keys
+	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // catch signals, so that the temporary keys are deleted
 	defer stop()
 	machine, lock, err := install.Local(cmd.ErrOrStderr())
 	if err != nil {

@@ -32,7 +32,7 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 		return fmt.Errorf("calling the node with the key in %s: %w", install.AdminFile, err)
 	}
 	if in.Finished() {
-		recoveryFile = "" // the operator may have moved it off the machine
+		recoveryFile = "" // the operator may have moved the recovery file off the machine
 	} else if err := fillCatalog(ctx, r, in, cli.OrEmpty(status.ClusterID)); err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation
 func warnOfLockedSecrets(ctx context.Context, r *cli.Remote) {
 	status, err := client.Call(ctx, r.Client, management.OpShowSecrets)
 	if err != nil {
-		return // cluster status has the warning too
+		return // "floeberg cluster status" shows the same warning
 	}
 	isLocked := func(node management.NodeSecretKeys) bool { return node.Closed > 0 }
 	if slices.ContainsFunc(status.Nodes, isLocked) {

@@ -40,7 +40,7 @@ var clusterFlags = []clusterFlag{
 	{name: "tls-key", setting: "proxy-key", file: true, usage: "key file of --tls-cert"},
 }
 
-// describeCluster reads clusterFlags. If a required one is missing, it asks on a terminal.
+// describeCluster reads the values of clusterFlags. If a required value is missing, it prompts for it on a terminal.
 func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster, err error) {
 	c = install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}, RemoteSigning: remoteSigning}
 	var missing []string

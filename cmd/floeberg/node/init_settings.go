@@ -34,7 +34,7 @@ func awaitFirstSettings(ctx context.Context, r *cli.Remote, in *install.Installa
 		case n.Current:
 			return reportReplaced(ctx, r, in)
 		case n.Problem == "" || time.Since(began) < problemTimeout:
-		case n.CannotDecrypt: // the key may be lost for good, and the tables don't need it
+		case n.CannotDecrypt: // the decryption key may be lost permanently, and the tables don't need it
 			r.Warn([]string{"the restored cluster settings, such as single sign-on and the company's certificate, are not in effect: " + n.Problem})
 			return nil
 		default:
@@ -44,7 +44,7 @@ func awaitFirstSettings(ctx context.Context, r *cli.Remote, in *install.Installa
 	return fmt.Errorf("node %s has not applied the cluster settings: see journalctl -u floeberg", in.Node.ID)
 }
 
-// reportReplaced names the restored settings that the recovery file or a flag has replaced.
+// reportReplaced prints the restored settings that were overridden by the recovery file or a flag.
 func reportReplaced(ctx context.Context, r *cli.Remote, in *install.Installation) error {
 	if in.Kind != install.Restore {
 		return nil

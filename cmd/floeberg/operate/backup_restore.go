@@ -177,8 +177,8 @@ func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequ
 	return now, nil
 }
 
-// startRestore retries once if the outcome is unknown. This is safe, because a restore
-// with the same id starts only once.
+// startRestore starts a restore, and retries once if the outcome is unknown. This is safe, because a restore with the
+// same id starts only once.
 func startRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequest) (*management.Restore, error) {
 	started, err := client.Send(ctx, r.Client, management.OpStartRestore, *body)
 	var refused *client.Error

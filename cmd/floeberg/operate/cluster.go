@@ -145,8 +145,8 @@ aside with "cluster reset", and start the node with --join.`,
 	return cmd
 }
 
-// clusterMemberCommand returns a command that changes the node with an id. If prompt is not empty, the command asks for
-// confirmation first.
+// clusterMemberCommand returns a command that applies op to the node whose id is given as the argument. If prompt is
+// not empty, the command asks for confirmation first.
 func clusterMemberCommand(connect cli.Connect, op management.Operation[management.None, management.MembershipChange], change, short, prompt string) *cobra.Command {
 	cmd := &cobra.Command{Use: change + " ID", Short: short, Args: cli.OneArg("a node's id")}
 	confirm := func(string) error { return nil }

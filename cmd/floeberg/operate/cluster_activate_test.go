@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// wantActivation checks whether an output asks for cluster activate.
+// wantActivation asserts that the output advises "cluster activate" if and only if that advice is expected.
 func wantActivation(t *testing.T, output string, want bool) {
 	t.Helper()
 	if strings.Contains(output, "floeberg cluster activate") != want {
@@ -46,7 +46,7 @@ func TestRecoverySaysWhatIsLeft(t *testing.T) {
 		t.Errorf("the id %s or the tokens are missing in:\n%s", id, stdout)
 	}
 
-	wantActivation(t, cli("cluster", "status"), true) // although no purge waits
+	wantActivation(t, cli("cluster", "status"), true) // activation is needed although no purge is pending
 	if status := cli("cluster", "status"); !strings.Contains(status, "purges-paused") {
 		t.Errorf("the code is missing in:\n%s", status)
 	}

@@ -162,7 +162,7 @@ func recoverCluster(ctx context.Context, p *cli.Printer, opts recovery.Options, 
 	})
 }
 
-// WriteLeftToDo ends the output of a recovery or a restore.
+// WriteLeftToDo prints the steps that remain for the operator after a recovery or a restore.
 func WriteLeftToDo(w io.Writer, steps []string) error {
 	return cli.WriteSection(w, []string{"LEFT TO DO"}, cli.RowsOf(steps, func(step *string) []string { return []string{*step} }))
 }

@@ -26,7 +26,8 @@ var otherNouns = map[string]string{
 	"policies": "policy", "node": "cluster", "member": "cluster", "ns": "namespace", "schema": "namespace", "database": "namespace", "catalog": "warehouse",
 }
 
-// irregularCommands has the suggestions that don't follow from the synonyms, by noun and verb.
+// irregularCommands maps a noun and a verb to the command to suggest, if that command can't be derived from the
+// synonyms.
 var irregularCommands = map[string]string{
 	"cluster list": "floeberg cluster members", "cluster create": "floeberg serve", "key show": "floeberg key list",
 	"grant list": "floeberg grants", "grant show": "floeberg grants", "grant create": "floeberg grant", "grant drop": "floeberg revoke",
@@ -46,7 +47,8 @@ var misplacedCommands = map[string]string{
 	"status": "floeberg cluster status",
 }
 
-// withRightCommand replaces the usage error of a near miss by one that names the right command. It never runs that command.
+// withRightCommand replaces the usage error of an almost correct command line with one that suggests the right command.
+// It never runs that command.
 func withRightCommand(cmd *cobra.Command, err error) error {
 	var usage *cli.UsageError
 	if !errors.As(err, &usage) || cmd.Flags().NArg() == 0 {
@@ -129,7 +131,7 @@ func VerbOf(word string) string {
 	return word
 }
 
-// subcommand returns nil if the group is nil or has no command with the name.
+// subcommand returns the named command of a group. It returns nil if there is none, or if the group is nil.
 func subcommand(group *cobra.Command, name string) *cobra.Command {
 	if group != nil {
 		for _, cmd := range group.Commands() {

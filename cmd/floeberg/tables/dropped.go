@@ -134,7 +134,7 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 // newlyDropped returns the dropped object that has the given name and is not in the list before. It returns the zero
 // value if there is none.
 func newlyDropped(ctx context.Context, r *cli.Remote, kind client.Kind, name client.Name, before []management.Dropped) management.Dropped {
-	after, _ := r.Dropped(ctx, kind, name) // the drop was made in any case
+	after, _ := r.Dropped(ctx, kind, name) // ignore the error, because the drop itself has succeeded
 	for _, d := range after {
 		if slices.Equal(d.Path, name) && !slices.ContainsFunc(before, func(old management.Dropped) bool { return old.ID == d.ID }) {
 			return d

@@ -75,7 +75,8 @@ func entriesBelow(ctx context.Context, r *cli.Remote, kind client.Kind, top clie
 	return all, err
 }
 
-// listBelow is entriesBelow without the warning. refused has the namespaces with a skipped listing.
+// listBelow recursively lists the tables or views below top. refused names the namespaces in which a listing was
+// skipped for lack of permission.
 func listBelow(ctx context.Context, r *cli.Remote, kind client.Kind, top client.Name) (all []client.Name, refused []string, _ error) {
 	for todo := []client.Name{top}; len(todo) > 0; {
 		namespace := todo[0]

@@ -103,7 +103,8 @@ func pointInTimeText(at time.Time, revision uint64) string {
 	return fmt.Sprintf("%s (r%d)", cli.TimeText(at.Add(time.Second-1)), revision)
 }
 
-// HistoryCut returns "" unless the size limit deletes history before the age limit does.
+// HistoryCut describes how far the size limit has shortened the history. It returns "" unless that limit deletes
+// history before the age limit does.
 func HistoryCut(h *management.History) string {
 	if h == nil || !h.CutBySize {
 		return ""

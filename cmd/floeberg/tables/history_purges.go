@@ -41,7 +41,8 @@ func heldPurges(ctx context.Context, r *cli.Remote) (rows [][]string, _ error) {
 		for _, d := range list {
 			when := cli.TimeText(d.Until)
 			switch {
-			case d.Purge != "held", slices.Contains([]string{"not-adopted", "other-catalog", "unregistered"}, d.HoldCode): // only --force releases these
+			// Purges with these hold codes need --force.
+			case d.Purge != "held", slices.Contains([]string{"not-adopted", "other-catalog", "unregistered"}, d.HoldCode):
 				continue
 			case w.ReadOnly:
 				when = "when the warehouse is writable, from " + when

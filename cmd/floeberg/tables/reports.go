@@ -20,7 +20,7 @@ import (
 
 // report is a client's report in --output json.
 type report struct {
-	// Address is the node that received it.
+	// Address is the address of the node that received the report.
 	Address string `json:"address"`
 	management.Report
 }

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// searchTimeout allows a node to index a very large catalog for the first search.
+	// searchTimeout is the timeout of a search. It is long, because the first search may have to index a very large
+	// catalog.
 	searchTimeout = "3m"
 	// searchPageSize is the largest page that a node returns.
 	searchPageSize = 1000

@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// RegisterTimeout allows the node to read a large metadata file.
+// RegisterTimeout is the timeout for registering a table. It is long, because the node may have to read a large
+// metadata file.
 const RegisterTimeout = "5m30s"
 
 func tableRegisterCommand(connect cli.Connect) *cobra.Command {
@@ -125,7 +126,7 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 			return err
 		}
 		var kept management.Dropped
-		if errBefore == nil { // other catalogs have no such list
+		if errBefore == nil { // other catalogs can't list dropped objects
 			kept = newlyDropped(ctx, r, kind, name, before)
 		}
 		if hasDeadline && kept.ID != "" {

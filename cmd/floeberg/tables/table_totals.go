@@ -50,7 +50,8 @@ const hiddenText = "hidden"
 
 var hiddenTotals = totals{rowsText: hiddenText, sizeText: hiddenText}
 
-// currentTotals returns the totals in the summary of a table's current snapshot, which is nil if there is none.
+// currentTotals returns the totals in the summary of a table's current snapshot. A nil summary means that the table has
+// no snapshot, so its totals are zero.
 func currentTotals(summary map[string]string) totals {
 	if summary == nil {
 		return totalsOf(&client.Summary{TotalRecords: client.Count{Known: true}, TotalSize: client.Count{Known: true}})
@@ -83,7 +84,8 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 	return shown, err
 }
 
-// completeSummary returns the summary of the current snapshot. If that has no size, it asks the node for the totals.
+// completeSummary returns the summary of the current snapshot. If the summary lacks the total size, it asks the node
+// for the totals.
 func completeSummary(ctx context.Context, c *client.Client, name client.Name, current *client.Snapshot) map[string]string {
 	if client.SummaryOf(current.Summary).TotalSize.Known {
 		return current.Summary
@@ -132,7 +134,7 @@ func printTables(ctx context.Context, r *cli.Remote, names []client.Name) error 
 // addTotals sets the totals of the tables in a namespace.
 func addTotals(ctx context.Context, r *cli.Remote, namespace client.Name, tables map[string]*listedTable) error {
 	for page, err := range client.List(ctx, r.Client, management.OpListTables.Of(namespace)) {
-		if client.IsUnsupported(err) || client.IsForbidden(err) { // other catalogs and past points in time have no such list
+		if client.IsUnsupported(err) || client.IsForbidden(err) { // totals are unavailable in other catalogs and for past points in time
 			return nil
 		}
 		if err != nil {

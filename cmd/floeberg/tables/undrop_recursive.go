@@ -25,7 +25,7 @@ type recursion struct {
 	confirm func(prompt string) error
 }
 
-// lastStatement returns when the last series of drops began. A series is made by one principal, without a pause.
+// lastStatement returns the start time of the last series of drops that one principal made without a pause.
 func lastStatement(drops []management.Dropped) (began time.Time) {
 	newest := slices.SortedFunc(slices.Values(drops), func(a, b management.Dropped) int { return b.DroppedAt.Compare(a.DroppedAt) })
 	for i, d := range newest {

@@ -176,7 +176,8 @@ func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
 	return reportVerifications(cmd, r, found, stopped)
 }
 
-// reportVerifications prints the results, and returns their problems. stopped is why some tables were not verified.
+// reportVerifications prints the results, and returns their problems. stopped is the error that ended the verification
+// early, if any.
 func reportVerifications(cmd *cobra.Command, r verifier, found []*Verification, stopped error) error {
 	damaged, wrong, outside := 0, 0, 0
 	for _, v := range found {
@@ -217,11 +218,13 @@ func reportVerifications(cmd *cobra.Command, r verifier, found []*Verification, 
 const (
 	// verifiedAtOnce is how many tables are compared at the same time.
 	verifiedAtOnce = 16
-	// maxFailuresInARow ends a comparison whose store or node is down: each failure takes the time of all retries.
+	// maxFailuresInARow is the number of consecutive failures after which verification stops. If the store or the node
+	// is down, each further table would be slow to fail, because of the retries.
 	maxFailuresInARow = 3
 )
 
-// verifyAll skips tables that were dropped after their names were listed. If it stops early, it returns the results so far.
+// verifyAll verifies the named tables, skipping those that were dropped since they were listed. If it stops early, it
+// returns the results so far.
 func (r verifier) verifyAll(ctx context.Context, names []client.Name) ([]*Verification, error) {
 	bar := cli.NewProgress(r.Err)
 	defer bar.End()

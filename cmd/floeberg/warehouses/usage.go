@@ -72,7 +72,7 @@ unregistered table behind each. --refresh without NAMESPACE finds them, and dele
 	return cmd
 }
 
-// usageScope is a namespace, a warehouse, or all warehouses if it is empty.
+// usageScope selects a namespace or a warehouse. The zero value selects all warehouses.
 type usageScope struct {
 	warehouse string
 	namespace client.Name
@@ -221,7 +221,7 @@ func ageText(age time.Duration) string {
 	return fmt.Sprintf("%dd ago", int(age.Hours()/24))
 }
 
-// usageNotes explains missing sizes, and files that stay until the user acts.
+// usageNotes returns notes that explain why sizes are missing, and which files are not deleted until the user acts.
 func usageNotes(at usageScope, u *management.Usage) (notes []string) {
 	for _, sum := range u.Reclaimable {
 		notes = append(notes, fmt.Sprintf("Reclaimable: %s, dropped without a purge. To list them: %s", sizesText(sum.TableSizes), sum.Command(at.namespace)))

@@ -29,7 +29,7 @@ func getForecast(ctx context.Context, r *cli.Remote, warehouse, setting string) 
 // previewMaintenance measures a warehouse, and prints a forecast of the first maintenance runs under the given
 // maintenance setting.
 func previewMaintenance(ctx context.Context, r *cli.Remote, warehouse, setting string) error {
-	if _, err := getForecast(ctx, r, warehouse, setting); err != nil { // An invalid setting must not cost a measurement.
+	if _, err := getForecast(ctx, r, warehouse, setting); err != nil { // Reject an invalid setting before the costly measurement.
 		return err
 	}
 	if err := measure(ctx, r, usageScope{warehouse: warehouse}); err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// setMaintenance adds the flags for purges, maintenance and properties to a request.
+// setMaintenance copies the values of --purge-delay, --maintenance and --property into the request body.
 func (f *warehouseFlags) setMaintenance(flags *pflag.FlagSet, body *management.UpdateWarehouse) error {
 	body.PurgeDelaySeconds = cli.Changed(flags, "purge-delay", new(jsonbody.Integer(*f.purgeDelay/time.Second)))
 	body.Maintenance = cli.Changed(flags, "maintenance", f.maintenance)
@@ -39,7 +39,8 @@ func (f *warehouseFlags) setMaintenance(flags *pflag.FlagSet, body *management.U
 	return err
 }
 
-// Recommend adds the recommended settings that a request does not name. It never shortens a purge delay.
+// Recommend fills in the recommended values for the settings that a request leaves unset. It never shortens a purge
+// delay.
 func Recommend(body *management.UpdateWarehouse, now *management.Warehouse) {
 	delay := max(now.PurgeDelaySeconds, int64(management.RecommendedPurgeDelay/time.Second))
 	body.PurgeDelaySeconds = cmp.Or(body.PurgeDelaySeconds, new(jsonbody.Integer(delay)))

@@ -118,7 +118,7 @@ func (c *Client) call(ctx context.Context, r request) (thrift.Value, error) {
 	}
 	c.mu.Unlock()
 
-	if conn != nil { // the server may have closed it meanwhile
+	if conn != nil { // try the idle connection first, although the server may have closed it
 		if result, err := c.callOn(ctx, conn, r); err == nil || IsRefusal(err) || r.once {
 			return result, err
 		}
@@ -144,7 +144,7 @@ func (c *Client) call(ctx context.Context, r request) (thrift.Value, error) {
 	return thrift.Value{}, errors.New(strings.Join(failures, "; "))
 }
 
-// callOn makes a request, and then keeps or closes the connection.
+// callOn sends a request on conn. It then returns conn to the idle pool, or closes it if it can't be reused.
 func (c *Client) callOn(ctx context.Context, conn *connection, r request) (thrift.Value, error) {
 	result, err := conn.call(ctx, r, c.timeout)
 	c.mu.Lock()
@@ -159,10 +159,10 @@ func (c *Client) callOn(ctx context.Context, conn *connection, r request) (thrif
 // ErrNotFound matches the refusal for a database or table that does not exist.
 var ErrNotFound = errors.New("not found in the metastore")
 
-// errUnknownMethod matches the refusal of a version of Hive that lacks the call.
+// errUnknownMethod matches the Refusal that a metastore returns if its Hive version lacks the called method.
 var errUnknownMethod = errors.New("unknown method")
 
-// Refusal is an error of one call or table. The metastore still responds.
+// Refusal is an error that affects only one call or table, while the metastore itself still responds.
 type Refusal struct {
 	Message string
 	whole   string // the metastore's text with its nested errors

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// greetingTimeout limits the time to connect, and that of the first call.
+// greetingTimeout is the timeout for connecting, and also for the first call on a connection.
 const greetingTimeout = 10 * time.Second
 
 // useList is the advice that is appended to the errors about an unsupported metastore.
@@ -100,7 +100,7 @@ func isClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// noResponse explains a call that got no byte back.
+// noResponse returns a descriptive error for a call that failed before any byte of the response arrived.
 func (c *connection) noResponse(r request, err error, timeout time.Duration) error {
 	const check = "Check the port, which is 9083 by default. If the metastore needs Kerberos, TLS, frames or the compact protocol, " + useList
 	late := errors.Is(err, os.ErrDeadlineExceeded)

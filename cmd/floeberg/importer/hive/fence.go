@@ -119,7 +119,7 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 // alter replaces an entry. Hive 2.3.10 and 4 reject the write if the entry's metadata pointer differs from pointer,
 // which protects the commits of writers that acquire no locks. alter waits for the response even if ctx is cancelled.
 func (c *Client) alter(ctx context.Context, database, name, pointer string, e *entry) error {
-	environment := map[string]string{"DO_NOT_UPDATE_STATS": "true"} // or the metastore lists the table's folder
+	environment := map[string]string{"DO_NOT_UPDATE_STATS": "true"} // otherwise the metastore lists the table's directory
 	compares := !c.comparesNoPointers.Load()
 	if compares {
 		environment["expected_parameter_key"], environment["expected_parameter_value"] = pointerKey, pointer
@@ -133,7 +133,7 @@ func (c *Client) alter(ctx context.Context, database, name, pointer string, e *e
 	return err
 }
 
-// errNoComparison asks for another attempt, in which the metastore does not compare the pointer.
+// errNoComparison signals that the write must be retried without a comparison of the metadata pointer.
 var errNoComparison = errors.New("the metastore can't compare pointers")
 
 // failsAllComparisons reports whether err shows that the metastore can't compare and swap the metadata pointer. This

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// agent marks the locks of imports.
+	// agent is the name that identifies an import's locks in the metastore.
 	agent = "floeberg import"
 	// abandonedAfter is the age from which a lock of another import counts as abandoned by a killed process. Many
 	// metastores never remove old locks by themselves.
@@ -120,11 +120,11 @@ func (l *lock) args() thrift.Struct {
 	return thrift.Struct{1: thrift.Struct{1: thrift.I64(l.id)}.Value()}
 }
 
-// listedLock is a lock of any client.
+// listedLock is a lock in the metastore's listing. It may belong to any client.
 type listedLock struct {
 	agent, holder string
 	acquired      bool
-	renewed       time.Time // by the metastore's clock
+	renewed       time.Time // time of the last renewal, by the metastore's clock
 }
 
 // locks returns the locks of a table by their ids.

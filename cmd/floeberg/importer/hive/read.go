@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// tablesPerCall keeps the responses small: a metastore needs minutes for all tables of a large database.
+// tablesPerCall limits the tables that one call fetches. A metastore needs minutes to return all tables of a large
+// database.
 const tablesPerCall = 100
 
 // Database is a database of the metastore.
@@ -91,7 +92,7 @@ func (c *Client) Tables(ctx context.Context, database string, names []string) it
 	}
 }
 
-// tables returns tables by their names in lower case.
+// tables fetches tables from a database, and returns them keyed by lowercase name.
 func (c *Client) tables(ctx context.Context, database string, names []string) (map[string]*Table, error) {
 	list, err := c.get(ctx, "get_table_objects_by_name", database, thrift.Texts(names), 3)
 	if errors.Is(err, ErrNotFound) { // the database was dropped
@@ -137,7 +138,7 @@ func (c *Client) entry(ctx context.Context, database, name string) (*entry, erro
 // get reads one or several tables. Hive 4.0.1 has only the methods that end in _req, and versions
 // before 2.3 have only the others.
 func (c *Client) get(ctx context.Context, method, database string, names thrift.Value, notFound int16) (thrift.Value, error) {
-	// Without this capability, Hive 3 refuses a whole call that has one insert-only table.
+	// Without this capability, Hive 3 refuses the whole call if any requested table is insert-only.
 	const insertOnlyTables = 2
 	capabilities := thrift.Struct{1: thrift.List(thrift.TypeI32, thrift.I32(insertOnlyTables))}
 	fields := thrift.Struct{1: thrift.Text(database), 2: names, 3: capabilities.Value()}
@@ -151,7 +152,7 @@ func (c *Client) get(ctx context.Context, method, database string, names thrift.
 	return result.Struct()[1], err
 }
 
-// inCatalog returns the name of a database for the methods that have no field for the catalog.
+// inCatalog qualifies a database name with the catalog, for methods that have no separate catalog field.
 func (c *Client) inCatalog(database string) thrift.Value {
 	if c.catalog == "" {
 		return thrift.Text(database)
@@ -159,7 +160,7 @@ func (c *Client) inCatalog(database string) thrift.Value {
 	return thrift.Text("@" + c.catalog + "#" + database)
 }
 
-// notFound replaces the message of ErrNotFound, which is only a name in some versions.
+// notFound replaces the message of an ErrNotFound, because some Hive versions send only the object's name.
 func notFound(err error, object string) error {
 	if errors.Is(err, ErrNotFound) {
 		return &Refusal{Message: "the metastore has no " + object, cause: ErrNotFound}

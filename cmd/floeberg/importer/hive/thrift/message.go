@@ -8,7 +8,8 @@ import (
 	"slices"
 )
 
-// The limits of a message. A hundred tables have some megabytes at most, and nest six deep.
+// The size and depth limits of a message. A response with a hundred tables takes a few megabytes at most, and nests six
+// levels deep.
 const (
 	maxBytes = 64 << 20
 	maxDepth = 32
@@ -55,13 +56,13 @@ func Read(r io.Reader) (Message, error) {
 
 // scanner finds the ends of values, and checks them. After an error it returns zero values.
 type scanner struct {
-	from io.Reader // nil if buf has valid values
+	from io.Reader // nil when rescanning bytes that were already validated
 	buf  []byte
 	at   int
 	err  error
 }
 
-// advance moves over n bytes, and reports whether they are there.
+// advance consumes the next n bytes, reading them if necessary. It reports whether it succeeded.
 func (s *scanner) advance(n int64) bool {
 	if s.err == nil && n > int64(maxBytes-s.at) {
 		s.err = fmt.Errorf("it is longer than %d MiB", maxBytes>>20)
@@ -90,7 +91,7 @@ func (s *scanner) number(bytes int) (n int64) {
 	return n
 }
 
-// fixedSizes has the bytes of a bool, a byte, a double, the three integers and a UUID.
+// fixedSizes maps each fixed-size type (bool, byte, double, the three integers and UUID) to its size in bytes.
 var fixedSizes = [256]int64{2: 1, 3: 1, 4: 8, 6: 2, TypeI32: 4, TypeI64: 8, 16: 16}
 
 func (s *scanner) value(t Type, depth int) Value {
@@ -126,7 +127,7 @@ func (s *scanner) value(t Type, depth int) Value {
 func (s *scanner) elements(depth int, types ...Type) {
 	n := s.number(4)
 	if n > maxBytes {
-		s.advance(n) // fails: each element has a byte or more
+		s.advance(n) // record the size error now, since each element takes at least one byte
 	}
 	for ; n > 0 && s.err == nil; n-- {
 		for _, t := range types {
