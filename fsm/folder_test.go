@@ -329,5 +329,5 @@ func TestFailureWhileRestoring(t *testing.T) {
 	}
 }
 
-// closeQuietly closes a machine after a disk failure.
+// closeQuietly closes a machine and ignores the error, which is expected after a disk failure.
 func closeQuietly(m *fsm.Machine) { _ = m.Close() }

@@ -70,7 +70,7 @@ func TestSameBytes(t *testing.T) {
 			if len(rest) == 0 {
 				break
 			}
-			// A batch may begin with entries that are applied already, as after a start.
+			// A batch may begin with entries that were already applied, as happens after a restart.
 			again := rapid.IntRange(0, min(2, len(logs)-len(rest))).Draw(rt, "again")
 			size := rapid.IntRange(1, len(rest)).Draw(rt, "batch")
 			from := len(logs) - len(rest)

@@ -90,7 +90,8 @@ func (v storedValue) live(nowMs uint64) bool {
 	return v.expiresMs == 0 || v.expiresMs > nowMs
 }
 
-// The expiry index has one row without a value for each key that expires, in the order of their expiry.
+// appendExpiryKey appends a key of the expiry index to dst. The index has one empty row for each expiring key, sorted
+// by expiry time.
 func appendExpiryKey(dst []byte, expiresMs uint64, key []byte) []byte {
 	dst = append(dst, byte(state.SpaceExpiry))
 	dst = binary.BigEndian.AppendUint64(dst, expiresMs)

@@ -140,7 +140,8 @@ func apply(t testing.TB, m *fsm.Machine, index uint64, commands ...*command.Comm
 	return applyExactly(t, m, index, commands...)[1:]
 }
 
-// applyExactly is apply without an added command, so a new machine stays at the first command version.
+// applyExactly applies commands as one entry and returns their results. Unlike apply, it adds no command to raise a new
+// machine's command version.
 func applyExactly(t testing.TB, m *fsm.Machine, index uint64, commands ...*command.Command) []command.Result {
 	t.Helper()
 	result := m.Apply(entryLog(t, index, commands...))

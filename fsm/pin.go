@@ -100,8 +100,8 @@ func (m *Machine) share(h *pinnedState) {
 	}
 }
 
-// stopSharing releases the shared state. Call it after each change of the position, so that the store need
-// not keep an old state.
+// stopSharing releases the pinned state that new views would share. Call it whenever the machine's position changes, so
+// that the store need not retain an old state.
 func (m *Machine) stopSharing() {
 	if h := m.shared.Swap(nil); h != nil {
 		h.release()

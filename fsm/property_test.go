@@ -17,8 +17,8 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// history draws a log: few keys and identities, so that they meet; clocks that
-// go back; copies of transactions that come again; values that expire.
+// history generates random log entries. It uses few keys and transaction ids, so that they collide. The entries include
+// clocks that go backwards, duplicate transactions and expiring values.
 func history(rt *rapid.T) [][]*command.Command {
 	names := rapid.SampledFrom([]string{"a", "b", "c", "d", "\x00", "longer name"})
 	var sent []*command.Transaction
@@ -96,14 +96,13 @@ func history(rt *rapid.T) [][]*command.Command {
 	return log
 }
 
-// restoring is one of the two steps of a restore: to bring the stream into the
-// state, in pieces, or to let the state give way to it. Often the one comes
-// without the other.
+// restoring generates a transaction for one of the two steps of a restore: it either uploads a snapshot stream in
+// pieces, or replaces the state with the uploaded snapshot. A log often contains only one of the steps.
 func restoring(rt *rapid.T, n, now uint64) *command.Transaction {
 	tx := &command.Transaction{Id: identity(n), DeadlineMs: now + 100_000}
 	if rapid.Bool().Draw(rt, "bring") {
 		stream := string(otherState().stream)
-		const head = 20 // says which format it is
+		const head = 20 // the leading bytes that identify the stream's format
 		cut := rapid.IntRange(head, len(stream)).Draw(rt, "cut")
 		damaged := stream[:cut]
 		if cut > head && rapid.IntRange(0, 4).Draw(rt, "damage") == 0 {
@@ -118,7 +117,7 @@ func restoring(rt *rapid.T, n, now uint64) *command.Transaction {
 	return tx
 }
 
-// logOf encodes a history. Indexes have gaps, as where raft's own entries stand.
+// logOf encodes entries as a raft log. It leaves gaps between indexes, as raft's internal entries do.
 func logOf(rt *rapid.T, t *testing.T, entries [][]*command.Command) []*raft.Log {
 	var logs []*raft.Log
 	index := uint64(0)
@@ -133,7 +132,7 @@ func logOf(rt *rapid.T, t *testing.T, entries [][]*command.Command) []*raft.Log 
 	return logs
 }
 
-// The outcomes are those of the model, whatever the entries hold.
+// For any log, the machine produces the same outcomes and state as the reference model.
 func TestModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -176,15 +175,15 @@ func after(logs []*raft.Log, applied uint64) []*raft.Log {
 	return nil
 }
 
-// node is a machine to which things happen. It keeps the last snapshot, like
-// raft's snapshot store, and holds that the log was cut behind it.
+// node wraps a machine that the test subjects to restarts, power losses and restores. Like raft, it stores the last
+// snapshot and treats the log as truncated up to that snapshot.
 type node struct {
 	t        *testing.T
 	fs       *vfs.MemFS
 	rng      *rand.Rand
 	machine  *fsm.Machine
 	snapshot []byte
-	// cut is the index up to which the log is gone.
+	// cut is the index up to which the log has been truncated.
 	cut uint64
 }
 

@@ -88,13 +88,14 @@ func (b *batch) keepIdentities(from *pebble.Batch) error {
 	return nil
 }
 
-// staging builds another store for a batch, beside the current one.
+// staging builds a replacement store next to the current one when a batch contains a restore.
 type staging struct {
 	machine *Machine
 	current string
 }
 
-// buildReplacement builds the store that replaces the current one, from the stream in the rows.
+// buildReplacement builds the store that will replace the current one. It reads the snapshot stream from the key range
+// that r specifies.
 func (s staging) buildReplacement(rows *pebble.Batch, nowMs uint64, r *command.Restore) (_ *store, pos appliedState, err error) {
 	m := s.machine
 	next, stop := iter.Pull2(scan(rows, r.GetStream().GetStart(), r.GetStream().GetEnd()))
@@ -124,8 +125,8 @@ func (m *Machine) discardStore(next *store) error {
 	return m.folder.remove(next.name)
 }
 
-// commitRestored replaces the current store by the one that a transaction requested, atomically. A crash before that
-// leaves the old state, to which the log is applied again; a crash afterwards leaves the new one.
+// commitRestored atomically switches to the store that a restore transaction has built. A crash before the switch
+// leaves the old state, and the log is replayed onto it. A crash afterwards leaves the new state.
 func (m *Machine) commitRestored(old *store, b *batch) error {
 	err := b.rows.Commit(pebble.NoSync)
 	if err == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// writeStream puts a stream into the state, in pieces.
+// writeStream returns a transaction that stores a snapshot stream in the state, in two pieces.
 func writeStream(n uint64, stream []byte) *command.Transaction {
 	cut := len(stream) / 3
 	return transaction(n, put("stream 1", string(stream[:cut])), put("stream 2", string(stream[cut:])))

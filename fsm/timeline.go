@@ -24,7 +24,7 @@ func (b *batch) beginHistory(id uint64) error {
 	return b.deleteRange(&command.Range{Start: events.Start, End: events.End})
 }
 
-// writePast stores the extent of the history, as a part of writeBookkeeping.
+// writePast stores the extent of the history if it has changed. writeBookkeeping calls it.
 func (b *batch) writePast() error {
 	if !b.pos.keepsHistory() || b.before.keepsHistory() && b.pos.past == b.before.past {
 		return nil

@@ -24,11 +24,11 @@ type pastModel struct {
 	index, now uint64
 	revision   uint64
 	states     map[uint64]map[string]string
-	times      map[uint64]uint64 // of the revisions
+	times      map[uint64]uint64 // the time of each revision
 	lost       []uint64
 }
 
-// pastNames are prefixes of each other, and have the bytes that keys escape.
+// pastNames includes names that are prefixes of other names, and bytes that the key encoding escapes.
 var pastNames = []string{"a", "a\x00", "a\x00\x01", "a\x01", "ab", "b", "\xff"}
 
 func headKey(name string) []byte { return state.HeadKey([]byte(name)) }
@@ -69,7 +69,7 @@ func (p *pastModel) reached(revision uint64, content map[string]string) {
 	p.revision, p.states[revision], p.times[revision] = revision, content, p.now
 }
 
-// restoreBackup changes the state after a backup, and restores that through the log.
+// restoreBackup takes a backup, changes the state, and then restores the backup through the log.
 func (p *pastModel) restoreBackup() {
 	backup, at := dump(p.t, p.machine), p.revision
 	p.write()
@@ -79,7 +79,8 @@ func (p *pastModel) restoreBackup() {
 	p.reached(p.apply(&command.Transaction{Restore: &command.Restore{Stream: rangeOf("stream", "streams")}}).Revision-1, p.states[at])
 }
 
-// recover moves the revisions after one, as a recovery does with those that may not have been committed.
+// recover simulates a recovery: it picks a revision as the last one known to be committed, and renumbers all later
+// revisions.
 func (p *pastModel) recover() {
 	committed := rapid.SampledFrom(slices.Sorted(maps.Keys(p.states))).Draw(p.rt, "committed")
 	before := p.present().Revision
@@ -115,7 +116,8 @@ func (p *pastModel) forget() {
 	}
 }
 
-// shorten deletes the history of warehouse w, which has all keys, up to a new revision.
+// shorten writes two revisions and deletes the history of warehouse w before the first one. All keys of the test belong
+// to that warehouse.
 func (p *pastModel) shorten() {
 	p.write()
 	through, s := p.revision, &command.Shorten{Warehouse: "w", Revisions: slices.Sorted(maps.Keys(p.states))}
@@ -189,7 +191,7 @@ func (p *pastModel) check() {
 	}
 }
 
-// Each revision shows what it showed when it was the newest, whatever has happened since.
+// Reading a past revision returns the state as it was at that revision, regardless of later operations.
 func TestPast(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -201,7 +203,7 @@ func TestPast(t *testing.T) {
 		p.open()
 		defer func() { closeMachine(t, p.machine) }()
 		p.write()
-		delete(p.states, 0) // It is from before the history.
+		delete(p.states, 0) // Revision 0 predates the history.
 		p.index++
 		apply(t, p.machine, p.index, raise(p.now, rapid.SampledFrom([]uint32{command.PatchesVersion, command.HistoryVersion}).Draw(rt, "version")))
 		for range rapid.IntRange(1, 12).Draw(rt, "steps") {

@@ -27,7 +27,7 @@ func DataKeySealsKey(id []byte) []byte {
 	return append([]byte{byte(SpaceDataKey), dataKeySeals}, id...)
 }
 
-// DataKeysThatSeal returns the range of the mark for the active data key.
+// DataKeysThatSeal returns the key range that contains the marker of the active data key.
 func DataKeysThatSeal() KeyRange { return prefixRange([]byte{byte(SpaceDataKey), dataKeySeals}) }
 
 // SealedKindKey returns the key that marks a kind of secret as in use. The mark is never deleted. A binary that finds a

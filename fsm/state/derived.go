@@ -17,7 +17,7 @@ const (
 	keepUnusedMs = 7 * 24 * 3600 * 1000
 )
 
-// isTracked reports whether Derived learns of the changes of a key. Other keyspaces change too often.
+// isTracked reports whether changes to key are reported to Derived. The untracked keyspaces change too often.
 func isTracked(key []byte) bool {
 	switch Space(key[0]) {
 	case SpaceWarehouse, SpaceNamespace, SpaceTable, SpaceLocation, SpaceSharedFolder, SpaceTask, SpaceHistory, SpaceDropped,
@@ -42,7 +42,7 @@ type Derived struct {
 type derivedValue struct {
 	derive func(*View) (any, error)
 	usedMs uint64
-	// The value is valid for the log indexes between the fields from and Derived.through, unless it is stale.
+	// value is the cached result. Unless it is stale, it is valid for log indexes in [from, Derived.through].
 	value any
 	from  uint64
 	stale bool
@@ -101,7 +101,8 @@ func (d *Derived) remove(name string) {
 	}
 }
 
-// advance marks a value as stale if a change up to the log index affects it. The caller holds d.mu.
+// advance processes the changes up to the given log index, and marks the cached values that they may affect as stale.
+// The caller holds d.mu.
 func (d *Derived) advance(index uint64) {
 	if index <= d.through {
 		return

@@ -157,7 +157,7 @@ func NamesWith(prefix string) NameRange {
 	return NameRange{From: prefix, To: string(end)}
 }
 
-// KeysIn is like KeyIn, but converts a range of names to a range of keys.
+// KeysIn converts a range of names to the corresponding range of keys within entries. See KeyIn.
 func KeysIn(entries KeyRange, names NameRange) KeyRange {
 	// The bounds omit the terminator. Such a bound sorts before the key of its name, and after the keys of all smaller
 	// names.

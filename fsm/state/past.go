@@ -54,7 +54,7 @@ func (v *View) Present() *View {
 	return v
 }
 
-// IsPast reports whether the view is from At.
+// IsPast reports whether v is a view of the past, as returned by [View.At].
 func (v *View) IsPast() bool { return v.present != nil }
 
 // past reads the state as of a revision. It returns a key's present value if that was written at or before the
@@ -122,7 +122,8 @@ func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
 	defer stop()
 	oldKey, old, hasOld := next()
 	more := true
-	// passOld passes the old values whose keys sort before a key to fn. With nil, it passes all remaining ones.
+	// passOld calls fn for each remaining old value whose key sorts before the given key, or for all of them if that
+	// key is nil.
 	passOld := func(before []byte) {
 		for ; more && hasOld && (before == nil || bytes.Compare(oldKey, before) < 0); oldKey, old, hasOld = next() {
 			more = fn(oldKey, old)

@@ -105,7 +105,8 @@ const (
 	SpaceTimeRepair Space = 0x50
 	// SpaceGrant has grants by warehouse, holder and name, and their number in each warehouse.
 	SpaceGrant Space = 0x51
-	// SpaceAddedFolders has the added folders of tables that have left the catalog, by UUID, before command version 7.
+	// SpaceAddedFolders has the folders that were added to tables that have since left the catalog, by table UUID. It
+	// is written before command version 7.
 	SpaceAddedFolders Space = 0x52
 	// SpaceTableProblem has the damaged tables, and those with unfinished maintenance, by kind and id.
 	SpaceTableProblem Space = 0x58

@@ -22,7 +22,8 @@ type Value struct {
 	Revision uint64
 	// ExpiresMs is the steady time at which the value expires, or 0. Only Scan sets it.
 	ExpiresMs uint64
-	// Patch is true for a row of SpaceOldValue whose Data is from MakePatch.
+	// Patch is true if Data is a patch created by MakePatch rather than a full value. Only rows of SpaceOldValue can be
+	// patches.
 	Patch bool
 }
 
@@ -54,7 +55,7 @@ type View struct {
 	Caches Caches
 	// Revision is the last revision that the view shows.
 	Revision uint64
-	// History describes what is known of earlier states, from command.HistoryVersion on.
+	// History describes which earlier states can be read. It is set from command.HistoryVersion on.
 	History History
 
 	present *View // set only in a view of the past; see At

@@ -166,6 +166,6 @@ func TestAll(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		break // the loop must not be called again
+		break // the iterator must not yield again
 	}
 }

@@ -199,7 +199,7 @@ func TestAdminKeyAfterACrash(t *testing.T) {
 	}
 	n.stop(t)
 
-	// The cluster accepted the key, but the node crashed before it knew.
+	// The cluster accepted the key, but the node crashed before it learned the outcome.
 	if err := os.Rename(filepath.Join(dir, "admin.key"), pending); err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +208,7 @@ func TestAdminKeyAfterACrash(t *testing.T) {
 	await.True(t, "the file to be named", func() bool { return strings.Contains(won.out.String(), "admin.key") })
 	won.stop(t)
 
-	// The cluster accepted another key, but the node crashed before it knew.
+	// The cluster accepted another key, but the node crashed before it learned the outcome.
 	if err := os.WriteFile(pending, []byte(authn.MintKey()+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ type App struct {
 	disk      disk.Watch
 	cleanup   cleanup
 	halted    chan error
-	haltGrace time.Duration // haltGrace, or longer in tests
+	haltGrace time.Duration // time limit for the shutdown after a fatal error; tests override it
 	draining  atomic.Bool
 	drill     atomic.Bool // see isDrill
 	members   atomic.Pointer[[]netip.Addr]
@@ -145,9 +145,9 @@ func (a *App) Start(ctx context.Context) (err error) {
 		a.startTracing,
 		// Lock the data directory first, because a second process would corrupt it.
 		a.openDataDir,
-		// Before all parts that write audit records.
+		// This must precede all parts that write audit records.
 		a.openAudit,
-		// Before all parts that read TLS files.
+		// This must precede all parts that read TLS files.
 		a.startRenewal,
 		// Listen before opening the state, to detect a port conflict early and to serve probes while a large state opens.
 		a.listen,
@@ -188,7 +188,8 @@ func (a *App) halt(err error) {
 	}
 }
 
-// Ready returns why this node should get no requests now, or nil if it should. /ready also asks package rotation.
+// Ready returns an error if this node should not receive requests now. The /ready endpoint additionally checks that the
+// node is in the load balancer's rotation.
 func (a *App) Ready() error {
 	if err := a.ready(a.node.Ready); err != nil {
 		return err
@@ -196,14 +197,14 @@ func (a *App) Ready() error {
 	return a.shared.Ready()
 }
 
-// readyForReads returns why this node should get no stale reads now, or nil if it should.
+// readyForReads returns an error if this node should not serve stale reads now.
 func (a *App) readyForReads() error { return a.ready(a.node.ReadyForReads) }
 
 func (a *App) ready(nodeReady func() error) error {
 	if a.draining.Load() {
 		return errors.New("this node is draining")
 	}
-	if a.node.Successor() != "" { // Its tables are out of date, and never catch up.
+	if a.node.Successor() != "" { // A superseded cluster's tables are out of date and never catch up.
 		return cluster.ErrSuperseded
 	}
 	if err := nodeReady(); err != nil {

@@ -60,7 +60,7 @@ func TestReadyOnlyWithALeader(t *testing.T) {
 	if got := n.must(t, 503, "GET", "/ready", ""); !strings.Contains(got, "not yet in a cluster") || !strings.Contains(got, `"code":503`) {
 		t.Errorf("no reason: %s", got)
 	}
-	n.must(t, 503, "GET", "/ready?for=reads", "") // it has no state
+	n.must(t, 503, "GET", "/ready?for=reads", "") // the node has no state to read yet
 	n.must(t, 200, "GET", "/metrics", "")
 	if err := n.Ready(); err == nil {
 		t.Error("it says that it is ready")

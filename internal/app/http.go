@@ -70,7 +70,7 @@ func (a *App) proxies(c *config.Config) middleware.Proxies {
 	return p
 }
 
-// recordTraffic keeps the recent history of requests.
+// recordTraffic starts recording the recent history of client requests, and serves it to the other nodes.
 func (a *App) recordTraffic(context.Context) error {
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Handle)

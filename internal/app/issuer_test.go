@@ -20,7 +20,7 @@ import (
 type issuer struct {
 	*httptest.Server
 	secret ed25519.PrivateKey
-	more   map[string]any // claims of its tokens
+	more   map[string]any // additional claims for the tokens that it issues
 	// userInfo is the UserInfo response; with a nil map that endpoint fails.
 	userInfo atomic.Pointer[map[string]any]
 }

@@ -60,7 +60,7 @@ func newBundle(t *testing.T) *bundle.Bundle {
 	return b
 }
 
-// startFromBundle starts a node that has nothing but a bundle.
+// startFromBundle starts a new node whose files and cluster settings come from a bundle.
 func startFromBundle(t *testing.T, b *bundle.Bundle, id, ip string, more flags) *node {
 	t.Helper()
 	root := t.TempDir()

@@ -81,7 +81,7 @@ func (a *App) startServices(ctx context.Context) error {
 	return nil
 }
 
-// runServices starts services with a configuration, and gives them all new requests.
+// runServices starts services with the configuration c, and routes all new requests to them.
 func (a *App) runServices(ctx context.Context, c *config.Config) error {
 	s := &services{App: a, config: c, alarm: rotation.NewAlarm()}
 	// The services stop in reverse order, so another node takes over the tasks while this one completes its requests.
@@ -133,8 +133,8 @@ func (a *App) restartServices(ctx context.Context, c *config.Config) error {
 	return nil
 }
 
-// awaitBackupStore returns an error if the settings for the backup store have changed, and the store was reachable only
-// with the old ones.
+// awaitBackupStore checks the backup store after its settings have changed, and returns an error if it is unreachable.
+// It skips the check if the old services never reached their backup store either.
 func (a *services) awaitBackupStore(ctx context.Context, old *services) error {
 	if a.backups == nil || a.config.SnapshotStore == old.config.SnapshotStore && reflect.DeepEqual(a.config.Storage(), old.config.Storage()) {
 		return nil

@@ -189,7 +189,7 @@ type sources struct {
 	text  []byte
 }
 
-// say reports whether a setting is set in the files, in one of its spellings.
+// say reports whether the source files mention a setting by its name, its flag or its environment variable.
 func (s sources) say(setting config.Setting) bool {
 	for _, spelling := range []string{`"` + setting.Name + `"`, `"--` + setting.Name + `"`, `"` + setting.Env() + `=`} {
 		if bytes.Contains(s.text, []byte(spelling)) {

@@ -32,7 +32,7 @@ func (s *peopleSite) browser(t *testing.T) *consoleUser {
 	return &consoleUser{t, s, &http.Client{Transport: s.client.Transport, Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 
-// open returns a page, or the address of a redirect.
+// open sends a request and checks its status. It returns the response body or, for a redirect, the target address.
 func (u *consoleUser) open(status int, method, path string, form url.Values) string {
 	u.t.Helper()
 	req, err := http.NewRequestWithContext(u.t.Context(), method, u.site.URL()+path, strings.NewReader(form.Encode()))
@@ -55,7 +55,8 @@ func (u *consoleUser) open(status int, method, path string, form url.Values) str
 	return string(page)
 }
 
-// signIn returns from the provider with an ID token for s1, and returns a client with the key in the cookie.
+// signIn signs in to the console as the provider's subject s1. It returns a client that authenticates with the key from
+// the session cookie.
 func (u *consoleUser) signIn(status int, claims, userInfo map[string]any) *node {
 	u.t.Helper()
 	provider := u.site.providers[0]

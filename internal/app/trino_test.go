@@ -16,7 +16,7 @@ func trinoRequest(user, group string) string {
 	return fmt.Sprintf(`{"input":{"context":{"identity":{"user":%q,"groups":[%q]}},"action":{"operation":"AccessCatalog","resource":{"catalog":{"name":"lake"}}}}}`, user, group)
 }
 
-// withKey returns the node with a new key.
+// withKey creates an API key and returns a handle to the same node that authenticates with that key.
 func (n *node) withKey(t *testing.T, name, groups string) *node {
 	t.Helper()
 	var made struct{ Key string }

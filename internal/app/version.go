@@ -8,7 +8,7 @@ import (
 
 // Formats are the versions of stored data that this binary supports.
 type Formats struct {
-	// OldestCommand and NewestCommand limit the versions of log entries.
+	// OldestCommand and NewestCommand are the bounds of the supported command versions.
 	OldestCommand uint32 `json:"oldest_command_version"`
 	NewestCommand uint32 `json:"newest_command_version"`
 	// Folder, State and Snapshot are the newest formats of the data folder, of the replicated state

@@ -16,7 +16,7 @@ import (
 // Rebase says whether the catalog may rebase an append onto the current snapshot if another commit came first.
 type Rebase uint8
 
-// The choices of a client.
+// The rebase modes that a client can choose.
 const (
 	// RebaseByTable leaves the decision to the table's property.
 	RebaseByTable Rebase = iota
@@ -59,7 +59,7 @@ type pendingAppend struct {
 	rebase    Rebase
 	change    ledger.Change
 
-	ctx   context.Context // of the request; another goroutine makes the change
+	ctx   context.Context // the request's context, for the goroutine that commits the batch
 	added *manifest.Appended
 	done  chan *cluster.ProposalResult
 	// version is the table's format version when added was read.
@@ -73,7 +73,7 @@ var local = ledger.Read{Consistency: cluster.Local}
 // checks again when it commits.
 type rebasable struct {
 	files          snapshotFiles
-	commandVersion uint32 // of the cluster
+	commandVersion uint32 // the command version in use in the cluster
 }
 
 func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identifier, rebase Rebase) (rebasable, bool) {

@@ -61,7 +61,8 @@ func (q *Appends) Handle(ctx context.Context, request []byte) ([]byte, error) {
 	return proto.Marshal(q.combineBody(ctx, one, in.Body))
 }
 
-// HandleJSON is Handle for nodes that know command versions up to 2. They send JSON and no receipt.
+// HandleJSON serves an append forwarded by a node that supports only command versions up to 2. Such nodes send JSON and
+// include no receipt.
 func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error) {
 	var in struct {
 		Warehouse string          `json:"Warehouse"`
@@ -87,7 +88,7 @@ func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error
 	return json.Marshal(out)
 }
 
-// combineBody is combine for an append whose commit is still JSON.
+// combineBody parses an append from a commit's JSON body, queues it for a batch commit, and waits for the result.
 func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.ProposalResult {
 	if q.opts.StoreUnusable != nil && q.opts.StoreUnusable(one.warehouse) {
 		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED} // the forwarding node commits it

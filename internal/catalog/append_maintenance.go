@@ -80,7 +80,7 @@ type lateAppend struct {
 	plan     *plan
 	table    *iceberg.Table
 	files    snapshotFiles
-	location string // of its new manifest list
+	location string // location of the snapshot's new manifest list
 }
 
 // lateLists holds the manifests of three snapshots: the branch's current one, the parent that the writer has built on,
@@ -132,7 +132,8 @@ func (a *lateAppend) storeList(ctx context.Context, h manifest.ListHeader, list 
 	return a.write(ctx, a.location, body)
 }
 
-// withFiles leaves out the manifests that only record removed files. They belong to the snapshot that wrote them.
+// withFiles filters out the manifests that list only removed files. Such a manifest matters only to the snapshot that
+// wrote it.
 func withFiles(list []manifest.Listed) []manifest.Listed {
 	return slices.DeleteFunc(list, func(l manifest.Listed) bool { return l.Files() == 0 })
 }
@@ -171,7 +172,8 @@ func (a *lateAppend) replaceIn(ctx context.Context, lists lateLists, parent iceb
 	return slices.Concat(own, others), a.checkMissedStream(ctx, missed, own, parent)
 }
 
-// appendTo returns the current manifests after a client's append.
+// appendTo returns the manifests of a rebased append: those with the client's new files, followed by the branch's
+// current manifests.
 func (a *lateAppend) appendTo(ctx context.Context, lists lateLists, parent iceberg.Snapshot, sequence int64) ([]manifest.Listed, error) {
 	if err := a.checkKeepsParent(ctx, parent); err != nil {
 		return nil, err

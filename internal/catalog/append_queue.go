@@ -63,7 +63,7 @@ func (q *Appends) retire(key string) bool {
 type appendBatch struct {
 	queue <-chan *pendingAppend
 	taken []*pendingAppend
-	// The batch waits until it has the expected number of appends, but not beyond end.
+	// The batch waits until it has the expected number of appends, or until its end time.
 	expected int
 	end      time.Time
 	// waited is the time spent waiting for appends. It does not count as work. Otherwise each batch of steadily
@@ -105,8 +105,8 @@ func (b *appendBatch) receive() *pendingAppend {
 	}
 }
 
-// all yields the appends that the batch has, and then more as they arrive. The caller can thus write the manifest lists
-// of the first appends while the batch waits for more.
+// all yields the appends already in the batch, and then new ones as they arrive. The caller can thus write the manifest
+// lists of the first appends while the batch waits for more.
 func (b *appendBatch) all(yield func(*pendingAppend) bool) {
 	for i := 0; i < len(b.taken) || b.take(); i++ {
 		if !yield(b.taken[i]) {

@@ -149,8 +149,8 @@ func (a *appender) append(c *Catalog, seen tableDocument, snapshot int64) {
 	}
 }
 
-// check fails unless the table has exactly the snapshots, each with one more manifest than its
-// parent and with the right totals.
+// check fails the test unless the table has exactly the wanted snapshots. Each must have correct totals and one more
+// manifest than its parent.
 func (a *appender) check(c *Catalog, want ...int64) {
 	a.t.Helper()
 	doc := decode(a.t, mustLoad(a.t, c, "ns", a.id.Name))
@@ -381,7 +381,7 @@ func (s *site) plain(c *Catalog, version int) *appender {
 	return a
 }
 
-// seen returns the table as it is now.
+// seen loads the table and returns its current metadata.
 func (a *appender) seen(c *Catalog) tableDocument {
 	a.t.Helper()
 	return decode(a.t, mustLoad(a.t, c, "ns", a.id.Name))
@@ -474,7 +474,7 @@ func TestAppendAfterACommitToAnotherBranch(t *testing.T) {
 	}
 }
 
-// No client could read the table with a manifest of a partition spec that it does not have.
+// An append is refused if its partition spec has since been removed, because no client could read the resulting table.
 func TestAppendWithARemovedPartitionSpec(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -83,13 +83,13 @@ func (o *Options) setDefaults() {
 // is safe for concurrent use.
 type Catalog struct {
 	*core
-	// History and Appends belong to the catalog.
+	// History serves past changes and undo. Appends combines concurrent appends to a table.
 	History *History
 	Appends *Appends
 	reports reports
 }
 
-// New makes a catalog. Close it.
+// New returns a Catalog. The caller must close it.
 func New(opts Options) (*Catalog, error) {
 	opts.setDefaults()
 	switch {

@@ -92,8 +92,9 @@ func (p *plan) mayTake(table *state.Claim) (bool, error) {
 	return p.may.MayTake(&state.Claim{Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name, Columns: table.Columns, Labels: labels})
 }
 
-// successor returns the registered table that now has the name in a USES claim, or nil. That table gets its own claims
-// only with the next background search of its manifests.
+// successor returns the table that now has the name recorded in a USES claim, if that table was registered rather than
+// created. Otherwise it returns nil. A registered table gets its own claims only with the next background search of its
+// manifests.
 func successor(v *state.View, c claims.Claim) (*object, error) {
 	o, err := findObject(v, c.Warehouse, TableObject, Identifier{c.Namespace, c.Name}.Path())
 	if o == nil || c.Kind == state.ClaimKind_CLAIM_KIND_LEFT || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_REGISTERED {

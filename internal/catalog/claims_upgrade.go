@@ -26,7 +26,7 @@ import (
 // leaveForOlderNodes records a dropped table's pending purge and its added folders under the keys that older releases
 // read.
 func (p *plan) leaveForOlderNodes(left *state.Dropped) error {
-	var handedOver []byte // The value that lets others use the location.
+	var handedOver []byte // A nonempty value lets other tables use the location.
 	if left.PurgeImplied {
 		handedOver = []byte{1}
 	}
@@ -57,8 +57,8 @@ func addedFoldersOfOlderNodes(v *state.View, uuid string) ([]string, error) {
 	return added.Locations, nil
 }
 
-// unsharedFolders is purgedFolders for a purge that an older node may carry out. It excludes shared folders and refuses
-// a shared location, because an older node would delete the files of other tables there.
+// unsharedFolders returns the folders to purge when an older node may carry out the purge. It excludes shared folders
+// and refuses a shared location, because an older node would delete the files of other tables there.
 func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error) {
 	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
 	case err != nil:
@@ -166,7 +166,7 @@ func (h *History) convertDrops(ctx context.Context) error {
 	return nil
 }
 
-// olderDrops returns the keys of the tables that an older release has dropped. The value is false if the table was
+// olderDrops returns the keys of the tables that an older release has dropped. A key maps to false if its table was
 // registered again.
 func olderDrops(v *state.View) (map[string]bool, error) {
 	type place struct{ uuid, folder string }
@@ -177,7 +177,7 @@ func olderDrops(v *state.View) (map[string]bool, error) {
 			newest[at] = max(newest[at], revision)
 		}
 	}
-	older := map[string]state.Entry[*state.Dropped]{} // by id
+	older := map[string]state.Entry[*state.Dropped]{} // by table id
 	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
 		if err != nil {
 			return nil, err

@@ -50,7 +50,7 @@ type WarehouseInfo struct {
 	folders.Warehouse
 	// Defaults and Overrides are settings for clients.
 	Defaults, Overrides map[string]string
-	// ServerPlanning is true if clients are to let the nodes plan their scans.
+	// ServerPlanning is true if clients should use server-side scan planning.
 	ServerPlanning bool
 	// ReadOnly refuses all changes. MaxFormatVersion is the highest allowed format version of tables; 0 allows all.
 	ReadOnly         bool
@@ -92,7 +92,7 @@ func (c *core) warehouse(v *state.View, name string) (*WarehouseInfo, error) {
 	return &WarehouseInfo{
 		Warehouse: folders.Warehouse{Name: rec.Name, Root: rec.Root, AllowedRoots: rec.AllowedRoots},
 		Defaults:  rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
-		// During an upgrade, a client's next request may reach a node that can't plan.
+		// During an upgrade, a client's next request may reach a node that can't plan scans.
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
 		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(), Properties: rec.GetProperties(),
 		Maintenance: cmp.Or(rec.GetMaintenance(), "off"), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,

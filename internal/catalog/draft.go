@@ -18,7 +18,7 @@ import (
 // has the preconditions.
 type draft struct {
 	id      Identifier
-	event   string // kind of its event
+	event   string // kind of the event to record
 	record  *state.Table
 	base    *iceberg.Table // nil for a new table
 	table   *iceberg.Table
@@ -34,7 +34,7 @@ type draft struct {
 	doc        [][]byte      // set by write
 }
 
-// nextRecord returns the record of a table's next generation, for write to complete.
+// nextRecord returns the record of a table's next generation. plan.write fills in the remaining fields.
 func nextRecord(e *tableEntry, t *iceberg.Table) *state.Table {
 	rec := proto.CloneOf(e.record)
 	rec.Uuid = t.UUID()
@@ -74,7 +74,7 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 	return err
 }
 
-// add plans a written draft as the table's next generation.
+// add adds a draft to the plan as the table's next generation. The draft's metadata file must already be written.
 func (p *plan) add(d *draft) error {
 	p.OnAbandoned(func() { p.core.files.Discard(p.wh.Name, d.record.MetadataLocation) })
 	metadata.WriteParts(p.Plan, d.record.Id, d.table, d.changes)
@@ -109,8 +109,8 @@ func (p *plan) checkMetadataFolder(d *draft) error {
 	return nil
 }
 
-// storeOne writes a draft's metadata file and plans it as the table's next generation. The returned
-// generation is complete once the plan is applied.
+// storeOne checks a draft, writes its metadata file, and adds it to the plan as the table's next generation. The
+// returned Table is complete only once the plan is applied.
 func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 	if err := p.check(d); err != nil {
 		return nil, err

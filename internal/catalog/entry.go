@@ -51,7 +51,7 @@ func (e *entry[R]) generation(wh *WarehouseInfo, index uint64) *Table {
 	}
 }
 
-// labelledGeneration is like generation, but includes the labels. The entry must have been read from v.
+// labelledGeneration returns the entry's generation with its labels. The entry must have been read from v.
 func (e *entry[R]) labelledGeneration(c *core, v *state.View, wh *WarehouseInfo) (_ *Table, err error) {
 	t := e.generation(wh, v.Index)
 	if e.labelsRevision != 0 {
@@ -60,7 +60,7 @@ func (e *entry[R]) labelledGeneration(c *core, v *state.View, wh *WarehouseInfo)
 	return t, err
 }
 
-// folders returns the folders that the entry has beside its location. A view has none.
+// folders returns a table's folders other than its location. A view has none.
 func (e *entry[R]) folders() []*state.Folder {
 	rec, _ := any(e.record).(*state.Table)
 	return rec.GetFolders()
@@ -124,7 +124,8 @@ func (k *kind[R]) find(v *state.View, warehouse string, id Identifier) (*entry[R
 	}, nil
 }
 
-// findExpected is find for a change. It refuses an entry that has another UUID than the caller expects.
+// findExpected looks up the entry that a change targets. It returns a refusal if the entry's UUID differs from the one
+// that the caller expects.
 func (k *kind[R]) findExpected(p *plan, ch ledger.Change, id Identifier) (*entry[R], error) {
 	e, err := k.find(p.View, p.wh.Name, id)
 	if err == nil && ch.ExpectedUUID != "" && !strings.EqualFold(ch.ExpectedUUID, e.record.GetUuid()) {
@@ -246,7 +247,7 @@ func (p *plan) rename(o *object, to Identifier) error {
 	return p.settle(o, to)
 }
 
-// settle writes a table or a view with its labels under a free name.
+// settle plans the writes that store a table or view, and its labels, under a name that must be free.
 func (p *plan) settle(o *object, name Identifier) error {
 	if err := p.checkStoredOwner(o, name); err != nil {
 		return err

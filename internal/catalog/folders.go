@@ -36,7 +36,7 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 	defer v.Close()
 	index := c.trial(v.Present(), wh).as(may).folders
 	if t.Revision == 0 {
-		// The index does not protect the location of a table that is staged, or was dropped since.
+		// The location index does not protect a table that is only staged or has since been dropped.
 		index.AllowAnyArea()
 		if err := index.Claim(t.Location, t.ID); err != nil {
 			return nil, err

@@ -301,7 +301,7 @@ func TestRegisterFindsEarlierFolders(t *testing.T) {
 	f.must(f.register("a", file, false), f.commit(setProperty(t, ident("ns", "a"), "k", "v")))
 	f.wantOwn("a", "two", "data1", "meta", "data2", "one")
 
-	// An older version of the table does not know the folders, but their files are still there.
+	// The table's first metadata file does not mention the later folders, but they still contain its files.
 	f.must(f.register("a", first, true))
 	f.wantOwn("a", "one", "data1", "two", "meta", "data2")
 

@@ -173,7 +173,7 @@ func newSiteAt(t testing.TB, version uint32) *site {
 	return s
 }
 
-// oneStore is the store of every warehouse.
+// oneStore returns a StoreOf that uses the same store for every warehouse.
 func oneStore(store metadata.Store) metadata.StoreOf {
 	return func(context.Context, string) (metadata.Store, error) { return store, nil }
 }

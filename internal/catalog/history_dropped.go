@@ -18,9 +18,9 @@ import (
 // Dropped is a namespace, table or view that can be undropped.
 type Dropped struct {
 	ObjectVersion
-	// Visibility is how much the caller may see of it.
+	// Visibility is how much of the object the caller may see.
 	Visibility Visibility
-	// ID distinguishes it from other dropped objects. UUID is the one in its metadata; a namespace has none.
+	// ID distinguishes this object from other dropped objects. UUID comes from its metadata; a namespace has none.
 	ID, UUID                 string
 	Location                 string
 	At, Until                time.Time
@@ -32,7 +32,8 @@ type Dropped struct {
 	HoldCode deletion.Code
 	// WaitsForBackups is true if the purge also waits until all backups from before the drop have expired.
 	WaitsForBackups bool
-	// Bytes, Age, Undroppable and Exempt are set only by ListReclaimable. Exempt is why a purge of many tables leaves this one out, or "".
+	// Bytes, Age, Undroppable and Exempt are set only by ListReclaimable. Exempt, if not empty, is the reason why a
+	// bulk purge skips this table.
 	Bytes       int64
 	Age         time.Duration
 	Undroppable bool
@@ -169,8 +170,8 @@ func NoSuchDropped(kind ObjectKind, path Path) error {
 	return ledger.Refuse(ledger.KindNotFound, "No dropped %s %s can come back; floeberg %[1]s list --dropped shows those that can", kind, path)
 }
 
-// changeDropped carries out a change of a dropped object. If the object is nil, it only replays the stored response to
-// a repeated request.
+// changeDropped runs attempt on the dropped object d in a transaction. If d is nil, a repeated request gets its stored
+// response, and any other request is refused.
 func (h *History) changeDropped(
 	ctx context.Context, ch ledger.Change, warehouse string, kind ObjectKind, path Path, d *Dropped, attempt func(context.Context, *plan, *object) error,
 ) (uint64, error) {

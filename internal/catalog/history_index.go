@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// indexKey selects revisions of the timeline. It is a hash, so readers must check the changes that they find.
+// indexKey is a lookup key of the historyIndex. It is a hash and may collide, so readers must check that the changes
+// they find match their query.
 type indexKey uint64
 
 // everyRevision selects all entries of the timeline, also those without a change.
@@ -23,32 +24,32 @@ func (k indexKey) with(names ...string) indexKey {
 	return k
 }
 
-// changesBelow selects the changes of objects that had a name at or below a path, before or after the change.
+// changesBelow returns the index key for the changes of objects whose old or new name is at or below path.
 func changesBelow(warehouse string, path Path) indexKey {
 	return everyRevision.with("changes", warehouse).with(path...)
 }
 
-// arrivalsBelow is like changesBelow, but selects only the changes that bring an object with an earlier history to such
-// a name.
+// arrivalsBelow returns the index key for the changes that bring an object with earlier history to a name at or below
+// path.
 func arrivalsBelow(warehouse string, path Path) indexKey {
 	return everyRevision.with("arrivals", warehouse).with(path...)
 }
 
-// changesOf selects the changes of one object under all its names.
+// changesOf returns the index key for all changes of one object, under any of its names.
 func changesOf(subject string) indexKey { return everyRevision.with("object", subject) }
 
 // minIndexEntries is the size below which the index is not rebuilt to remove the revisions that were trimmed from
 // history.
 const minIndexEntries = 10_000
 
-// historyIndex finds the revisions of the timeline by name and by object. It is in the memory of one node: the first request
-// builds it, and each later one adds the new entries.
+// historyIndex maps names and objects to the timeline revisions that changed them. Each node keeps its own index in
+// memory: the first request builds it, and later requests add the new entries.
 type historyIndex struct {
 	// lock has one slot, so that a request can give up waiting. It guards the other fields.
 	lock chan struct{}
 	// revisions are ascending. The lists are append-only, so readers may use them after releasing the lock.
 	revisions map[indexKey][]uint64
-	// through is the last revision that was read, and continued is state.History.Continued of that state.
+	// through is the last indexed revision. continued is the value of state.History.Continued in the indexed state.
 	through, continued uint64
 	// builtAt is the log index of the oldest state whose entries are all in the index.
 	builtAt uint64
@@ -80,7 +81,8 @@ func (x *historyIndex) lists(ctx context.Context, v *state.View, after, end uint
 	return lists, nil
 }
 
-// since returns the revisions of all keys after a revision, in order. Callers must not change them.
+// since returns, in ascending order, the revisions that are later than the given one and are indexed under any of the
+// keys. Callers must not modify the result.
 func (x *historyIndex) since(ctx context.Context, v *state.View, after uint64, keys ...indexKey) ([]uint64, error) {
 	lists, err := x.lists(ctx, v, after, v.Revision, keys...)
 	if len(lists) == 1 {

@@ -19,7 +19,7 @@ func AtRevision(revision uint64) PointInTime {
 	return PointInTime("r" + strconv.FormatUint(revision, 10))
 }
 
-// revision returns the revision of a point in time in a state. The state's history may not include that revision.
+// revision resolves m to a revision, using the history in v. The result may lie outside the retained history.
 func (m PointInTime) revision(v *state.View, nowMs uint64) (uint64, error) {
 	if revision, ok := timetext.ParseRevision(string(m)); ok {
 		return revision, nil

@@ -29,7 +29,7 @@ func HistoryLimits(v *state.View) (*state.HistorySettings, uint64, error) {
 
 // HistoryStatus describes the history of the cluster.
 type HistoryStatus struct {
-	// Oldest and Newest are the revisions that can be read.
+	// Oldest and Newest are the first and the last readable revision.
 	Oldest, Newest  uint64
 	OldestAt        time.Time
 	Bytes, MaxBytes uint64
@@ -93,7 +93,7 @@ func (s *HistoryStatus) addReach(v *state.View, nowMs uint64) error {
 	return err
 }
 
-// SetHistory changes the settings of history. Zero values change nothing.
+// SetHistory is a request to change the history settings. A zero field leaves its setting unchanged.
 type SetHistory struct {
 	MaxAge        time.Duration
 	MaxBytes      uint64

@@ -14,9 +14,9 @@ import (
 type Undrop struct {
 	Kind ObjectKind
 	Path Path
-	// Dropped is from FindDropped.
+	// Dropped is the object to restore, as returned by FindDropped.
 	Dropped *Dropped
-	// As is the name that the object gets.
+	// As is the name under which the object is restored.
 	As Path
 	// Force skips the check of a table's files.
 	Force bool
@@ -65,7 +65,7 @@ func CheckPath(kind ObjectKind, path Path) error {
 	return checkNamespace(path)
 }
 
-// restoreNamespace plans a namespace with the location and the properties of an earlier one.
+// restoreNamespace plans the creation of a namespace that has the location and properties of an earlier one.
 func (p *plan) restoreNamespace(path Path, earlier *state.Namespace) error {
 	if err := p.requireFreeNamespace(path); err != nil {
 		return err

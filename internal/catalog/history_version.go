@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ObjectVersion has the facts that authorize access to a past version of an object. A principal needs the permission
-// under each of the object's names.
+// ObjectVersion holds the data needed to authorize access to a past version of an object. A principal must have the
+// permission under each of the object's names.
 type ObjectVersion struct {
 	Kind      ObjectKind
 	Warehouse string
@@ -22,12 +22,12 @@ type ObjectVersion struct {
 	Dropped bool
 	// DroppedBy is the id of the principal that has dropped it, or "" if that is unknown.
 	DroppedBy string
-	// Rebuilt is true if the object is dropped, and counts as an earlier build of another one. See NoteRebuild.
+	// Rebuilt is true if dbt has dropped the object and replaced it with a new build. See NoteRebuild.
 	Rebuilt bool
 
 	// versions has the past and the current version of the object. Either may be nil.
 	versions [2]*object
-	// columns replaces the schemas for a table whose metadata is no longer in the state.
+	// columns lists the table's columns if its schemas are no longer in the state.
 	columns []string
 }
 
@@ -51,7 +51,8 @@ type LabelledName struct {
 
 func (o *object) name() LabelledName { return LabelledName{o.path, cmp.Or(o.labels, &state.Labels{})} }
 
-// LookupAt returns the ObjectVersion of the object that has a name in a view of the past, or nil if there is none.
+// LookupAt looks up path in a view of the past. It returns the object's ObjectVersion, or nil if no object had that
+// path.
 func LookupAt(then *state.View, warehouse string, kind ObjectKind, path Path) (*ObjectVersion, error) {
 	o, err := findObject(then, warehouse, kind, path)
 	if err != nil || o == nil {

@@ -45,12 +45,12 @@ type LabelsChange struct {
 	AllowVacant bool
 }
 
-// Limits of labels. Each load of a table reads them.
+// Labels are limited in number and size, because every load of a table reads them.
 const (
-	maxLabels          = 50 // of a table, a view or a column
+	maxLabels          = 50 // per table, view or column
 	maxLabelKeyBytes   = 128
 	maxLabelValueBytes = 256
-	maxLabelsBytes     = 256 << 10 // of a table or view with its columns
+	maxLabelsBytes     = 256 << 10 // per table or view, including its columns
 )
 
 // labelKey matches a valid label key. A key can't contain "=", because policies write a label as KEY or KEY=VALUE. It
@@ -283,7 +283,7 @@ func setsLabel(change map[string]*string) bool {
 	return false
 }
 
-// merge changes the labels of one object.
+// merge applies a change to the labels of one object and returns the result. A nil value removes a label.
 func merge(labels map[string]string, change map[string]*string) (map[string]string, error) {
 	if labels == nil {
 		labels = map[string]string{}

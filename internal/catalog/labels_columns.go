@@ -50,8 +50,8 @@ func withColumnNames(rec *state.Labels, before, after *types.SchemaHistory) *sta
 	return out
 }
 
-// byColumnNames is withColumnNames for a stored table or view. It accepts damaged metadata unless labels would be lost,
-// so that the object can still be dropped.
+// byColumnNames returns rec with its column labels keyed by name instead of by field id, using the stored schemas of o.
+// So that a damaged object can still be dropped, unreadable schemas are an error only if labels would be lost.
 func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error) {
 	if !rec.HasColumns() {
 		return rec, nil
@@ -153,7 +153,7 @@ func resolveLabels(rec *state.Labels, revision uint64, readSchemas func() (*type
 	return out, nil
 }
 
-// addLabels sets result.Labels to the labels of the name id, including the plan's changes.
+// addLabels sets result.Labels to the labels stored under the given identifier, including the plan's changes.
 func (p *plan) addLabels(result *Table, id Identifier, version hasSchemaHistory) error {
 	labels, err := p.labelsAt(id)
 	if err != nil {

@@ -79,7 +79,8 @@ func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
 	return nil
 }
 
-// revert calls revertIn with the maintenance settings in this node's state.
+// revert returns the revert that is recorded in this node's state. It returns nil if there is none, or if an operator
+// has resumed maintenance since.
 func (s *Store) revert() (*state.Revert, error) {
 	v, err := s.opts.Machine.View()
 	if err != nil {
@@ -96,7 +97,8 @@ func (s *Store) keepsAbandoned() bool {
 	return revert != nil || err != nil
 }
 
-// knownRevert is like revert, but returns the previous result if the disk is slow, because metrics must not wait for it.
+// knownRevert returns the recorded revert, or the previous result if the disk is slow, because metrics must not wait
+// for the disk.
 func (s *Store) knownRevert() *state.Revert {
 	revert, _ := s.lastRevert.Get(time.Second, s.revert) // RevertProblems reports a state that can't be read
 	return revert

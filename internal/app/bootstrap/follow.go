@@ -39,7 +39,7 @@ type Watch struct {
 type watchResponse struct {
 	// Root is empty if the node has no --warehouse.
 	Root string `json:"Root"`
-	// Problems is for nodes before release 0.7.
+	// Problems is read only by nodes older than release 0.7.
 	Problems []string `json:"Problems"`
 }
 

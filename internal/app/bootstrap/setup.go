@@ -59,11 +59,11 @@ type Options struct {
 type Setup struct {
 	Options
 	key     keyFile
-	root    string // of the default warehouse
+	root    string // root location of the default warehouse
 	allowed []string
 
 	done   atomic.Bool            // the default warehouse exists and its store is open
-	name   atomic.Pointer[string] // of the cluster's default warehouse; nil until this node knows it
+	name   atomic.Pointer[string] // name of the cluster's default warehouse; nil until this node knows it
 	moving atomic.Bool            // Watch has yet to try moving the warehouse; a new table would prevent the move
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
@@ -152,7 +152,7 @@ func (s *Setup) OpenWarehouse() error {
 	if err := s.openStore(context.Background(), rec); !s.misplaced(rec) {
 		return err
 	}
-	return nil // A mistyped root must not prevent its correction. Start retries.
+	return nil // Ignore the error, so that a mistyped root can still be corrected. Start retries.
 }
 
 func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
@@ -174,7 +174,7 @@ func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
 		s.Logger.Warn("--warehouse-client-endpoint has no effect, because only a new cluster reads it; "+
 			"use floeberg warehouse update --client-override s3.endpoint=URL", "warehouse", name)
 	}
-	lacksRoot := !s.Config.HasWarehouse() && rec.Root != s.root // Watch reports a differing --warehouse
+	lacksRoot := !s.Config.HasWarehouse() && rec.Root != s.root // if --warehouse is set and differs, Watch reports it
 	if name != s.Config.WarehouseName || lacksRoot || !slices.Equal(rec.AllowedRoots, s.allowed) {
 		s.Logger.Warn("this node's settings of the default warehouse differ from the cluster's and have no effect",
 			"warehouse", rec.Name, "root", rec.Root, "allowed", rec.AllowedRoots,
@@ -249,7 +249,7 @@ func (s *Setup) createWarehouse(ctx context.Context) error {
 			PurgeDelayMs: uint64(s.Config.WarehousePurgeDelay.Milliseconds()), Maintenance: s.Config.WarehouseMaintenance,
 		}
 		if endpoint := s.Config.WarehouseClientEndpoint; endpoint != "" {
-			withSlash := strings.TrimSuffix(endpoint, "/") + "/" // ClickHouse needs it
+			withSlash := strings.TrimSuffix(endpoint, "/") + "/" // ClickHouse needs the trailing slash
 			first.Clients = &state.WarehouseClients{Overrides: map[string]string{clienthost.Setting: withSlash}}
 		}
 		err := s.read(ctx, func(v *state.View) error {

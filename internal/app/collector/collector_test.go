@@ -29,7 +29,7 @@ var (
 type group struct {
 	nodes map[string]*collector.Collector
 	calls map[string]*atomic.Int32
-	// states has "old", "hung" or "unreachable" for some nodes.
+	// states maps a node's id to its simulated condition, if any: "old", "hung" or "unreachable".
 	states map[string]string
 }
 

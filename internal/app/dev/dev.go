@@ -95,7 +95,7 @@ func Run(ctx context.Context, opts Options, signals <-chan os.Signal) error {
 	if stopped, err := c.waitReady(ctx, signals); stopped || err != nil {
 		return err
 	}
-	if opts.Demo && isNew { // Any other cluster may have the user's own tables, keys and grants.
+	if opts.Demo && isNew { // An existing cluster may contain the user's own tables, keys and grants.
 		if stopped, err := c.awaitDemo(ctx, signals); stopped || err != nil {
 			return err
 		}

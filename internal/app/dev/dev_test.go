@@ -73,7 +73,8 @@ func playNode() {
 	fmt.Println("drained")
 }
 
-// dieOnce ends the first node that gets the request, before it responds. The next node responds with both requests.
+// dieOnce makes the first node that receives the request exit without responding. The next node echoes both the
+// original request and the retry.
 func dieOnce(w http.ResponseWriter, r *http.Request, file string) {
 	body, _ := io.ReadAll(r.Body)
 	got := fmt.Sprintf("%s %s %s %s\n", r.Method, r.RequestURI, r.Header.Get("Idempotency-Key"), body)

@@ -41,7 +41,7 @@ type Node struct {
 const (
 	// gaugeTimeout is how long a scrape waits for a gauge that needs the disk. After that, it gets the previous value.
 	gaugeTimeout = time.Second
-	// countTimeout is like gaugeTimeout for the record counts, which may need a scan of the state.
+	// countTimeout is how long a scrape waits for the record counts, which may need a scan of the state.
 	countTimeout = 5 * time.Second
 )
 

@@ -19,7 +19,7 @@ const LogLevelService = "log-level"
 
 // ApplyLogLevel implements operate.LogLevels.
 func (c *Cluster) ApplyLogLevel(ctx context.Context, change management.LogLevelChange) ([]management.NodeLogLevel, error) {
-	var wanted *slog.Level // nil only reads the levels
+	var wanted *slog.Level // if nil, the levels are read but not changed
 	if change.Level != "" {
 		level, err := config.ParseLogLevel(change.Level)
 		if err != nil {
@@ -57,7 +57,7 @@ func (c *Cluster) HandleLogLevel(ctx context.Context, request []byte) ([]byte, e
 		return nil, err
 	}
 	if level != nil {
-		c.LogLevel.Set(min(c.LogLevel.Level(), *level)) // so that the line is written if either level includes it
+		c.LogLevel.Set(min(c.LogLevel.Level(), *level)) // log the next line if the old or the new level allows it
 		c.Logger.InfoContext(ctx, "log level changed until this node restarts", "log_level", *level)
 		c.LogLevel.Set(*level)
 	}

@@ -55,8 +55,8 @@ func (s *Settings) Values() map[string]string {
 	return shared
 }
 
-// Compare returns a problem for each setting that differs between the Values of nodes. It leaves out settings that a
-// node of another version does not have.
+// Compare returns a problem for each setting whose value differs between the nodes' replies. A node that lacks a
+// setting, because it runs another version, is ignored for that setting.
 func (s *Settings) Compare(replies []peers.Reply[map[string]string]) []health.Problem {
 	replies = append(replies, peers.Reply[map[string]string]{Node: "fixed in the cluster", Response: map[string]string{"warehouse-name": s.Warehouse()}})
 	var out []health.Problem

@@ -16,13 +16,13 @@ const Service = "rotation"
 // askTimeout limits a request to the other nodes.
 const askTimeout = time.Second
 
-// request has the problems of a node.
+// request reports the sending node's outages to another node.
 type request struct {
 	Node    string   `json:"Node"`
 	Outages []outage `json:"Outages"`
 }
 
-// outage is one problem of a node. ID changes if the problem ends and returns.
+// outage is a period in which a node can't use a dependency. If the problem ends and recurs, it gets a new ID.
 type outage struct {
 	Dependency dependency `json:"Dependency"`
 	ID         string     `json:"ID"`
@@ -40,8 +40,8 @@ type report struct {
 	Checked []dependency `json:"Checked"`
 }
 
-// advantages returns the dependencies in lacking that the reporting node has checked and can use. It returns nil if that
-// node has a problem that is not in lacking.
+// advantages takes the dependencies that this node lacks, and returns those that the reporting node has checked and can
+// use. It returns nil if the reporting node lacks a dependency that this node can use.
 func (p *report) advantages(lacking []dependency) []dependency {
 	for _, d := range p.Lacking {
 		if !slices.Contains(lacking, d) {
@@ -74,7 +74,7 @@ func (r *Rotation) Handle(_ context.Context, body []byte) ([]byte, error) {
 	return json.Marshal(out)
 }
 
-// recordOutages returns when this node first heard of each outage of a request.
+// recordOutages records the outages in a request, and returns the time at which this node first heard of each.
 func (r *Rotation) recordOutages(in request) map[outage]time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()

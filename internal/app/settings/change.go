@@ -23,11 +23,11 @@ import (
 // checkTimeout limits the checks of a change, which call stores and identity providers.
 const checkTimeout = 25 * time.Second
 
-// probeTimeout limits the probes for effects on clients. It is shorter than checkTimeout, so that an admin can still
-// confirm a change if a store hangs.
+// probeTimeout limits the probes that test whether a change would break clients. It is shorter than checkTimeout, so
+// that an admin can still confirm a change if a store hangs.
 const probeTimeout = checkTimeout - 3*time.Second
 
-// Change sets and unsets values.
+// Change sets and unsets cluster settings.
 func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.ConfigChange) (*management.ConfigChanged, error) {
 	edits := make(map[string]string) // an empty value unsets
 	add := func(name, value string, unset bool) error {
@@ -68,7 +68,7 @@ func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.Co
 
 // draft is a change that the nodes have not checked yet.
 type draft struct {
-	// base and before are the results of Settings.current.
+	// base is the newest stored version. before holds the values that the change starts from.
 	base           *state.SettingsVersion
 	before, values map[string]string
 	// named has the settings that the admin expects to take effect.
@@ -141,7 +141,7 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 		return nil, nil, err
 	}
 	values, err := s.open(ctx, base.GetSealed())
-	if base.GetClusterId() != s.opts.ClusterID() { // see adopt; values that can't be decrypted are given up
+	if base.GetClusterId() != s.opts.ClusterID() { // as in adopt, the local copy wins; undecryptable values are discarded
 		return base, s.withOwn(values), nil
 	}
 	// If the secret key was lost, the stored values can't be decrypted, so start from this node's local copy. This is
@@ -165,7 +165,7 @@ func (s *Settings) hasLostSecrets(ctx context.Context, version *state.SettingsVe
 	return errors.Is(err, secret.ErrWrongKey)
 }
 
-// responding returns the members that respond, and warns of the others.
+// responding returns the members that respond, and adds a warning to result for each one that does not.
 func (s *Settings) responding(ctx context.Context, result *management.ConfigChanged) (nodes []string) {
 	for _, r := range s.ask(ctx, s.opts.Peers.Nodes()) {
 		if r.Err == nil {
@@ -226,7 +226,8 @@ func (s *Settings) check(ctx context.Context, p *proposal, a *response) error {
 	return nil
 }
 
-// checkNode reports whether this node could run with the next configuration, whose files are in a directory.
+// checkNode checks whether this node could run with the configuration next, and returns any refusals and warnings. The
+// files that next refers to are in the given directory.
 func (s *Settings) checkNode(ctx context.Context, running, next *config.Config, changed []string, directory string) (refusals, warnings []string, _ error) {
 	if refusals = relativePaths(next.ClusterSettings().Values, changed); len(refusals) > 0 {
 		return refusals, nil, nil
@@ -250,7 +251,7 @@ func withoutFiles(message, directory string) string {
 	return strings.ReplaceAll(message, directory+"/", "")
 }
 
-// overrides returns a line for each of the named settings whose value in the cluster has no effect on this node.
+// overrides returns a message for each of the named cluster settings that this node overrides locally.
 func overrides(c *config.Config, names []string) (lines []string, _ error) {
 	overridden, err := c.Overridden(names)
 	for _, setting := range overridden {

@@ -128,7 +128,7 @@ func (f *follower) step(ctx context.Context) time.Duration {
 	case time.Now().Before(f.retryAt):
 		return pollInterval
 	case rec == nil && f.opts.WasReset && f.running.Load().ClusterSettings().ID != "":
-		err = f.apply(ctx, nil) // The copy is another cluster's.
+		err = f.apply(ctx, nil) // The local copy of the settings came from another cluster.
 	case rec.GetClusterId() != f.opts.ClusterID():
 		err = f.adopt(ctx, rec)
 	case f.settled.Load() && time.Since(f.seen) < maxRolloutWait && !f.isNextInRollout(ctx, rec):
@@ -153,8 +153,8 @@ func (s *Settings) withOwn(values map[string]string) map[string]string {
 	return applyEdits(all, s.running.Load().ClusterSettings().Values)
 }
 
-// adopt writes this cluster's first version after an installation, a restore or a recovery. The node's copy wins over the
-// restored values, because it has the credentials that work today.
+// adopt writes this cluster's first settings version after an installation, a restore or a recovery. The node's local
+// copy overrides the restored values, because it has the current credentials.
 func (f *follower) adopt(ctx context.Context, restored *state.SettingsVersion) error {
 	f.retryAt = time.Time{}
 	before, err := f.open(ctx, restored.GetSealed())

@@ -81,7 +81,7 @@ func newest(v *state.View) (*state.SettingsVersion, error) {
 	return append(versions, nil)[0], nil
 }
 
-// versions returns the newest versions, the newest first.
+// versions returns the most recent settings versions, newest first.
 func (s *Settings) versions(ctx context.Context, read ledger.Read, limit int) ([]*state.SettingsVersion, error) {
 	v, err := s.opts.Ledger.View(ctx, read)
 	if err != nil {

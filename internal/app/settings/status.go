@@ -36,8 +36,8 @@ type proposal struct {
 type response struct {
 	ID      string `json:"id"`
 	Version uint64 `json:"version"`
-	// Unstored is true while the node runs with settings that the installer wrote to its local copy, and that are not a
-	// version in the replicated state yet.
+	// Unstored is true while the node runs with settings that exist only in the local copy written by the installer,
+	// and not yet in the replicated state.
 	Unstored bool                     `json:"unstored"`
 	Problem  string                   `json:"problem"`
 	Settings []management.ConfigValue `json:"settings"`

@@ -43,7 +43,7 @@ type CAOptions struct {
 	Name string
 	// Days is the validity. Default: DefaultCADays.
 	Days int
-	// Now is the time. Required.
+	// Now is the current time. Required.
 	Now time.Time
 }
 

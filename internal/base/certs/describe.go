@@ -16,20 +16,20 @@ import (
 type Info struct {
 	Subject string `json:"subject"`
 	Issuer  string `json:"issuer"`
-	// CA is true if it can sign other certificates.
+	// CA is true if the certificate can sign other certificates.
 	CA bool `json:"authority"`
-	// Hosts are the names and addresses for which it is valid.
+	// Hosts are the names and addresses for which the certificate is valid.
 	Hosts     []string  `json:"hosts"`
 	NotBefore time.Time `json:"not_before"`
 	NotAfter  time.Time `json:"not_after"`
-	// State is its validity now.
+	// State is the certificate's current validity.
 	State State `json:"state"`
 	// Server is set if a TLS server may use the certificate. Client is set if a TLS client may use it.
 	Server bool `json:"server"`
 	Client bool `json:"client"`
-	// GoodFor describes its permitted use.
+	// GoodFor describes the permitted uses of the certificate.
 	GoodFor string `json:"good_for"`
-	// Key is the kind of its key, such as ECDSA P-256.
+	// Key is the type of the certificate's key, such as ECDSA P-256.
 	Key    string `json:"key"`
 	Serial string `json:"serial"`
 	// Fingerprint is the SHA-256 of the certificate.

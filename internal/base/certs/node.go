@@ -37,7 +37,7 @@ type NodeOptions struct {
 	Days int
 	// Renew replaces existing files, which must belong to this node.
 	Renew bool
-	// Now is the time. Required.
+	// Now is the current time. Required.
 	Now time.Time
 }
 

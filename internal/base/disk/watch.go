@@ -29,7 +29,7 @@ type Access struct {
 const (
 	// slowestRate is the write rate, in bytes per second, that even the slowest disk is assumed to reach.
 	slowestRate = 10 << 20
-	// largeBytes is the size from which a write also delays others.
+	// largeBytes is the size from which a write is assumed to delay concurrent disk accesses.
 	largeBytes = 4 << 20
 )
 

@@ -24,7 +24,7 @@ func TestSavedInAnEditor(t *testing.T) {
 		}
 		return string(text)
 	}
-	var files []tlsfiles.Files // of two CAs
+	var files []tlsfiles.Files // one entry for each of two CAs
 	for _, name := range []string{"a", "b"} {
 		made, err := certs.MakeCA(certs.CAOptions{Dir: filepath.Join(dir, name), Now: time.Now()})
 		if err != nil {

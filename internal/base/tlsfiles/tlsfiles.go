@@ -38,7 +38,7 @@ type Reloader[T any] struct {
 	read  stamps // the files' stamps when they were last read
 }
 
-// stamps identify a version of the files.
+// stamps holds the modification time and size of each file, to detect changes.
 type stamps [3]struct {
 	modified time.Time
 	size     int64

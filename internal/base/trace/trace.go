@@ -56,7 +56,7 @@ func Of(ctx context.Context) *Request {
 type Wait struct {
 	// Span is nil unless the request is traced.
 	Span    *Span
-	request *Request // nil if the context had none
+	request *Request // nil if the context carries no request
 	phase   Phase
 	begun   time.Time
 }

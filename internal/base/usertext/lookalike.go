@@ -39,8 +39,8 @@ func (e lookalikeError) Error() string {
 	return fmt.Sprintf("has %s (%U): %s", e.name, e.character, e.fix)
 }
 
-// LookalikeAtEnds is Lookalike for the first and the last character. It suits names and passwords, which may have such
-// characters inside.
+// LookalikeAtEnds returns an error if the first or last character of text only looks like ASCII. It suits names and
+// passwords, which may legitimately contain such characters in the middle.
 func LookalikeAtEnds(text string) error {
 	first, _ := utf8.DecodeRuneInString(text)
 	last, _ := utf8.DecodeLastRuneInString(text)

@@ -21,7 +21,7 @@ type SignRequest struct {
 	Headers http.Header `json:"headers"` // names may be in any case
 	// Body is set only for a batch delete.
 	Body string `json:"body"`
-	// Properties are those that the client was told to send.
+	// Properties are the signer properties that the catalog told the client to send.
 	Properties map[string]string `json:"properties"`
 }
 

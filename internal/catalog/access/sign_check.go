@@ -29,9 +29,9 @@ type operation struct {
 	method string
 	// object is true if the URI names an object, and false if it names the bucket.
 	object bool
-	// required are the query parameters that make it this operation.
+	// required lists the query parameters that identify the operation.
 	required []string
-	// optional are the further parameters that it may have.
+	// optional lists the other query parameters that the operation allows.
 	optional []string
 }
 
@@ -39,7 +39,7 @@ type operation struct {
 var operations = []operation{
 	{method: http.MethodGet, object: true, optional: responseParams},
 	{method: http.MethodHead, object: true, optional: responseParams},
-	{method: http.MethodPut, object: true}, // also a copy
+	{method: http.MethodPut, object: true}, // upload or copy an object
 	{method: http.MethodDelete, object: true},
 	// An upload in parts: start it, send and list parts, complete and abort it.
 	{method: http.MethodPost, object: true, required: []string{"uploads"}},
@@ -145,7 +145,7 @@ func (f *tableFiles) address(uri string) (u *url.URL, bucket, key string, err er
 	return nil, "", "", refuse("its URI is not at the store's endpoint %s", f.endpoints[0])
 }
 
-// isAllowed reports whether a request is one of the operations.
+// isAllowed reports whether a request matches one of the S3 operations that may be signed.
 func isAllowed(method string, object bool, query url.Values) bool {
 	return slices.ContainsFunc(operations, func(o operation) bool {
 		if method != o.method || object != o.object {

@@ -97,8 +97,8 @@ func (s *Set) requireAddedApart(folders []*state.Folder) error {
 	return nil
 }
 
-// WithoutReleased returns a table's folders at an earlier point in time, except the added ones that it has released
-// since. Those folders contain files of other clients.
+// WithoutReleased returns a table's earlier folders (then), omitting any added folder that is missing from its current
+// folders (today). Such a folder was released, and contains files of other clients.
 func WithoutReleased(then, today []*state.Folder) []*state.Folder {
 	return slices.DeleteFunc(slices.Clone(then), func(f *state.Folder) bool { return f.Added && !hasFolder(today, f.Location) })
 }

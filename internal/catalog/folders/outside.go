@@ -164,7 +164,7 @@ func (t *Tally) join(above string, folders ...string) {
 	}
 }
 
-// foldersAbove yields the folders that contain a folder, the outermost first.
+// foldersAbove yields the ancestors of a folder, outermost first.
 func foldersAbove(folder string) func(yield func(string) bool) {
 	return func(yield func(string) bool) {
 		for i := 1; i < len(folder); i++ {
@@ -175,8 +175,8 @@ func foldersAbove(folder string) func(yield func(string) bool) {
 	}
 }
 
-// mayJoin reports whether a folder may replace the folders below it. The folders above a table's location, and those of
-// Hive's databases, are likely to have other tables that this catalog does not know yet.
+// mayJoin reports whether the tallied subfolders of folder may be merged into it. It rules out ancestors of the table's
+// location and Hive database folders, which probably contain tables that this catalog does not know yet.
 func (t *Tally) mayJoin(folder string) bool {
 	wh := t.set.index.wh
 	return !isHiveDatabase(folder) && strings.Count(folder, "/") > len("//") &&

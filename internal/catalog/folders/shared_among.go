@@ -12,7 +12,8 @@ import (
 // maxSingleChecks is the number of folders above which SharedAmong first reads all keys of the index.
 const maxSingleChecks = 256
 
-// SharedAmong is IsShared for many folders without an owner. It is for reads only: it does not add all preconditions to the plan.
+// SharedAmong reports, for each folder, whether it overlaps a folder of any table or view. Use it only
+// for reads, because it does not add all preconditions to the plan.
 func (x *Index) SharedAmong(folders []string) (shared map[string]bool, err error) {
 	if len(folders) > maxSingleChecks {
 		if folders, err = x.withEntriesNearby(folders); err != nil {

@@ -102,8 +102,8 @@ func (u *Upgrade) upgradeState() (upgradeState, error) {
 	return upgradeState{possible: v.CommandVersion >= command.FoldersVersion, finished: rec.Finished, revision: value.Revision}, err
 }
 
-// recordUpgrade writes the state of the upgrade and returns its revision, or 0 if another node or a
-// restore has changed it.
+// recordUpgrade records whether the upgrade has finished, and returns the record's new revision. It returns 0 if
+// another node or a restore has changed the record since the given revision.
 func (u *Upgrade) recordUpgrade(ctx context.Context, revision uint64, finished bool) (uint64, error) {
 	data, err := state.Encode(&state.FolderUpgrade{Finished: finished})
 	if err != nil {

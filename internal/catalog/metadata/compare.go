@@ -23,7 +23,7 @@ const (
 // Verification compares a table's metadata in the catalog with the table's metadata file.
 type Verification struct {
 	MetadataLocation string `json:"metadata_location"`
-	// Matches reports whether both have the same content. Order and spelling may differ.
+	// Matches reports whether the catalog and the file have the same metadata. Order and spelling may differ.
 	Matches bool `json:"matches"`
 	// Problem is why the comparison was impossible, or "".
 	Problem string `json:"problem,omitempty"`
@@ -33,9 +33,9 @@ type Verification struct {
 	More     bool   `json:"more,omitempty"`
 	Revision uint64 `json:"revision"`
 	Index    uint64 `json:"index"`
-	// Corrupt is true if the file exists, but is no valid metadata.
+	// Corrupt is true if the file exists but does not contain valid metadata.
 	Corrupt bool `json:"Corrupt"`
-	// AsRegistered is the result of IsAsRegistered.
+	// AsRegistered is true if the table is known to have had no commit since it was registered in this catalog.
 	AsRegistered bool `json:"-"`
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// StoreOf returns the store of a warehouse, by the warehouse's record in this node's state.
+// StoreOf returns the store of a warehouse, as configured in this node's state.
 type StoreOf func(ctx context.Context, warehouse string) (Store, error)
 
 // Store holds metadata files under absolute canonical locations.
@@ -31,7 +31,7 @@ type Store interface {
 	Size(ctx context.Context, location string) (int64, error)
 	// List yields the objects below a folder.
 	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
-	// Delete removes an object; a missing one is no error.
+	// Delete removes an object. It is not an error if the object is missing.
 	Delete(ctx context.Context, location string) error
 	// EnsureFolder makes an empty folder if the store has folders.
 	EnsureFolder(ctx context.Context, location string) error
@@ -111,8 +111,8 @@ func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Tab
 	return location, doc, err
 }
 
-// WriteView is WriteTable for a view. As in Iceberg, the file is compressed unless the
-// properties say otherwise.
+// WriteView writes a view's metadata file and returns its location and its document. As in Iceberg, the file is
+// compressed unless the view's properties say otherwise.
 func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.View, folder string, before int, mark provenance.Mark) (location string, doc []byte, err error) {
 	doc = view.Document()
 	if err := CheckViewSize(doc); err != nil {
