@@ -348,7 +348,7 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	}
 	names["(new table)"] = nil
 	for name, labels := range names {
-		// The claim lists no columns, so all masks and filters on its name apply.
+		// The claim lists no columns, so MayTake considers all masks and filters on the table name.
 		switch allowed, err := p.may.MayTake(&state.Claim{Warehouse: p.wh.Name, Namespace: after.Path, Name: name, Labels: labels}); {
 		case err != nil:
 			return err

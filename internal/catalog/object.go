@@ -61,7 +61,7 @@ func (i Identifier) Path() Path { return append(slices.Clip(i.Namespace), i.Name
 // object is a namespace, table or view in one state, for code that treats them alike. For a dropped object, key and
 // revision belong to the record of its drop.
 type object struct {
-	entry[record] // its record is nil for a namespace
+	entry[record] // entry.record is nil for a namespace
 	kind          ObjectKind
 	path          Path
 	namespace     *state.Namespace

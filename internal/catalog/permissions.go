@@ -35,9 +35,11 @@ type Visibility uint8
 // The visibility levels. WithoutCounts and WithoutFiles apply only to tables.
 const (
 	Invisible Visibility = iota
-	// WithoutCounts is the level under a row filter: the name, the columns and the times of changes.
+	// WithoutCounts is the visibility of a table with a row filter. The caller sees the name, the columns and the times
+	// of changes.
 	WithoutCounts
-	// WithoutFiles is the level under a mask. It adds the numbers of rows, files and bytes.
+	// WithoutFiles is the visibility of a table with a mask. In addition to WithoutCounts, the caller sees the numbers
+	// of rows, files and bytes.
 	WithoutFiles
 	Whole
 )
@@ -95,7 +97,7 @@ func (v viewer) keysBelow(warehouse string, paths ...Path) (keys []indexKey, _ e
 
 func orDenied(may Permissions) Permissions { return cmp.Or[Permissions](may, denied{}) }
 
-// denied stands for absent Permissions.
+// denied implements Permissions by denying everything. It is used in place of a nil Permissions.
 type denied struct{}
 
 func (denied) MayWrite(*state.LocationOwner) bool     { return false }

@@ -82,7 +82,7 @@ func (tx *Tx) AsReclaimable(tombstone *state.Tombstone) (*Dropped, error) {
 
 func isReclaimableBelow(v *state.View, tombstone *state.Tombstone, below Path, wanted Prefilter) (bool, error) {
 	path := Path(tombstone.Dropped.Path)
-	if len(path) == len(below) || !path.Within(below) { // A table may have the name of the namespace.
+	if len(path) == len(below) || !path.Within(below) { // Exclude a table whose path equals the namespace's path.
 		return false, nil
 	}
 	if ok, err := wanted(TableObject, path, tombstone.Dropped.Principal); err != nil || !ok {
@@ -94,10 +94,11 @@ func isReclaimableBelow(v *state.View, tombstone *state.Tombstone, below Path, w
 	return IsReclaimable(v, tombstone)
 }
 
-// IsTrinoDrop reports whether a table counts as unregistered because of the name of the principal that has dropped it.
+// IsTrinoDrop reports whether a dropped table is treated as unregistered because a principal with "trino" in its name
+// dropped it. Trino sends the same request for a drop and for unregister_table.
 func IsTrinoDrop(tombstone *state.Tombstone) bool {
 	left := tombstone.Dropped
-	wasDropped := left.UntilMs > left.DroppedMs // An unregister leaves no time for an undrop.
+	wasDropped := left.UntilMs > left.DroppedMs // An unregistered table has no undrop period.
 	return tombstone.External && wasDropped && len(left.PurgeFolders) == 0 && isNamedTrino(left.PrincipalName)
 }
 
@@ -122,7 +123,7 @@ func describeTombstone(tombstone *state.Tombstone) *Dropped {
 		d.Exempt = "a key with trino in its name has dropped it, and Trino's unregister_table sends the same request, so another catalog may have the table"
 		d.NeedsForce = true
 	}
-	d.versions = [2]*object{} // The state may lack its metadata.
+	d.versions = [2]*object{} // The table's metadata may no longer be in the state.
 	return d
 }
 
@@ -147,8 +148,8 @@ func visibleTombstone(v *state.View, key []byte, tombstone *state.Tombstone, cal
 	return d, err
 }
 
-// FindEnded is FindDropped for the tables that still have files, but can't be undropped. It finds an unregistered one
-// only by its id or UUID.
+// FindEnded is like FindDropped, but finds tables that can't be undropped and still have files. It finds an
+// unregistered table only by its id or UUID.
 func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id string, may Permissions) (newest *Dropped, _ error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
@@ -192,7 +193,7 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 	return newest, nil
 }
 
-// PurgeDropped is PurgeTable for a table that FindDropped or FindEnded has returned. It refuses a purge that is on
+// PurgeDropped starts the purge of a table that FindDropped or FindEnded has returned. It refuses a purge that is on
 // hold. If another catalog has committed to the table, PurgeDropped also marks the table as not reclaimable.
 func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped, force bool) (uint64, error) {
 	var hold *deletion.Hold

@@ -60,7 +60,7 @@ func renamedColumns(rules []*state.Rule, schemas *types.SchemaHistory) (renamed 
 	return renamed
 }
 
-// namesColumn reports whether a rule applies to a column that has only ever had this path.
+// namesColumn reports whether rule matches the column path, without regard to the column's former names.
 func namesColumn(rule *state.Rule, path string) bool {
 	only := types.SchemaHistoryOfNames([]string{types.FoldName(path)})
 	if rule.Nested {

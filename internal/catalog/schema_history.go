@@ -85,7 +85,7 @@ func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasSchemaHisto
 	return p.may.RequireUsable(id.Path(), kind == ViewObject, columnsOf(next))
 }
 
-// columnsOf returns a function that reads all names that an object's columns have had.
+// columnsOf returns a function that lists the current and former column names of o.
 func columnsOf(o hasSchemaHistory) func() ([]string, error) {
 	return func() ([]string, error) {
 		l, err := o.SchemaHistory()
@@ -159,7 +159,8 @@ func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) 
 	if err != nil || o.dropped == nil {
 		return sets, err
 	}
-	// Also check with the current labels of the old name, whose values may have changed since the drop.
+	// Check again with the labels that are now set on the object's old name. Their values may have changed since the
+	// drop.
 	ofName, err := p.labelsAt(o.path.Identifier())
 	if err != nil {
 		return nil, err

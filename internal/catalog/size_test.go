@@ -52,7 +52,7 @@ func (s *site) addSnapshot(id, parent, sequence, nowMs int64) string {
 		id, parentField, sequence, nowMs, s.root, id, summary)
 }
 
-// wideSchema is a schema of 900 columns and more.
+// wideSchema returns the JSON of a schema with 900+more columns.
 func wideSchema(more int) string {
 	fields := make([]string, 900+more)
 	for i := range fields {

@@ -33,7 +33,7 @@ func (c *Catalog) LoadTable(ctx context.Context, warehouse string, id Identifier
 		return nil, err
 	}
 	t, err := c.loadTable(ctx, warehouse, id, opts)
-	if err != nil || !c.opts.VerifyMetadata || opts.Revision != 0 { // old metadata files may be deleted
+	if err != nil || !c.opts.VerifyMetadata || opts.Revision != 0 { // a past revision's metadata file may have been deleted
 		return t, err
 	}
 	// The view of the state is already closed, so that a slow store can't keep it open.
@@ -43,7 +43,7 @@ func (c *Catalog) LoadTable(ctx context.Context, warehouse string, id Identifier
 	return t, nil
 }
 
-// FindTable is LoadTable without a request to the object store.
+// FindTable loads a table like LoadTable, but never checks that its metadata file exists in the object store.
 func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier, opts LoadOptions) (*Table, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, err
@@ -139,7 +139,8 @@ func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse str
 	})
 }
 
-// PurgeTable is DropTable with a purge that has no delay. force purges a table that another catalog may use.
+// PurgeTable drops a table and starts its purge without the usual delay. If force is set, it purges the table even if
+// another catalog may be using it.
 func (c *Catalog) PurgeTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, force bool) (uint64, error) {
 	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error { return p.dropWithPurge(ctx, o, 0, force) })
 }
@@ -188,7 +189,8 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 	return last, WithoutConflict(id, err)
 }
 
-// requireMetadata refuses a table that is missing or has another metadata file, unless expected is empty.
+// requireMetadata returns a refusal unless the table exists and its metadata location equals expected. An empty value
+// of expected disables the check.
 func requireMetadata(id Identifier, e *tableEntry, expected string) error {
 	if expected != "" && (e == nil || e.record.MetadataLocation != expected) {
 		return ledger.Refuse(ledger.KindNoSuchTable, "Table %s does not have the expected metadata file; nothing was changed, load it again", id)

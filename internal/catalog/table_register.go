@@ -30,13 +30,13 @@ func (c *Catalog) RegisterTable(ctx context.Context, ch ledger.Change, warehouse
 // registration has the data that all attempts at one request share.
 type registration struct {
 	req   RegisterTable
-	table *iceberg.Table // from the file, which never changes
+	table *iceberg.Table // parsed from the metadata file, which never changes
 	doc   [][]byte
 	// earlier are the paths that the table had before; nil until they are needed.
 	earlier []iceberg.NamedLocation
 	ended   uint64           // result of RequireNoPurgeEnds when the file was last read or checked
 	leave   func()           // releases the lock for large documents
-	upload  *metadata.Upload // of a large table's parts
+	upload  *metadata.Upload // uploads the parts of a large table
 	// expected is the metadata file that the replaced table must have. Optional.
 	expected string
 }
@@ -52,12 +52,12 @@ func (r *registration) end(ctx context.Context) {
 	}
 }
 
-// plannedTable is the table of one attempt that has passed all checks.
+// plannedTable is a table that has passed all checks of one registration attempt.
 type plannedTable struct {
 	record *state.Table
 	parts  []iceberg.Part
-	// old is the table that it replaces, or nil. kept is true if old already has the requested metadata file, and so is
-	// not replaced.
+	// old is the existing table of the same name, or nil. kept is true if old already has the requested metadata file,
+	// and so is not replaced.
 	old  *tableEntry
 	kept bool
 }
@@ -102,7 +102,8 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		oldRecord = old.record
 	}
 	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), p.may.MayWrite); err != nil {
-		// Report a missing permission first, or an import would remove the other table in vain.
+		// Report a missing permission first. Otherwise an import would remove the conflicting table, and then still be
+		// refused.
 		return nil, cmp.Or(p.folders.RequireInArea(file), err)
 	}
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
@@ -135,7 +136,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		if len(part.JSON) > command.MaxValueBytes {
 			return nil, ledger.Refuse(ledger.KindTooLarge, "A part of the table's %s is too large: %d bytes, at most %d are possible", part.List, len(part.JSON), command.MaxValueBytes)
 		}
-		// A part passes through the log in one piece.
+		// A part is never split across log entries, so it must fit into memory as a whole.
 		if err := metadata.CheckMemory(ctx, "A part of the table is too large", iceberg.BodyCopies*int64(len(part.JSON))); err != nil {
 			return nil, err
 		}

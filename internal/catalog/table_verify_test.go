@@ -140,7 +140,7 @@ func TestVerifyAndRebuild(t *testing.T) {
 	s.wantNoStrayParts(t)
 }
 
-// reordered gives the first element of an array with its members in another order.
+// reordered returns the first element of the named array in doc, with its JSON members in a different order.
 func reordered(t *testing.T, doc []byte, list string) string {
 	t.Helper()
 	var m map[string]json.RawMessage

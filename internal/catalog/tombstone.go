@@ -44,8 +44,8 @@ func isPurging(v *state.View, tombstone *state.Tombstone) (bool, error) {
 	return ok && task.FinishedMs == 0, nil
 }
 
-// leave plans the claims and the tombstone of a table that leaves the catalog. external says that it moves to another
-// catalog.
+// leave plans the claims and the tombstone of a table that is removed from the catalog. external is true if the table
+// moves to another catalog.
 func (p *plan) leave(o *object, left *state.Dropped, external bool) error {
 	if err := p.claim(o, allFolders(left.GetTable())); err != nil {
 		return err
@@ -145,7 +145,8 @@ func (tx *Tx) ForgetTombstone(tableID []byte) {
 // The state lacks its metadata.
 func (o *object) hasEnded() bool { return state.Space(o.key[0]) == state.SpaceTombstone }
 
-// findLeft is findDropped, and also accepts the key of a table's tombstone.
+// findLeft returns the removed object that is stored under key, or nil. The key may identify a drop record or a table's
+// tombstone.
 func findLeft(v *state.View, key []byte) (*object, error) {
 	if state.Space(key[0]) != state.SpaceTombstone {
 		return findDropped(v, key)

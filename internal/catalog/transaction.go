@@ -37,7 +37,7 @@ func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, wareh
 		names = append(names, name)
 	}
 	if len(reqs) == 1 {
-		// DuckDB sends its appends in this way.
+		// DuckDB sends its appends as single-table transactions.
 		if index, err := c.Appends.commit(ctx, ch, warehouse, reqs[0]); index != 0 || err != nil {
 			return index, err
 		}
@@ -53,7 +53,7 @@ func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, wareh
 	return res.Index, err
 }
 
-// storeAll is storeOne for the tables of a transaction. It writes their files concurrently.
+// storeAll writes the drafts' metadata files concurrently, and plans each draft as its table's next generation.
 func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
 	for _, d := range drafts {
 		if err := p.check(d); err != nil {

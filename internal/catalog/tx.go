@@ -57,7 +57,7 @@ func LocateTable(v *state.View, warehouse string, id []byte, once Path) (*Stored
 	return &StoredTable{Name: o.path.Identifier(), Record: o.asTable().record, Key: o.key, Revision: o.revision, Dropped: o.dropped != nil}, nil
 }
 
-// Table returns the table with a name, or a refusal.
+// Table returns the named table, or a refusal if it does not exist.
 func (tx *Tx) Table(name Identifier) (*StoredTable, error) {
 	e, err := tables.find(tx.View, tx.Warehouse.Name, name)
 	if err != nil {
@@ -69,7 +69,8 @@ func (tx *Tx) Table(name Identifier) (*StoredTable, error) {
 // NowMs returns the replicated time.
 func (tx *Tx) NowMs() uint64 { return tx.plan.nowMs() }
 
-// ClocksMs returns NowMs, or the time of the nodes' clocks if they have jumped far from it.
+// ClocksMs returns the time of the nodes' clocks if they have jumped far from replicated time. Otherwise it returns
+// NowMs.
 func (tx *Tx) ClocksMs() uint64 { return tx.plan.core.ledger.ClocksMs(tx.NowMs()) }
 
 // Metadata returns the decoded metadata of a table.
@@ -77,8 +78,8 @@ func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
 	return tx.plan.core.cache.Table(tx.View, t.Record.Id, t.Revision)
 }
 
-// EffectiveMetadata is Metadata with the inherited properties. This merged metadata is sent to workers, so that workers
-// of any release obey inherited properties.
+// EffectiveMetadata returns a table's metadata with the inherited properties merged in. Workers receive this merged
+// form, so that workers of any release obey inherited properties.
 func (tx *Tx) EffectiveMetadata(t *StoredTable) (*iceberg.Table, error) {
 	own, err := tx.Metadata(t)
 	if err != nil {

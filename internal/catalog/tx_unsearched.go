@@ -16,9 +16,10 @@ type Unsearched struct {
 	// Revision is the revision of the table's record. Left is nil if the table is in the catalog.
 	Revision uint64
 	Left     *state.Dropped
-	// Whole is true if all its snapshots are to be read.
+	// Whole is true if the search must read all of the table's snapshots.
 	Whole bool
-	// KeyRevision is the revision of its state.UnsearchedKey, or 0. Unreadable is true if that key records a failure.
+	// KeyRevision is the revision of the table's state.UnsearchedKey, or 0 if that key is absent. Unreadable is true if
+	// the key records a failure to read the table.
 	KeyRevision uint64
 	Unreadable  bool
 }

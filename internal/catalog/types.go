@@ -29,7 +29,7 @@ func (i Identifier) String() string { return i.Namespace.String() + "." + i.Name
 // NamespaceInfo is a namespace as clients see it.
 type NamespaceInfo struct {
 	Path       Namespace
-	Properties map[string]string // with "location"
+	Properties map[string]string // includes the property "location"
 	Index      uint64            // log index that the response reflects
 	Revision   uint64
 }
@@ -48,7 +48,7 @@ type Table struct {
 	Metadata [][]byte
 	// Decoded is the decoded Metadata, if LoadOptions.Decode is set.
 	Decoded *iceberg.Table
-	// ID and Revision identify the generation on all nodes.
+	// ID and Revision together identify this generation of the table. They are the same on all nodes.
 	ID       []byte
 	Revision uint64
 	// PastRevision is the revision of an earlier state from which the generation was read, or 0.

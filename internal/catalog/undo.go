@@ -168,7 +168,7 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 	return u.Put(s.today.key, rec)
 }
 
-// undoEntry plans the return of a table or view to its earlier name and metadata.
+// undoEntry plans the changes that restore the earlier name and metadata of a table or view.
 func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	o, id := s.today, s.Then.Identifier()
 	if err := u.checkRestrictionsFollow(o, id, liftDroppable); err != nil {

@@ -27,7 +27,7 @@ type Undo struct {
 // onlyKept is the reason for skipping an object that differs only in settings that an undo never reverts.
 const onlyKept = "It differs only by what an undo keeps"
 
-// finder is the search for the steps of an undo in one state.
+// finder computes the steps of an undo from one view of the state.
 type finder struct {
 	*Undo
 	history *History
@@ -102,7 +102,7 @@ func (f *finder) add(subject string, t *trail) error {
 		s.Skipped = onlyKept
 	case t.others != 0:
 		s.Skipped, s.Problem, s.last = "Other principals have changed it too", "", t.others
-	case s.Possible() || s.visibility == WithoutCounts || s.visibility == WithoutFiles: // A problem may name a hidden file.
+	case s.Possible() || s.visibility == WithoutCounts || s.visibility == WithoutFiles: // s.Problem may name a hidden file, so prefer a denial.
 		denial, err := f.Permissions.UndoDenial(s)
 		if err != nil {
 			return err

@@ -18,7 +18,7 @@ type UndoStep struct {
 	Then, Today Path
 	// ObjectVersion has the object's kind and labels.
 	ObjectVersion
-	// Reverts is true if its metadata or its properties change.
+	// Reverts is true if the step changes the object's metadata or properties.
 	Reverts bool
 	// ChangesInherited is true if the step changes a namespace property for which inherit.IsNew returns true.
 	ChangesInherited bool
@@ -35,9 +35,9 @@ type UndoStep struct {
 	Problem, Skipped string
 
 	visibility  Visibility
-	then, today *object // today may be dropped
+	then, today *object // the past and current versions; the current one may be a dropped object
 	last        uint64  // the revision of the last change that bears on the step
-	bytes       int64   // of its metadata in memory
+	bytes       int64   // memory size of the object's metadata
 	// returned lists the expired snapshots that the step restores. lacking maps the id of each snapshot that can't be
 	// restored to one of its missing files.
 	returned []iceberg.Snapshot

@@ -19,7 +19,7 @@ func (c *Change) subject() string {
 type trail struct {
 	kind        ObjectKind
 	id          []byte
-	first, path Path // its names before the first change and after the last one
+	first, path Path // the object's name before the first change, and its name after the last change
 	last        uint64
 	// asked is true if the principal Undo.By has changed the object, or if By is empty. others is the first revision in
 	// which another principal has changed it, or 0.
@@ -29,8 +29,8 @@ type trail struct {
 	authored bool
 }
 
-// eachChange calls fn with the changes of each revision that the index keys select after the undo's point in time,
-// until fn returns false. It omits label changes, which are never undone.
+// eachChange looks up keys in the history index to find revisions after the undo's point in time. It calls fn with the
+// changes of each revision, until fn returns false. It omits label changes, which are never undone.
 func (f *finder) eachChange(ctx context.Context, keys []indexKey, fn func([]*Change) (bool, error)) error {
 	revisions, err := f.history.index.since(ctx, f.v, f.then.Revision, keys...)
 	if err != nil {
@@ -48,7 +48,8 @@ func keysOfSubjects[T any](subjects map[string]T) (keys []indexKey) {
 	return keys
 }
 
-// newSubjects returns the objects that were changed under a covered name at or below some paths, and that no earlier call has returned.
+// newSubjects searches the changes at or below paths, and returns the subjects of the changed objects whose names the
+// undo covers. It omits subjects that an earlier call has returned.
 func (f *finder) newSubjects(ctx context.Context, paths []Path) (map[string]bool, error) {
 	keys, subjects := make([]indexKey, len(paths)), map[string]bool{}
 	for i, path := range paths {
@@ -65,7 +66,7 @@ func (f *finder) newSubjects(ctx context.Context, paths []Path) (map[string]bool
 	})
 }
 
-// addTrails adds the trails of some objects, by their subjects.
+// addTrails builds a trail from the changes of each object in subjects, and stores it in the map all.
 func (f *finder) addTrails(ctx context.Context, all map[string]*trail, subjects map[string]bool) error {
 	return f.eachChange(ctx, keysOfSubjects(subjects), func(changes []*Change) (bool, error) {
 		for _, c := range changes {

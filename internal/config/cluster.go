@@ -18,10 +18,10 @@ import (
 // ClusterSettings is a version of the settings in the replicated state. Never log it. Each node keeps a copy of the version
 // that it runs with, because it needs the settings before it has a state or a leader.
 type ClusterSettings struct {
-	// ID and Version are zero in a copy that an installation has written, and that is not in the state yet.
+	// ID and Version are zero if an installation has written these settings locally and they are not in the state yet.
 	ID      string `json:"id"`
 	Version uint64 `json:"version"`
-	// Values are by the name of the setting. The value of a File setting is the text of the file.
+	// Values maps setting names to values. The value of a File setting is the text of the file.
 	Values map[string]string `json:"values"`
 }
 
@@ -45,7 +45,7 @@ func readClusterSettings(directory string, secretKeys []string) ClusterSettings 
 // new certificate and its key replace the old ones together.
 func clusterFile(directory string, s Setting, text string) string {
 	sum := sha256.Sum256([]byte(text))
-	file, _ := filepath.Abs(filepath.Join(directory, fmt.Sprintf("%s-%x", s.Name, sum[:8]))) // Load reports that error for data-dir
+	file, _ := filepath.Abs(filepath.Join(directory, fmt.Sprintf("%s-%x", s.Name, sum[:8]))) // Load reports the same error when it resolves data-dir
 	return file
 }
 
@@ -102,7 +102,7 @@ func (s storedCopy) write(directory string) error {
 	return err
 }
 
-// ClusterSettings returns the cluster settings of this configuration, also those that the node overrides.
+// ClusterSettings returns the cluster settings of this configuration, including those that the node overrides.
 func (c *Config) ClusterSettings() ClusterSettings { return c.cluster }
 
 // WithCluster returns the configuration with other cluster settings, whose files it writes into a directory. It does not

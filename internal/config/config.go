@@ -30,7 +30,7 @@ type Config struct {
 	// Gossip is the listener through which nodes discover each other.
 	Gossip Endpoint
 
-	// Join is gossip addresses of cluster members.
+	// Join lists the gossip addresses of cluster members to contact.
 	Join []string
 	// BootstrapExpect is the number of voters that a new cluster's first election
 	// waits for. At 0 the node never bootstraps a cluster.
@@ -58,26 +58,27 @@ type Config struct {
 	// WarehouseClientEndpoint is the S3 endpoint for clients with which the default warehouse is created. If it is
 	// empty, clients use the same endpoint as the nodes.
 	WarehouseClientEndpoint string
-	// AllowLocations is further storage prefixes for tables of the default warehouse.
+	// AllowLocations lists additional storage prefixes that tables of the default warehouse may use.
 	AllowLocations []string
-	// WarehouseLocations is the storage prefixes where warehouses that are created at
-	// run time may use the nodes' credentials.
+	// WarehouseLocations lists the storage prefixes under which warehouses created at run time may use the nodes'
+	// credentials.
 	WarehouseLocations []string
-	// S3 is the access to s3:// locations.
+	// S3 configures access to s3:// locations.
 	S3 storage.S3Config
 	// S3CA is the file with private CAs of S3 stores. Load reads it into s3Certificates.
 	S3CA, s3Certificates string
-	// GCS is the access to gs:// locations.
+	// GCS configures access to gs:// locations.
 	GCS storage.GCSConfig
-	// Azure is the access to abfss:// locations.
+	// Azure configures access to abfss:// locations.
 	Azure storage.AzureConfig
 	// VerifyMetadata makes each load check that the table's metadata file exists.
 	VerifyMetadata bool
 	// PlanCacheMB limits the cache of manifests, in MB.
 	PlanCacheMB int
-	// WorkerMemoryMB limits the process that maintains a table, in MB. With 0 the node starts none.
+	// WorkerMemoryMB limits the memory of the worker process that maintains a table, in MB. If it is 0, the node starts
+	// no worker.
 	WorkerMemoryMB int
-	// WorkerCPUs is the number of CPUs for that process.
+	// WorkerCPUs is the number of CPUs for the worker process that maintains a table.
 	WorkerCPUs int
 	// EngineSecret is the token or password for the engines that compact tables.
 	EngineSecret string
@@ -105,14 +106,14 @@ type Config struct {
 	// SecretKey is the URL of the secret key, which encrypts the secrets in the state.
 	// A node without it can't read them.
 	SecretKey string
-	// SecretKeysPrevious is the URLs of earlier secret keys.
+	// SecretKeysPrevious lists the URLs of earlier secret keys.
 	SecretKeysPrevious []string
-	// OIDC is the accepted identity providers.
+	// OIDC configures the accepted identity providers.
 	OIDC OIDC
 
 	// TLS is the certificate of the HTTP listener.
 	TLS tlsfiles.Files
-	// Limits is the limits for HTTP clients, and the proxies and origins to trust.
+	// Limits configures the limits for HTTP clients, and the proxies and origins to trust.
 	Limits Limits
 	// ClientName is the part of a client certificate that identifies the principal. If
 	// it is empty, certificates don't authenticate anybody.
@@ -159,7 +160,7 @@ type Config struct {
 	// VerifyInterval is how often the leader compares the nodes' states; 0 disables this.
 	VerifyInterval time.Duration
 
-	// Audit is the audit log's destinations and limits.
+	// Audit configures the audit log's destinations and limits.
 	Audit Audit
 
 	// Tracing is where OpenTelemetry traces are sent.
@@ -216,7 +217,7 @@ func (e Endpoint) unspecified() bool {
 	return host == "" || ip != nil && ip.IsUnspecified()
 }
 
-// Storage returns the access to object stores.
+// Storage returns the configuration for accessing object stores.
 func (c *Config) Storage() storage.Config {
 	return storage.Config{S3: c.S3, S3CA: c.s3Certificates, GCS: c.GCS, Azure: c.Azure}
 }

@@ -39,7 +39,7 @@ type Sources struct {
 // sourced is a value and its source.
 type sourced struct {
 	value, source string
-	// line is the file and the line of a value from the configuration file.
+	// line holds the file name and line number if the value comes from the configuration file.
 	line string
 }
 
@@ -190,7 +190,7 @@ func pastedAround(s Setting, value string) error {
 	switch {
 	case s.Quoted: // other systems choose these names
 		return nil
-	case s.Name == "node-id": // a node that has such an id can't change it
+	case s.Name == "node-id": // an existing node can't change its id, even if it has such a character
 		return nil
 	case s.List:
 		items = splitList(value)
@@ -299,7 +299,7 @@ func (l *loader) nearest(name string, spell func(Setting) string) (best []Settin
 	return best
 }
 
-// advice suggests the setting that was meant. If there is none, it gives the other advice.
+// advice returns a suffix for an error message. It suggests meant[0], or uses the text in other if meant is empty.
 func advice(meant []Setting, spell func(Setting) string, other string) string {
 	if len(meant) == 0 {
 		return "; " + other

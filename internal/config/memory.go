@@ -48,7 +48,7 @@ func MemoryLimitMB() int {
 	return int(limit >> 20)
 }
 
-// heapGrowth is how many percent the heap may grow between two garbage collections. With Go's 100, a
+// heapGrowth is the percentage by which the heap may grow between two garbage collections. With Go's default of 100, a
 // node under load needs 30 MB more memory and 3 % less processor time.
 const heapGrowth = 60
 

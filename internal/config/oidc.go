@@ -9,16 +9,16 @@ import (
 	"github.com/floeberg/floeberg/authz/authn/oidc"
 )
 
-// OIDC is the accepted identity providers and the meaning of their claims.
+// OIDC configures the accepted identity providers and the meaning of their claims.
 type OIDC struct {
-	// Issuers is the issuers to trust. A token must name one of Audiences.
+	// Issuers lists the trusted token issuers. A token must name one of Audiences.
 	Issuers, Audiences []string
 	// CAFile holds the CAs for issuers' certificates; if empty, the system's apply.
 	CAFile string
 	// ClientID and ClientSecret identify the web console at the first issuer. Without an ID it
 	// offers no sign-in there.
 	ClientID, ClientSecret string
-	// Scopes is the scopes that the console asks for, if they are not the default ones.
+	// Scopes lists the scopes that the console requests instead of the default ones.
 	Scopes []string
 	// TenantClaim and GroupsClaim are the claims with tenant and groups, if any.
 	TenantClaim, GroupsClaim string

@@ -52,7 +52,8 @@ type Setting struct {
 	File bool
 	// Shared settings need the same value on all nodes.
 	Shared bool
-	// Cluster settings can be stored in the replicated state. A node's own value overrides that.
+	// Cluster is true if the setting can be stored in the replicated state. A node's own value overrides the stored
+	// one.
 	Cluster bool
 	// VotersOnly lets a replica have its own value of a Shared setting.
 	VotersOnly bool

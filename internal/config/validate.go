@@ -130,7 +130,7 @@ func checkFiles(c *Config) (found Problems) {
 	return found
 }
 
-// unreadable returns the problem of a file that can't be read.
+// unreadable returns a Problem that says that the file at path can't be read.
 func unreadable(source, path string, err error) *Problem {
 	if pasted := usertext.Lookalike(path); pasted != nil {
 		return problem(source, "can't read the file: %v; the path %v", err, pasted)

@@ -247,7 +247,7 @@ func (d *Dir) Claim(nodeID string) error {
 // Owner returns the id of the node that owns the directory, or "" if no node has claimed it.
 func (d *Dir) Owner() (string, error) { return OwnerOf(d.path) }
 
-// OwnerOf is Owner for a directory that this process has not locked.
+// OwnerOf returns the id of the node that owns the directory at path, or "" if there is none. It needs no lock.
 func OwnerOf(path string) (string, error) {
 	file := filepath.Join(path, nodeIDFile)
 	raw, err := os.ReadFile(file)

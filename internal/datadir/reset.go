@@ -85,7 +85,7 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 	// log.
 	names := []string{Raft, State, Recovering, nodeIDFile, formatFile, SeenKeys, AdminKey + PendingSuffix}
 	if mayBootstrap {
-		names = append(names, AdminKey) // a new cluster would overwrite it
+		names = append(names, AdminKey) // a new cluster would overwrite the old admin key
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(present, name) })
 	for _, name := range present {

@@ -85,7 +85,7 @@ type builder struct {
 	bindingChanged bool // current schema, default spec or default sort order changed: check that they match
 	dropped        []string
 
-	lastSchemaID, lastSpecID, lastOrderID *int // resolve the id -1
+	lastSchemaID, lastSpecID, lastOrderID *int // the last added ids, to which an update can refer as -1
 	added                                 map[int64]int64
 	addedMs                               int64   // latest timestamp of the added snapshots
 	addedToMain                           []int64 // snapshots of this commit that main referred to
@@ -113,7 +113,7 @@ func newBuilder(env Env, base *Table, ups []Update) (*builder, error) {
 	b.currentSnapshotID = noSnapshot
 	b.lastPartitionID = types.FirstPartitionFieldID - 1
 	b.defaultSpecID, b.defaultSortOrderID = 0, 0
-	// A new table starts with the format version of its first upgrade.
+	// A new table takes its format version from the first update that sets one.
 	for _, u := range ups {
 		if u.formatVersion != 0 {
 			if err := checkFormatVersion(u.formatVersion); err != nil {
@@ -131,7 +131,7 @@ func newBuilder(env Env, base *Table, ups []Update) (*builder, error) {
 func (b *builder) hasSnapshot(id int64) bool {
 	const worthAnIndex = 32
 	if b.lookups++; b.known == nil && b.lookups < worthAnIndex {
-		for _, c := range slices.Backward(b.lists[Snapshots].chunks) { // The newest are used most.
+		for _, c := range slices.Backward(b.lists[Snapshots].chunks) { // Most lookups are for recent snapshots.
 			if slices.ContainsFunc(c.elements, func(e element) bool { return e.id == id }) {
 				return true
 			}
@@ -172,8 +172,8 @@ func (b *builder) build() (*Table, Changes, error) {
 		b.uuid = b.env.NewUUID()
 	}
 	if b.base == nil {
-		// The default ids of schema, spec and sort order are valid ids, so check does not
-		// notice a missing schema.
+		// head.check does not notice a missing schema, because the default ids of schema, spec and sort order are valid
+		// ids.
 		if len(b.schemas) == 0 {
 			return nil, Changes{}, formaterr.Invalidf("Cannot create a table without a schema")
 		}

@@ -129,7 +129,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 			e.kept[s.ID] = true
 		}
 	}
-	for _, head := range formerHeads { // An undo may bring such a branch back, and its writers with it.
+	for _, head := range formerHeads { // An undo may restore a former head, whose writers then need their positions.
 		if !e.onBranch[head.ID] {
 			branches = append(branches, e.ancestors(head))
 		}

@@ -44,7 +44,7 @@ func (t *Table) SchemaHistory() (*types.SchemaHistory, error) {
 	return ReadSchemaHistory(t.Pieces(false)...)
 }
 
-// ReadViewSchemaHistory is View.SchemaHistory for a view's document.
+// ReadViewSchemaHistory parses a view's metadata document and returns its schema history; see View.SchemaHistory.
 func ReadViewSchemaHistory(document []byte) (*types.SchemaHistory, error) {
 	v, err := ParseView(document)
 	if err != nil {

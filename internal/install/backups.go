@@ -146,7 +146,7 @@ func (in *Installation) checkStopped(ctx context.Context, clusters []storedClust
 			addresses = append(addresses, net.JoinHostPort(host, httpPort))
 		}
 	}
-	if in.Step >= written { // the new node may respond, also at the catalog's name
+	if in.Step >= written { // exclude the new node, which may already respond at its own address and at the catalog's DNS name
 		addresses = slices.DeleteFunc(addresses[1:], func(a string) bool { return "https://"+a == in.NodeURL() })
 		clusters = slices.DeleteFunc(clusters, func(c storedCluster) bool { return c.RestoredFrom == in.Source && c.Node == in.Node.ID })
 	}

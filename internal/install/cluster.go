@@ -42,14 +42,14 @@ var flagOf = map[string]string{
 	"proxy-name": "--name", "proxy-virtual-ip": "--virtual-ip", "proxy-interface": "--interface", "proxy-cert": "--tls-cert", "proxy-key": "--tls-key",
 	"warehouse": "--warehouse", "s3-endpoint": "--endpoint", "s3-sts-endpoint": "--endpoint", "s3-region": "--region", "s3-sts-allow-any-case": "--sts-allow-any-case",
 	"s3-sts-role": "--sts-role", "s3-ca": "--store-ca", "s3-access-key-id": "--credentials", "s3-secret-access-key": "--credentials",
-	"snapshot-store": "--backups", "backup-store": "--backups", // bundles say snapshot-store, messages backup-store
+	"snapshot-store": "--backups", "backup-store": "--backups", // one setting: bundles use the first name, messages the second
 	"gcs-credentials-file": "--credentials", "azure-account-key": "--credentials", "azure-sas-token": "--credentials",
-	"remote-signing": "--remote-signing", // no setting, but messages name it
+	"remote-signing": "--remote-signing", // not a setting, but messages mention it
 }
 
 var dnsName = regexp.MustCompile(`^(?i)[a-z0-9-]+(\.[a-z0-9-]+)*$`)
 
-// withFlags appends the flags of init for the settings that a message names.
+// withFlags finds the settings that message mentions, and appends the flags of "floeberg init" that set them.
 func (in *Installation) withFlags(message string) string {
 	var flags []string
 	for setting, flag := range flagOf {
@@ -178,7 +178,7 @@ func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
 	add("secret-key", configDir+"/secret.key", []byte(secretKey))
 	b.Settings["gossip-key"], b.Settings["http-trusted-proxies"] = config.NewGossipKey(), "members"
 	if endpoint := b.Settings["s3-endpoint"]; strings.Contains(endpoint, "://") && b.Settings["s3-sts-role"] == "" && !c.RemoteSigning {
-		b.Settings["s3-sts-endpoint"] = endpoint // checkStore removes it if the store refuses
+		b.Settings["s3-sts-endpoint"] = endpoint // checkStore removes this setting if the store refuses STS requests
 	}
 	return b, nil
 }

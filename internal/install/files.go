@@ -96,7 +96,7 @@ func (in *Installation) render() (err error) {
 		}
 	}
 	in.files[configFile], in.files[environmentFile] = renderSettings(below(in.machine.Root, in.omitClusterSettings(settings)))
-	settings["warehouse"], settings["snapshot-store"] = in.Bundle.Settings["warehouse"], in.Bundle.Settings["snapshot-store"] // a drill reads them
+	settings["warehouse"], settings["snapshot-store"] = in.Bundle.Settings["warehouse"], in.Bundle.Settings["snapshot-store"] // a drill reads both stores
 	in.Config, err = config.Load(config.Sources{Flags: below(in.scratch, settings), NoCluster: true})
 	if err != nil {
 		return errors.New(in.withFlags(err.Error()))

@@ -29,7 +29,7 @@ func (m *Machine) config() (*config.Config, error) {
 	return config.Load(sources)
 }
 
-// Bundle returns the settings and keys that the machine has now, with the admin key if its AdminFile has one.
+// Bundle returns the machine's current settings and keys. It includes the admin key if AdminFile contains one.
 func (m *Machine) Bundle() (*bundle.Bundle, error) {
 	cfg, err := m.config()
 	if err != nil {

@@ -75,7 +75,7 @@ func storedClusters(ctx context.Context, store backup.Store, root string) (all [
 			return nil, err
 		}
 		if len(listing.Snapshots) == 0 {
-			if len(listing.Damaged) > 0 { // it may be the latest cluster
+			if len(listing.Damaged) > 0 { // don't skip this cluster, because it may be the latest one
 				return nil, fmt.Errorf("cluster %s has no usable backup (%w): move its prefix away to continue without it", id, listing.Damaged[0].Err)
 			}
 			continue

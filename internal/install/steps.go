@@ -53,7 +53,7 @@ func (in *Installation) checkStore(ctx context.Context) error {
 	var left []check.Finding
 	for _, f := range check.Online(ctx, in.Config) {
 		switch {
-		case in.Kind != Init: // the cluster has these settings anyway
+		case in.Kind != Init: // only warn about STS, because the existing cluster already uses these settings
 			f.Warning = f.Warning || f.Subject == check.SubjectSTS
 		case f.Subject == check.SubjectTrailers:
 			in.NoTrailers = true
@@ -76,7 +76,7 @@ func (in *Installation) checkStore(ctx context.Context) error {
 	return in.report(left)
 }
 
-// report logs the warnings, and returns the other findings.
+// report logs the findings that are warnings, and returns the others as one error.
 func (in *Installation) report(found []check.Finding) (err error) {
 	for _, f := range found {
 		if f.Warning {
@@ -157,9 +157,9 @@ func (in *Installation) Start(ctx context.Context) error {
 // adminAddressLine matches the address of a node in AdminFile, but no name that the operator has put there.
 var adminAddressLine = regexp.MustCompile(`(?m)^export FLOEBERG_ADDR=https://([\d.]+|\[[\da-f:]+\]):` + httpPort + `$`)
 
-// updateAdminFile corrects the address in the file that a machine keeps when it joins again.
+// updateAdminFile updates the node's address in an existing AdminFile when the machine rejoins a cluster.
 func (in *Installation) updateAdminFile() error {
-	old, _ := os.ReadFile(in.machine.Root + AdminFile) // the operator may have locked it away
+	old, _ := os.ReadFile(in.machine.Root + AdminFile) // the operator may have moved the file to a safe place
 	next := adminAddressLine.ReplaceAllLiteral(old, []byte("export FLOEBERG_ADDR="+in.NodeURL()))
 	if bytes.Equal(old, next) {
 		return nil

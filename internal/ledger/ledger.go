@@ -56,8 +56,8 @@ type Ledger struct {
 	log  Log
 	opts Options
 
-	queues            *Queues // by entity
-	idempotencyQueues *Queues // by Idempotency-Key
+	queues            *Queues // one queue per entity
+	idempotencyQueues *Queues // one queue per Idempotency-Key
 	locks             *entityLocks
 	lockQueue         *lockQueue
 
@@ -135,7 +135,7 @@ func (l *Ledger) View(ctx context.Context, read Read) (v *state.View, err error)
 // caller closes it.
 func (l *Ledger) Local() (*state.View, error) { return l.View(context.Background(), local) }
 
-// appliedPoll is the pause between two waits for an entry.
+// appliedPoll is how long WaitApplied pauses before it retries after cluster.ErrUnavailable.
 const appliedPoll = 100 * time.Millisecond
 
 // WaitApplied returns once this node has applied the log up to index. It waits until the context

@@ -33,8 +33,8 @@ type entityLocks struct {
 	busy map[string]*busyEntity // by name
 }
 
-// busyEntity is an entity that has had a conflict. The fields below the field forget need no mutex: only the first
-// change in the entity's queue on this node uses them.
+// busyEntity is an entity that has had a conflict. The fields declared after the forget timer need no mutex, because
+// only the first change in the entity's queue on this node uses them.
 type busyEntity struct {
 	name   []byte
 	forget *time.Timer

@@ -59,7 +59,7 @@ func (l *Ledger) HandleLock(ctx context.Context, request []byte) ([]byte, error)
 		return nil, err
 	}
 	if r.Name != nil {
-		l.locks.noteConflict(r.Name) // so that this node's own changes queue too
+		l.locks.noteConflict(r.Name) // mark the entity as busy, so that this node's own changes take the lock too
 	}
 	return nil, l.lockQueue.serve(ctx, r)
 }

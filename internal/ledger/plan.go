@@ -32,7 +32,7 @@ type Plan struct {
 	IdempotencyRecord *state.IdempotencyRecord
 
 	joined    []Change        // see Join
-	guarded   map[string]bool // the guards of the joined changes
+	guarded   map[string]bool // keys of the guards that Join has already added
 	applied   []func(Result)
 	abandoned []func()
 }

@@ -43,8 +43,8 @@ type Change struct {
 	// Receipt is set by Delegate.
 	Receipt Receipt `json:"-"`
 
-	names       [][]byte // see On
-	warehouse   string   // see In
+	names       [][]byte // the entities that the change modifies; set by On
+	warehouse   string   // the warehouse to which the change is bound; set by In
 	warehouseID []byte   // distinguishes the warehouse from deleted warehouses of the same name
 }
 
@@ -76,7 +76,7 @@ func (g Guard) Holds(v *state.View) (bool, error) {
 	return err == nil && ok == (g.Revision != 0) && (!ok || got.Revision == g.Revision), err
 }
 
-// Precondition returns the guard as part of a transaction.
+// Precondition converts the guard to a precondition for a transaction.
 func (g Guard) Precondition() *command.Precondition {
 	return command.KeyUnchanged(g.Key, g.Revision)
 }
@@ -138,7 +138,7 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 
 // attemptUntilDecided repeats the attempt until the change is decided. It takes the locks of busy entities first.
 func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldLocks, attempt func(context.Context, *Plan) error) (Result, error) {
-	read, current := local, false // current is true once the state is known to be newer than the request
+	read, current := local, false // current becomes true once the state is known to include all changes from before the request
 	last := conflict
 	for tries := 0; ; tries++ {
 		if tries == maxAttempts {
@@ -158,8 +158,8 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldL
 		case retryOnCurrent:
 			read = Read{}
 		case conflict:
-			// The rejected transaction was logged after the request began. So the local state is current enough once it
-			// includes that log entry, for which latestOwn waits.
+			// The rejected transaction was logged after the request began, so the local state is current enough once it
+			// includes that log entry. latestOwn waits until the entry is applied.
 			read = local
 			if tries > 2 {
 				// Back off with jitter. So many conflicts happen only if many nodes change one entity at once.
@@ -239,7 +239,7 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, current bool
 	case !current:
 		return Result{}, retryOnCurrent, nil
 	case ch.Key == "" || KindOf(err) == KindRevoked || KindOf(err) == KindCommitUnknown || KindOf(err) == KindReadOnly:
-		// Don't store these errors: a repeat of the request should not get them again.
+		// Don't store these errors under an Idempotency-Key, because they must not be replayed to a retry.
 		return Result{}, finished, err
 	}
 	return l.storeRefusal(ctx, ch, err)

@@ -71,7 +71,8 @@ func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 	return c
 }
 
-// usualPause returns the median of the pauses, weighted by their length, so that many commits of one job don't count.
+// usualPause returns the median of the pauses, weighted by their length, so that the many short pauses within one job
+// don't dominate.
 func usualPause(pauses []uint64, span uint64) uint64 {
 	var sum uint64
 	for _, pause := range slices.Sorted(slices.Values(pauses)) {

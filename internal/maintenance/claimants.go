@@ -23,18 +23,21 @@ import (
 // more claimants than this, a table is assumed to use another's files only if it has a name mapping or was registered.
 const manyClaimants = 50
 
-// claimants has the files that other tables need in the directories of a table whose files are being deleted.
+// claimants protects other tables while one table's files are being deleted. It collects the files in that table's
+// directories that the other tables still need.
 type claimants struct {
 	search  *search
 	attempt *tasks.Attempt
 	tableID []byte
-	// tookFiles is true if the table may have files that it has not written. An unregistered table may need any of these by now.
+	// tookFiles is true if the table may refer to files that it has not written. A table that has moved to another
+	// catalog may have started to use any of those files since.
 	tookFiles bool
 
 	files map[reach.Digest]struct{}
 	// walked has the tables that were read, by id.
 	walked map[string]*walkedTable
-	// unknown is true if a table needs files that can't be listed. alone is the result of catalog.Tx.Claimants.
+	// unknown is true if another table may need files that can't be determined. alone is true if no other table or view
+	// owns, or has owned, a directory among the searched ones; see catalog.Tx.Claimants.
 	unknown, alone bool
 }
 
@@ -50,8 +53,8 @@ func (c *claimants) reach(file string) bool {
 	return ok || c.unknown
 }
 
-// refresh reads the tables with a claim on the directories, if they have changed since the last call. With overrule, it
-// ignores earlier owners of a directory, and tables whose files can't be determined.
+// refresh reads each table that has a claim on the directories and has changed since the last call. If overrule is set,
+// it ignores earlier owners of a directory, and tables whose files can't be determined.
 func (c *claimants) refresh(ctx context.Context, directories []string, overrule bool) error {
 	var tables []*catalog.Claimant
 	err := readIn(ctx, c.search.ledger, c.search.catalog, ledger.Read{}, c.attempt.Task.Warehouse, func(tx *catalog.Tx) (err error) {
@@ -180,7 +183,8 @@ func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, wareho
 	return t, nil
 }
 
-// walk visits the files of the snapshots, except the manifests of the older ones. It can't read those of an encrypted table.
+// walk visits the files of t.snapshots, skipping the manifests that t.older also lists. It visits nothing if the table
+// is encrypted, because it can't read the manifests.
 func (t *otherTable) walk(ctx context.Context, known reach.Known, visit func(reach.File)) error {
 	if t.meta.UsesEncryption() {
 		return nil
@@ -196,7 +200,7 @@ func (t *otherTable) walk(ctx context.Context, known reach.Known, visit func(rea
 // walkOthers visits the current metadata file, the statistics, and the files of expired snapshots, which an undo can
 // restore.
 func (t *otherTable) walkOthers(ctx context.Context, known reach.Known, visit func(reach.File)) error {
-	named, _ := t.meta.StatisticsFiles() // Damaged entries name no file.
+	named, _ := t.meta.StatisticsFiles() // Ignore the error: a damaged statistics entry names no file to protect.
 	for _, location := range append(named, t.record.MetadataLocation) {
 		visit(reach.File{Location: location})
 	}

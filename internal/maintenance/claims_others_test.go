@@ -56,7 +56,7 @@ func (l *lake) reclaimAll() {
 	}
 }
 
-// inWarehouse creates a table in another warehouse, with one snapshot that has a file.
+// inWarehouse creates another warehouse and its table b, whose only snapshot refers to the given data file.
 func (l *lake) inWarehouse(warehouse, root, location, file string) {
 	ctx := l.t.Context()
 	l.log.Put(l.t, state.WarehouseKey(warehouse), &state.Warehouse{Name: warehouse, Root: root})
@@ -140,7 +140,7 @@ func TestWarehouseDropKeepsTheClaimsOfOthers(t *testing.T) {
 		l.changeWarehouse(func(w *state.Warehouse) { w.Root, w.Store = root, &state.WarehouseStore{} })
 		lent := l.overwrite("")
 		l.inWarehouse("w2", l.root+"/w2", l.root+"/w2/b", lent.data)
-		l.measure() // stores the claim of b
+		l.measure() // records table b's claim on the lent file's directory
 		last, err := l.cat.UnregisterTable(ctx, ledger.Change{}, "", ident("t"))
 		l.check(err)
 		l.try(l.cat.DropNamespace(ctx, ledger.Change{}, "", []string{"ns"}))
@@ -182,12 +182,12 @@ func TestUseOutlastsAnOverwriteDuringTheSearch(t *testing.T) {
 		lent := l.overwrite("")
 		l.lend(lent.data)
 		l.twoOldSnapshots()
-		l.expect(worker.Expire, "expire done") // stores the claim of copy
+		l.expect(worker.Expire, "expire done") // records the claim of the table "copy"
 		var slow snapshot
 		l.withOther()(func() { slow = l.overwrite("") })
 		var done atomic.Bool
 		l.store = hooked{l.store, func(location string) error {
-			if location == slow.list && !done.Swap(true) { // as import --follow does
+			if location == slow.list && !done.Swap(true) { // register "copy" again, as import --follow does
 				stored, err := l.cat.LoadTable(t.Context(), "", ident("copy"), catalog.LoadOptions{})
 				l.check(err)
 				file := l.write(stored.Location+"/metadata/00009-copy.metadata.json", bytes.Join(stored.Metadata, nil))

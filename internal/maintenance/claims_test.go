@@ -292,7 +292,7 @@ func TestPurgesAtOneLocationLeaveNoClaim(t *testing.T) {
 			l.create("t", nil)
 		}
 		l.drop("t")
-		// Two purges list the directory while the files of the first are still there.
+		// Delay the first deletion, so that two purges list the directory before the first purge has deleted its files.
 		var held atomic.Bool
 		l.node.deleting = func(*node, []string) error {
 			if !held.Swap(true) {

@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// prepareAppend writes a Parquet file with one row, and returns the commit that appends it to a branch with main's snapshot.
+// prepareAppend writes a Parquet file with one row, and returns a commit that appends the file to branch. The new
+// snapshot's parent is the head of main.
 func (l *lake) prepareAppend(branch string) catalog.CommitTable {
 	type row struct {
 		ID   int64  `parquet:"id,id(1)"`
@@ -161,7 +162,8 @@ func TestCompactionWhileAColumnGoesAndReturns(t *testing.T) {
 	})
 }
 
-// reuseSchemaID gives the id of the current schema to one with all columns.
+// reuseSchemaID removes the current schema, and then adds a schema that has the same id but includes the dropped
+// column.
 func (l *lake) reuseSchemaID() {
 	l.commit("t", restoreColumn)
 	l.commit("t", `[{"action":"remove-schemas","schema-ids":[1]}]`)

@@ -18,8 +18,8 @@ const (
 	notDue = uint64(math.MaxUint64)
 	// orphansEveryMs is the time between two searches for orphan files of a table that changes.
 	orphansEveryMs = uint64(7 * 24 * time.Hour / time.Millisecond)
-	// overdueIntervals is the number of intervals before a due part is retried if it was skipped or a backup has blocked
-	// it.
+	// overdueIntervals is how many maintenance intervals to wait before retrying a part that was due, but was skipped
+	// or blocked by a backup.
 	overdueIntervals = 24
 )
 

@@ -59,8 +59,9 @@ func isFork(round *state.ErasureRound, t *iceberg.Table, s iceberg.Snapshot) boo
 	return !replacesTable
 }
 
-// reviewRounds updates the rounds for a version of the table. It must precede each expiry, which hides the ancestors of
-// snapshots. It drops a round if main was rolled back to a snapshot before the round.
+// reviewRounds updates the erasure rounds to match the table version t. It must run before each expiry, because an
+// expiry destroys the ancestry of snapshots. It drops a round if main was rolled back to a snapshot from before the
+// round.
 func (m *maintained) reviewRounds(t *iceberg.Table) error {
 	m.noticeDeletes(t)
 	if len(m.rounds()) == 0 {
@@ -116,7 +117,7 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		if c.Op == worker.OpRewritten {
 			e.Rounds, e.RewriteBlocker = append(e.Rounds[:min(len(e.Rounds), maxRounds-1)], proto.CloneOf(c.Round)), ""
 			if slices.Contains(r.order.Ignore, string(worker.GuardOutsideFiles)) {
-				m.schedule.OutsideFile = "" // The next search sets it again if a snapshot still has such a file.
+				m.schedule.OutsideFile = "" // The next search for claims sets this again if a snapshot still refers to an outside file.
 				m.tx.Write(command.PutValue(state.UnsearchedKey(m.tx.Warehouse.Name, m.id), nil))
 			}
 		}
@@ -159,8 +160,8 @@ func (u *unusedFiles) waitsFor(round *state.ErasureRound) bool {
 	})
 }
 
-// recordErasure advances the time through which deletes are verified as erased, unless a stale snapshot has returned to
-// the table during the listing. verified may be nil.
+// recordErasure records that all deletes up to the verified round are erased, unless a stale snapshot was restored
+// while the store was being listed. It always records blocker. verified may be nil.
 func (m *maintained) recordErasure(verified *state.ErasureRound, caveats []string, blocker string) {
 	e := m.erasure()
 	e.StoreBlocker = tasks.Shorten(blocker, maxMessageBytes)
@@ -216,7 +217,7 @@ func (m *maintained) withoutReaderHold(t *iceberg.Table) *iceberg.Table {
 // erasure round, it also records the reason.
 func (r *run) finishErasure(m *maintained) {
 	if t, err := m.metadata(); err == nil {
-		deadline, _ := m.erasureDeadline(t) // The table's status has the error.
+		deadline, _ := m.erasureDeadline(t) // The error is reported in the table's status instead.
 		m.setDeadline(deadline.WithinMs, m.tx.NowMs())
 	}
 	for _, result := range r.results {

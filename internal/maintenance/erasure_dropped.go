@@ -17,7 +17,7 @@ import (
 
 // droppedFiles describes the tables that have left a warehouse and still have files.
 type droppedFiles struct {
-	// namespaces has the keys of their namespaces.
+	// namespaces holds the keys of the namespaces that contained the dropped tables.
 	namespaces map[string]bool
 	// deadlines lists the dropped tables with an erasure deadline, the earliest first.
 	deadlines []droppedDeadline
@@ -66,7 +66,8 @@ func erasureDue(tx *catalog.Tx, namespace catalog.Namespace, left *state.Dropped
 	if err != nil || !iceberg.IsDeadline(text) {
 		return notDue, err
 	}
-	// The table's own value, such as off, is known only while an undrop is possible.
+	// The table's own value of the property, such as "off", takes precedence. It can be read only while the table can
+	// still be undropped.
 	if outline, err := metadata.ReadOutline(tx.View, left.Id, nil); err == nil {
 		own, _ := outline.Property(inherit.EraseWithin)
 		text = cmp.Or(own, text)

@@ -110,7 +110,7 @@ func (m *maintained) erasureDeadline(t *iceberg.Table) (inherit.Deadline, error)
 
 // rewriteDue returns when the next round of erasure begins.
 func (m *maintained) rewriteDue(t *iceberg.Table) uint64 {
-	deadline, _ := m.erasureDeadline(t) // The table's status has the error.
+	deadline, _ := m.erasureDeadline(t) // The error is reported in the table's status instead.
 	if deadline.WithinMs == 0 {
 		return notDue
 	}

@@ -260,7 +260,7 @@ func TestNextAttemptKeepsTheJobsThatAreDone(t *testing.T) {
 		orphan := l.write(l.location+"/data/orphan.parquet", nil)
 		l.twoOldSnapshots()
 		l.expect(worker.Orphans, "found 1 orphan file")
-		l.once(atStep("orphans: reading"), func() error { l.pass(0); return nil }) // The expiry's metadata file gets the virtual time.
+		l.once(atStep("orphans: reading"), func() error { l.pass(0); return nil }) // Set the mtime of the expiry's metadata file to virtual time.
 		var failed atomic.Bool
 		l.node.deleting = func(_ *node, locations []string) error {
 			if locations[0] == orphan && !failed.Swap(true) {
@@ -403,7 +403,7 @@ func TestDamagedExpiredFileNamesItsFix(t *testing.T) {
 		l.withoutDelay()
 		old, current := l.twoOldSnapshots()
 		l.write(old.manifest, []byte("Obj"))
-		l.check(os.Truncate(path(current.data), 1000)) // the size in its manifest
+		l.check(os.Truncate(path(current.data), 1000)) // match the file size that the manifest records
 		l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, DryRun: true}), "would delete the files that only they need at once")
 		l.expect(worker.Expire, "expire skipped", old.manifest+" can't be read", "only expired snapshots need it, so you can delete it")
 		l.check(os.Remove(path(old.manifest)))

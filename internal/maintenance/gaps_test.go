@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// update reads t for some time and then commits some files. It reports whether main has stayed as it was, as PyIceberg requires.
+// update simulates a job that reads table t for the given duration and then commits the given number of files. It
+// reports whether no other snapshot was committed during the read, as PyIceberg requires.
 func (l *lake) update(reads time.Duration, files int) bool {
 	_, before := l.load()
 	<-time.After(reads)

@@ -36,7 +36,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
-// sharedLog is one log in front of one real state machine, for several nodes.
+// sharedLog is a fake log that several nodes share. It applies their transactions to one real state machine.
 type sharedLog struct {
 	ledgertest.Log
 	aheadMs atomic.Uint64 // how far replicated time is ahead of this machine's

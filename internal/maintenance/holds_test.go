@@ -448,7 +448,8 @@ func TestWaitingFilesAreNoOrphans(t *testing.T) {
 	})
 }
 
-// Reading a damaged file would stop the run.
+// An expiry deletes this catalog's old metadata files without reading them. The test damages the files, so that a read
+// would stop the run.
 func TestOwnMetadataFilesAreDeletedUnread(t *testing.T) {
 	t.Parallel()
 	inLakeWith(t, map[string]string{"write.metadata.previous-versions-max": "1"}, func(t *testing.T, l *lake) {

@@ -20,7 +20,7 @@ type Selection struct {
 	Wanted catalog.Prefilter
 }
 
-// namespaces returns a test for the namespaces that can have selected tables.
+// namespaces returns a function that reports whether a namespace can contain selected tables.
 func (s *Selection) namespaces() (func(catalog.Namespace) bool, error) {
 	var tops []string
 	var err error

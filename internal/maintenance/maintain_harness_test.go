@@ -33,7 +33,7 @@ type lake struct {
 	runner   *tasks.Runner
 	location string
 	lastID   int64
-	// before is called ahead of each call of a worker. Its error kills the worker.
+	// before is a hook that runs before each call from a worker. If it returns an error, the worker is killed.
 	before            atomic.Pointer[func(*worker.Call) error]
 	runs, parallelism atomic.Int64
 }
@@ -43,7 +43,7 @@ func inLake(t *testing.T, test func(*testing.T, *lake)) {
 	inLakeWith(t, nil, test)
 }
 
-// inLakeWith creates t with some properties.
+// inLakeWith runs test in a new lake whose table t has the given properties.
 func inLakeWith(t *testing.T, properties map[string]string, test func(*testing.T, *lake)) {
 	t.Helper()
 	inSite(t, func(t *testing.T, s *site) { test(t, newLake(s, properties)) })
@@ -117,7 +117,8 @@ type snapshot struct {
 
 func (s snapshot) files() []string { return []string{s.list, s.manifest, s.data} }
 
-// overwrite commits a snapshot with one new data file, and some others. summary has more members for its summary.
+// overwrite commits a snapshot that contains one new data file and the files in others. summary holds additional JSON
+// members for the snapshot's summary.
 func (l *lake) overwrite(summary string, others ...string) snapshot {
 	l.t.Helper()
 	l.lastID++
@@ -201,7 +202,7 @@ func (l *lake) wantSnapshots(want ...int64) {
 	}
 }
 
-// wantData compares the files that are not metadata files.
+// wantData asserts that the warehouse contains exactly the given files, ignoring *.metadata.json files.
 func (l *lake) wantData(want ...[]string) {
 	l.t.Helper()
 	all := map[string]bool{}

@@ -27,8 +27,8 @@ func (m Maintain) MeasureKind() tasks.Kind {
 	return tasks.Kind{Name: state.TaskKindMeasure, Run: m.measure, Takes: m.Workers.takes}
 }
 
-// measurement is one attempt at a task of MeasureKind. Each table gets a dry run without parts, and one worker handles
-// many tables.
+// measurement is one attempt at a task of MeasureKind. It measures each table by a dry run with no maintenance parts
+// enabled. One worker handles many tables.
 type measurement struct {
 	attempt *tasks.Attempt
 	access  *Access
@@ -38,7 +38,7 @@ type measurement struct {
 	begun time.Time
 }
 
-// measured is a table of a measurement.
+// measured is one of the tables that a measurement covers.
 type measured struct {
 	*run
 	dropped bool

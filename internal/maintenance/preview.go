@@ -25,7 +25,7 @@ type Previews struct {
 	running chan struct{}
 }
 
-// NewPreviews returns the previews of a node. work runs one worker, and atOnce limits their number.
+// NewPreviews returns a Previews that calls work to run each worker. At most atOnce workers run concurrently.
 func NewPreviews(stores func(context.Context, string) (*Access, error), work func(context.Context, worker.Node) error, atOnce int) *Previews {
 	return &Previews{stores: stores, work: work, running: make(chan struct{}, atOnce)}
 }
@@ -69,7 +69,7 @@ func (p *Previews) read(ctx context.Context, t *catalog.Table, locations []strin
 		case worker.OpBegin:
 			order.Root, order.Storage = access.Root, access.Config
 			return &worker.Reply{Order: &order}, nil
-		case worker.OpLoad: // Pass the locations as AddedFolders, in which a worker only reads.
+		case worker.OpLoad: // Pass the locations as AddedFolders, because a worker treats those as read-only.
 			return &worker.Reply{Table: &worker.Table{Metadata: slices.Concat(t.Metadata...), AddedFolders: locations}}, nil
 		case worker.OpPreview:
 			preview = c.Preview

@@ -31,7 +31,7 @@ type Store interface {
 	reach.Store
 	// List yields the objects below a location.
 	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
-	// DeleteMany deletes objects. Missing ones are no error.
+	// DeleteMany deletes objects. It is not an error if an object is missing.
 	DeleteMany(ctx context.Context, locations []string) error
 	// RemoveEmptyFolders is described at storage.Store.
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
@@ -81,8 +81,8 @@ type purging struct {
 	kept             uint64
 	// paused is true for the follow-up task of a purge that no client has requested, while maintenance is paused.
 	paused bool
-	// again is true if another table still references a file. held then has the metadata files that lead to it, which
-	// are kept so that a later task finds the file.
+	// again is true if a file could not be deleted because another table still refers to it. held then contains the
+	// metadata files through which that file is reachable. They are kept so that a later task can find the file.
 	again bool
 	held  map[string]bool
 	// sweepsAgain is true if a later task can delete unreferenced files that this task must leave.

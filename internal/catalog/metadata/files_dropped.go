@@ -143,7 +143,7 @@ func (f *Files) list(ctx context.Context, v *state.View, warehouse string, rec *
 	return own, listed, nil
 }
 
-// listNewer is list for the files with higher versions than the current one.
+// listNewer is like list, but returns only the metadata files whose version is higher than the current file's.
 func (f *Files) listNewer(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (provenance.Own, []storage.Object, error) {
 	own, listed, err := f.list(ctx, v, warehouse, rec)
 	current := iceberg.MetadataVersion(rec.MetadataLocation)

@@ -70,7 +70,7 @@ const listEntryBytes = 300
 func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Manifest, error) {
 	return parallel.Map(ctx, parallel.AtOnce(maxReads), files, func(ctx context.Context, f listed) (*manifest.Manifest, error) {
 		return read(ctx, r, f.Path, inherited(f.File), f.Encrypted, func(in io.Reader) (*manifest.Manifest, int, error) {
-			var refusal error // saved, because ReadWithin may report it as a malformed file
+			var refusal error // the error of reserve, which ReadWithin may misreport as a malformed file
 			m, err := manifest.ReadWithin(in, f.File, func(bytes int) error {
 				refusal = r.reserve(ctx, bytes)
 				return refusal

@@ -37,7 +37,7 @@ const (
 	maxParts = 256
 )
 
-// Stores has the stores of the warehouses.
+// Stores provides the object store of each warehouse.
 type Stores interface {
 	// Of returns the store of a warehouse.
 	Of(ctx context.Context, name string) (*warehouse.Store, error)
@@ -76,7 +76,7 @@ func (p *Planner) CacheStats() (hits, misses, bytes uint64) {
 // Table has the locations of a table.
 type Table struct {
 	Warehouse string
-	// Locations are the canonical locations below which its files lie.
+	// Locations lists the canonical directories that contain the table's files.
 	Locations []string
 }
 
@@ -205,7 +205,8 @@ func (r *reader) choose(ctx context.Context, s *scan.Scan, part Part) (data, del
 	return data, deletes, nil
 }
 
-// step returns how many of the first manifests, at most limit, together have about the given number of files.
+// step returns how many manifests to take from the start of data to reach about the given number of files. The result
+// never exceeds limit.
 func step(data []listed, limit, files int) int {
 	n := 0
 	for left := int64(files); n < min(len(data), limit) && left > 0; n++ {

@@ -47,7 +47,7 @@ type Match struct {
 // Place is the kind of text that matched.
 type Place string
 
-// The places.
+// The kinds of text in which a query can match.
 const (
 	InColumn   Place = "column"
 	InComment  Place = "comment"
@@ -61,7 +61,7 @@ const (
 type Query struct {
 	// Text has one or more words. A hit contains all of them as substrings, ignoring case and accents.
 	Text string
-	// Warehouse limits the search to one; empty means all.
+	// Warehouse restricts the search to the named warehouse. If it is empty, all warehouses are searched.
 	Warehouse string
 	// Token is Result.Next of the previous page. Size is the maximum number of hits, by default 50.
 	Token string

@@ -62,7 +62,7 @@ type Own struct {
 	Overwritten []string `json:"Overwritten"`
 }
 
-// OwnOf returns the Own of a table.
+// OwnOf returns an Own that recognizes the metadata files that this catalog has written for the table rec.
 func OwnOf(v *state.View, rec *state.Table) (Own, error) {
 	cluster, _, err := v.Cluster()
 	if err != nil {
@@ -92,7 +92,7 @@ func (own Own) IsMarked(location string) bool {
 	return mark.Table == own.Mark.Table || slices.Contains(own.Clusters, mark.Cluster)
 }
 
-// maxOverwritten bounds the files in a table's record.
+// maxOverwritten limits the number of files in state.Table.Overwritten.
 const maxOverwritten = 8
 
 // Overwritten returns the value of state.Table.Overwritten for rec, which replaces the record old.

@@ -50,7 +50,8 @@ type History struct {
 	own    Own
 	table  *iceberg.Table
 	listed []storage.Object
-	// current is the canonical location of the newest file, and oldest the version of the oldest one in the metadata log.
+	// current is the canonical location of the table's current metadata file. oldest is the version number of the
+	// oldest file in the metadata log.
 	current string
 	oldest  int
 	// next maps each file of the metadata log to the file that replaced it.
@@ -61,7 +62,7 @@ type History struct {
 func New(own Own, t *iceberg.Table, location string, listed []storage.Object) *History {
 	h := &History{own: own, table: t, oldest: t.OldestMetadataVersion(location), next: map[string]iceberg.MetadataLogEntry{}}
 	h.listed = slices.SortedFunc(slices.Values(listed), highestFirst)
-	h.current, _ = storepath.CanonicalObject(location) // a file without a canonical location is in no listing
+	h.current, _ = storepath.CanonicalObject(location) // ignore errors: such a location never appears in a listing
 	next := iceberg.MetadataLogEntry{MetadataFile: location, TimestampMs: t.LastUpdatedMs()}
 	for _, e := range slices.Backward(t.MetadataLog()) {
 		file, _ := storepath.CanonicalObject(e.MetadataFile)
@@ -111,9 +112,9 @@ func (h *History) IsOfTable(other *iceberg.Table) bool {
 	return other.UUID() == "" || strings.EqualFold(other.UUID(), h.table.UUID())
 }
 
-// IsForeign reports whether a suspect seems to be another catalog's commit to the table. other is its content; if that
-// is nil, the name decides. An earlier version is not foreign, nor is a commit that failed before the table was
-// registered in this catalog.
+// IsForeign reports whether the metadata file o seems to be another catalog's commit to the table. other is the parsed
+// file; if it is nil, only the file name is used. An earlier version is not foreign, nor is a commit that failed before
+// the table was registered in this catalog.
 func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 	switch current := iceberg.MetadataVersion(h.current); {
 	case other != nil && !h.IsOfTable(other), h.wasOverwritten(o):
@@ -132,14 +133,14 @@ func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 		return true
 	case !logged:
 		return other.LastUpdatedMs() > h.table.LastUpdatedMs() || (h.oldest >= 0 && iceberg.MetadataVersion(parent) >= h.oldest)
-	case other.LastUpdatedMs() > sibling.TimestampMs+CommitTime.Milliseconds(): // No failed commit builds on so old a version.
+	case other.LastUpdatedMs() > sibling.TimestampMs+CommitTime.Milliseconds(): // Written too long after sibling to be a failed commit.
 		return true
-	default: // A failed commit of this catalog would have a mark, like the successful one.
+	default: // If o were a failed commit of this catalog, its name would be marked like that of sibling.
 		return h.own.IsMarked(sibling.MetadataFile) && h.lacksHeadOf(other)
 	}
 }
 
-// lacksHeadOf reports whether the table has the parent of a version's current snapshot, but not that snapshot.
+// lacksHeadOf reports whether the table lacks other's current snapshot, but contains that snapshot's parent.
 func (h *History) lacksHeadOf(other *iceberg.Table) bool {
 	id, ok := other.CurrentSnapshotID()
 	head, _ := other.Snapshot(id)

@@ -45,7 +45,7 @@ func metadata(t *testing.T, uuid string, hour, head int, log ...string) *iceberg
 	return table
 }
 
-// The table was registered at version 6, and is at version 8 since the fifth hour.
+// In all cases, the table was registered at version 6, and reached its current version 8 at hour 5.
 func TestForeignCommits(t *testing.T) {
 	t.Parallel()
 	line := []string{file(5, "source"), file(6, "source"), ownFile(7)}

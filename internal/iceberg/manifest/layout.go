@@ -11,10 +11,11 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Layout is the form of the manifests of one partition spec, with the types of one schema. It is immutable.
+// Layout describes how manifests are encoded for one partition spec, using the column types of one schema. It is
+// immutable.
 type Layout struct {
 	spec   *types.PartitionSpec
-	types  []*types.Type // of the partition values
+	types  []*types.Type // types of the partition values
 	header []string      // alternating names and values
 	schema *schema
 	// version is the format version.

@@ -86,7 +86,7 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 	}
 	if c.hasBounds(s) && c.metrics.boundLength > 0 {
 		out.Lower, out.Upper = s.truncateBounds(c, c.metrics.boundLength)
-		if c.field.Type.IsFloat() && readFloat(out.Upper) == 0 { // Spark's x = 0 selects -0.0, but Java's pruning does not.
+		if c.field.Type.IsFloat() && readFloat(out.Upper) == 0 { // Write +0.0: in Spark, x = 0 matches -0.0, but in Java's pruning it does not.
 			clear(out.Upper)
 		}
 		if c.field.Type.Kind == types.KindDecimal {

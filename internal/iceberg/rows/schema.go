@@ -27,13 +27,13 @@ const (
 // column is a primitive field of a table, in the form in which new files store it.
 type column struct {
 	field *types.Field
-	// path has the enclosing fields, and then field.
+	// path lists the enclosing fields, followed by the column's own field.
 	path []*types.Field
 	// name is the full name in the table, and storedPath the path in new files.
 	name           string
 	storedPath     []string
 	element        format.SchemaElement
-	width          int // see values
+	width          int // size of each value in bytes, or 0 if the sizes vary
 	maxRep, maxDef byte
 	metrics        metricsMode
 	bloom          bloomMode

@@ -30,7 +30,7 @@ type fileWriter struct {
 	// summaries and sizes have one element per column, accumulated over the finished row groups.
 	summaries []summary
 	sizes     []int64
-	indexes   []pageIndex // of each chunk of the complete row groups
+	indexes   []pageIndex // one for each chunk of the finished row groups
 }
 
 func newFileWriter(to io.Writer, l *layout) *fileWriter {

@@ -18,7 +18,7 @@ type chunkWriter struct {
 	layout  *layout
 	encoder *pageEncoder
 
-	pending     vector // of the next page
+	pending     vector // values collected for the next page
 	pendingRows int64
 	dictionary  dictionary
 	plain       bool
@@ -29,7 +29,7 @@ type chunkWriter struct {
 	decoded                  int64 // size of all values without a dictionary
 	summary                  summary
 	pageIndex                pageIndex
-	bloom                    bloom.SplitBlockFilter // nil if the column has none, and until the first page
+	bloom                    bloom.SplitBlockFilter // nil before the first page, or if the column has no Bloom filter
 }
 
 func newChunkWriter(c *column, l *layout, e *pageEncoder) chunkWriter {
@@ -77,7 +77,7 @@ func (w *chunkWriter) writePage() error {
 		e.addPlain(&v.values, c.element.Type.V)
 		w.plainPages++
 	}
-	// Byte arrays are slow to compare, so each one is compared once.
+	// Byte arrays are slow to compare, so use the dictionary to compare each distinct value only once.
 	distinct := &v.values
 	if encoding == dictionaryEncoding && c.width == 0 {
 		distinct = usedEntries(&w.dictionary.entries, w.dictionary.indexes)
@@ -141,7 +141,7 @@ func addOtherZero(entries *values) {
 	}
 	if len(zeros) == 1 {
 		other := slices.Clone(entries.at(zeros[0]))
-		other[len(other)-1] ^= 0x80 // the sign
+		other[len(other)-1] ^= 0x80 // flip the sign bit
 		entries.add(other)
 	}
 }

@@ -17,8 +17,8 @@ type Deletes struct {
 	unverified *Unverified
 }
 
-// deleteScope identifies the data files to which delete files apply: those of a partition, or one with a path. Equality
-// deletes of unpartitioned specs have no partition and apply to all.
+// deleteScope identifies the data files to which delete files apply: either all files of a partition, or the single
+// file at path. Equality deletes of unpartitioned specs have no partition, and apply to all data files.
 type deleteScope struct {
 	content         Content
 	partition, path string
@@ -31,7 +31,7 @@ type deleteFile struct {
 	*File
 	// sequence is the highest sequence number of data files to which the deletes apply.
 	sequence int64
-	// equality has the statistics of equality deletes.
+	// equality holds the column statistics if this is an equality delete file.
 	equality []equalityColumn
 }
 

@@ -25,11 +25,11 @@ type kind struct {
 	name    string
 	samples []any
 	avro    string                  // type of the partition value
-	encode  func(any) (any, []byte) // Avro value, and binary single-value form
-	literal func(any) []string      // JSON forms
+	encode  func(any) (any, []byte) // returns a value's Avro form and its binary single-value form
+	literal func(any) []string      // returns a value's JSON forms
 	// promoted is the type to which the column may change.
 	promoted *kind
-	// perDay has the units in a day, for dates and timestamps.
+	// perDay is the number of the type's units in one day. It is set for dates and timestamps.
 	perDay     int64
 	transforms []string
 }
@@ -54,8 +54,8 @@ func hexText(v any) []string {
 	return []string{text(strings.ToUpper(hex.EncodeToString([]byte(v.(string)))))}
 }
 
-// instant returns the forms of a date or timestamp: a number of days or microseconds, and a
-// text. Only the text is exact for nanoseconds.
+// instant returns a function that lists the JSON forms of a date or timestamp: a string, and a number of days or
+// microseconds. Only the string can express nanoseconds exactly.
 func instant(perDay int64, layout string) func(any) []string {
 	return func(v any) []string {
 		n := v.(int64)
@@ -250,14 +250,14 @@ type expr struct {
 	op          string
 	left, right *expr
 	column      int
-	// transform is applied to the column, whose type is kind, unless it is "".
+	// transform is the transform to apply to the column, or "" for none. kind is the column's type.
 	transform string
 	kind      *kind
 	values    []any
 	texts     []string
 }
 
-// json returns the filter with names, or with ids if there are no names.
+// json encodes the filter as JSON. It refers to columns by name, or by field id if names is nil.
 func (e *expr) json(names []string) string {
 	switch e.op {
 	case "true", "false":

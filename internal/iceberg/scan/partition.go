@@ -13,7 +13,7 @@ type partitionRows struct {
 	java bool
 	// values has an element for each field of the spec.
 	values    []partitionValue
-	roundedUp bool // see [types.Transform.Sources]
+	roundedUp bool // an old writer may have rounded times up; see [types.Transform.Sources]
 }
 
 type partitionValue struct {
@@ -107,11 +107,11 @@ func (r *partitionRows) json() []byte {
 	return append(dst, ']')
 }
 
-// key identifies the partition and its spec for delete files. It is equal even if a column's type
-// was promoted between two files.
+// key returns a string that identifies the partition and its spec, to match delete files with data files. Promoting a
+// column's type does not change the key.
 //
-// Java writes null for the values of dropped columns. The key for position deletes lacks those
-// values: such deletes name their data files, so they do no harm in other partitions.
+// Java writes null for the values of dropped columns, so the key for position deletes omits those values. Such deletes
+// name their data files, so they do no harm in other partitions.
 func (r *partitionRows) key(content Content) string {
 	dst := strconv.AppendInt(nil, int64(r.spec.id), 10)
 	for i := range r.values {

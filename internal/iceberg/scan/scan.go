@@ -53,7 +53,8 @@ type Scan struct {
 	specs        map[int]*spec
 	stats        []int
 	table        *iceberg.Table
-	// schemas has the schema to which the client's names refer. It has several if the schema is ambiguous.
+	// schemas holds the schema against which the client's column names are resolved, or all candidates if that is
+	// ambiguous.
 	schemas []*types.Schema
 	java    bool
 }
@@ -179,7 +180,7 @@ func (s *Scan) selectAppends(r *Request) error {
 			if len(seen) == 0 {
 				return formaterr.Errorf(formaterr.ErrInvalid, "Cannot find the end snapshot: %d", *id)
 			}
-			break // It has expired.
+			break // This ancestor has expired.
 		}
 		seen[*id] = true
 		if snapshot.Operation == "append" {

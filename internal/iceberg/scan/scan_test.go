@@ -220,7 +220,7 @@ func TestMaskedPartition(t *testing.T) {
 	}
 }
 
-// Two tables that differ only in a masked column have the same responses.
+// Scans of two tables return the same responses if the tables differ only in the values of a masked column.
 func TestMaskedValuesDecideNothing(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

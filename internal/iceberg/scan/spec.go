@@ -17,7 +17,7 @@ type specField struct {
 	name       string
 	// transform is nil if the partition value says nothing about a column of the scan.
 	transform *types.Transform
-	// buckets has the buckets of the filter's values, if the transform is a bucket.
+	// buckets maps each filter to the bucket numbers of its literals. It is used only for bucket transforms.
 	buckets map[*types.Filter][]int64
 	// shown is the type of the value in responses. Clients bind all specs to the current schema, so the type may have
 	// been promoted since the scan's schema. It is nil if it is unknown.
@@ -27,7 +27,7 @@ type specField struct {
 	// dropped is true if the current schema lacks the source column. untyped is true if, in addition, the value's type
 	// can't be derived without that column.
 	dropped, untyped bool
-	// inScan is true if the scan's schema has the column.
+	// inScan is true if the scan's schema contains the source column.
 	inScan bool
 	// hidden is true if the value must be null in responses.
 	hidden bool
@@ -110,8 +110,7 @@ func (f *specField) compared(filter *types.Filter, c column, roundedUp bool) col
 	return c.transformed(filter)
 }
 
-// summaryRows are the rows of all files of a manifest, known by its entry in the manifest
-// list.
+// summaryRows describes the rows of all files in a manifest, using only the partition summaries from the manifest list.
 type summaryRows struct {
 	spec      *spec
 	summaries []manifest.Summary

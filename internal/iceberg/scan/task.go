@@ -6,18 +6,18 @@ type Task struct {
 	// Deletes are the delete files that apply to the data file. Tasks with the same
 	// [Deletes] share the pointers.
 	Deletes []*File
-	// Residual is the filter that the reader must apply to the rows, in the JSON form that
-	// all clients accept. It is never nil: PyIceberg reads a missing filter as true, and
-	// other clients as the filter of the request.
+	// Residual is the filter that the reader must apply to the rows, in the JSON form that all clients accept. It is
+	// never nil, because clients disagree about a missing filter: PyIceberg treats it as true, while others apply the
+	// request's filter.
 	Residual []byte
 	// Scope identifies the spec and the partition for equality deletes. It is set only with [Scan.UnverifiedDeletes].
 	Scope string
 }
 
-// Content is the content of a file.
+// Content says whether a file holds data, position deletes or equality deletes.
 type Content string
 
-// The contents, as named by the REST protocol.
+// The kinds of file content, as named by the REST protocol.
 const (
 	Data            Content = "data"
 	PositionDeletes Content = "position-deletes"
@@ -46,7 +46,7 @@ type File struct {
 	SortOrderID  int
 	// FirstRowID is the id of the first row of a data file.
 	FirstRowID int64
-	// EqualityIDs has the columns of a file of equality deletes.
+	// EqualityIDs lists the field ids of the columns on which an equality delete file matches rows.
 	EqualityIDs []int64
 	// ReferencedFile is the only data file to which a file of position deletes applies, or
 	// empty.

@@ -24,12 +24,13 @@ type PositionFile struct {
 type EqualityFile struct {
 	*File
 	Sequence int64
-	// Scope is the [Task.Scope] of those data files, or "" for all.
+	// Scope is the [Task.Scope] of the data files to which the deletes apply, or "" if they apply in all partitions.
 	Scope string
 }
 
-// UnverifiedDeletes is Deletes for a caller that reads the files, because it must not rely on their manifests. Equality
-// deletes and Parquet position deletes are left out of the tasks and returned in Unverified.
+// UnverifiedDeletes indexes delete files like Deletes, but omits equality deletes and Parquet position deletes from the
+// tasks, and returns them in Unverified. It is for callers that can't trust the manifests, and so read those files
+// themselves.
 func (s *Scan) UnverifiedDeletes(manifests []*manifest.Manifest) (*Deletes, *Unverified, error) {
 	d := &Deletes{unverified: &Unverified{}}
 	if err := s.indexAll(d, manifests); err != nil {
@@ -60,8 +61,8 @@ func (d *Unverified) setAside(f deleteFile, p *plan, i int) bool {
 	return f.Format == "parquet" || f.Format == "puffin"
 }
 
-// Claim describes a column by the statistics of its file. Scans use it to rule out that equality deletes apply to a
-// data file.
+// Claim describes a column's values in one file, according to the manifest's statistics. Scans use it to skip equality
+// deletes that can't match a data file.
 type Claim struct {
 	// Nulls is false if the file has no nulls. Values is false if it has only nulls.
 	Nulls, Values bool

@@ -77,7 +77,7 @@ func (t *Type) parseFloatText(text string) (Value, bool) {
 // other types.
 func (t *Type) countedTime(l literal) (v Value, ok bool) {
 	if l.dataType != nil && l.dataType.perDay() != 0 && (l.dataType.perDay() != t.perDay() || t.nanos()) {
-		return v, false // The number has another unit.
+		return v, false // The literal's declared type uses a different time unit.
 	}
 	v.high, ok = jsonread.DecodeInt(l.raw, 64)
 	if !t.nanos() {

@@ -55,7 +55,7 @@ func (p *Predicate) Resolve(l *SchemaHistory) (Condition, error) {
 	return out, nil
 }
 
-// canonical returns the text of a literal for [Condition.Values].
+// canonical formats the literal as a value of type t, in the form that [Condition.Values] uses.
 func (v literal) canonical(t *Type) (text string, ok bool) {
 	if t.IsFloat() {
 		return string(t.AppendValue(nil, t.parseFloat(v.raw))), true

@@ -17,7 +17,7 @@ type SchemaHistory struct {
 	// names maps each path, after FoldName, to the ids of all fields that ever had it. A column that was removed from a
 	// view has no ids.
 	names map[string][]int
-	// dotted has the names with a dot, in order. It is set on first use.
+	// dotted is the sorted list of the names that contain a dot. It is computed on first use.
 	dotted     []string
 	findDotted sync.Once
 }

@@ -13,7 +13,7 @@ func FoldName(name string) string {
 	return strings.ReplaceAll(strings.Map(FoldRune, name), "i\u0307", "i")
 }
 
-// FoldRune is FoldName for one character.
+// FoldRune normalizes the case of one character, as FoldName does for a name.
 func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 
 // dbtCopySuffix is the name suffix of the temporary copy that dbt makes of a column to change the column's type.
@@ -105,7 +105,7 @@ func (l *SchemaHistory) ColumnsLike(path string) (out []Column, _ error) {
 // IDs returns the ids of the fields that ever had a path, in any letter case.
 func (l *SchemaHistory) IDs(path string) []int { return l.names[FoldName(path)] }
 
-// PathOf returns the last path of a field, or "" if no schema has it.
+// PathOf returns a field's path in the newest schema that contains the field, or "" if there is none.
 func (l *SchemaHistory) PathOf(id int) string {
 	for _, b := range slices.Backward(l.schemas) {
 		if f := b.FieldByID(id); f != nil {

@@ -30,7 +30,7 @@ func Certificate(cfg *config.Config, haproxyFile string) []Finding {
 		Subject: "tls.cert", Problem: "cluster.ca has not signed it, so the shipped HAProxy drops this node",
 		Fix: "put the node's certificate into [tls] and the company's into proxy.cert and proxy.key, then run floeberg proxy update",
 	}
-	haproxy, _ := os.ReadFile(haproxyFile) // most machines have none
+	haproxy, _ := os.ReadFile(haproxyFile) // most machines don't have this file
 	verifies := regexp.MustCompile(`(?m)^[^#\n]*server\s.*ca-file\s+"?` + regexp.QuoteMeta(strings.ToValidUTF8(cfg.ClusterTLS.CA, "")))
 	if cfg.Proxy.Name == "" && !verifies.Match(haproxy) {
 		found.Warning, found.Fix = true, "unless you use another load balancer, "+found.Fix
@@ -38,7 +38,8 @@ func Certificate(cfg *config.Config, haproxyFile string) []Finding {
 	return []Finding{found}
 }
 
-// hasOtherCA reports whether a certificate does not chain to caFile. A node's start reports invalid files.
+// hasOtherCA reports whether the certificate in files was issued by a CA that is not in caFile. It returns false for
+// invalid files, which the node reports when it starts.
 func hasOtherCA(files tlsfiles.Files, caFile string) bool {
 	pair, invalid := files.ReadPair()
 	roots, err := tlsfiles.ReadCAs(caFile)
@@ -72,7 +73,8 @@ func Readable(ctx context.Context, userName string, paths []string) []Finding {
 	}
 	var denied []string
 	for _, path := range paths {
-		// The kernel decides, so directories, links and ACLs count.
+		// Let the kernel check the access as that user, so that parent directories, links and ACLs are taken into
+		// account.
 		test := exec.CommandContext(ctx, "/bin/sh", "-c", `test -r "$0"`, path)
 		test.Env, test.SysProcAttr = []string{}, &syscall.SysProcAttr{Credential: credential}
 		if _, refused := errors.AsType[*exec.ExitError](test.Run()); refused {

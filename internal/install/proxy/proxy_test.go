@@ -120,7 +120,7 @@ func TestUpdate(t *testing.T) {
 	h.want(h.read("/etc/haproxy/floeberg.pem"), h.read(h.cfg.Proxy.Cert))
 }
 
-// TestUpdateAddsDropIns begins like a machine of release 0.6, whose proxies run without drop-ins.
+// TestUpdateAddsDropIns updates a machine whose proxies have no systemd drop-ins, as in release 0.6.
 func TestUpdateAddsDropIns(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)

@@ -87,7 +87,7 @@ func TestProblemsOfAProxy(t *testing.T) {
 	}
 }
 
-// issueCompany replaces the company's certificate.
+// issueCompany issues a new company certificate for name, and writes it to the proxy's certificate and key files.
 func (h *host) issueCompany(name string) {
 	next := h.issue(h.t.TempDir(), name)
 	h.check(os.Rename(next.Certificate, h.cfg.Proxy.Cert), os.Rename(next.Key, h.cfg.Proxy.Key))

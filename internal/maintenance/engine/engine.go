@@ -43,7 +43,7 @@ type Engine struct {
 type Table struct {
 	Namespace []string
 	Name      string
-	// Sorted is true if it has a sort order.
+	// Sorted is true if the table has a sort order.
 	Sorted bool
 }
 
@@ -130,5 +130,5 @@ func (e *Engine) Compact(ctx context.Context, t Table) error {
 
 func (e *Engine) sendsSecret() bool { return e.Secret != "" && e.base.Scheme == "https" }
 
-// quote returns an identifier in SQL.
+// quote quotes name as an SQL identifier, using mark as the quote character.
 func quote(name, mark string) string { return mark + strings.ReplaceAll(name, mark, mark+mark) + mark }
