@@ -69,7 +69,7 @@ func (g *purging) finish(ctx context.Context) error {
 	return g.end(ctx, result, (*clusterSettings).laterMs)
 }
 
-// hasNeighbourPurge reports whether the first task of another purge runs in one of the directories.
+// hasNeighbourPurge reports whether another purge is running its first task in any of this table's directories.
 func (g *purging) hasNeighbourPurge() (found bool, _ error) {
 	v, err := g.attempt.View()
 	if err != nil {
@@ -114,7 +114,7 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)
 	sweeps := isOwn && g.others.alone && !g.work.KeepsData && g.tombstone.Sharing != state.Sharing_SHARING_UNKNOWN
 	var found []storage.Object
-	var skew time.Duration // of the store's clock
+	var skew time.Duration // how far the store's clock is ahead of the catalog's
 	before, more := g.longAgo, false
 	for o, err := range g.store.List(ctx, directory) {
 		if err != nil {
@@ -123,7 +123,8 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 		sweeps = sweeps && (!provenance.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Don't sweep beside a foreign metadata file.
 		switch {
 		case o.Location == g.last.Location:
-			// A staged table may have been using the location since the drop. Stores round times down to a second.
+			// Spare files written after the drop, because a staged table may be using the location. Subtract a second,
+			// because stores round modification times down.
 			skew = o.Modified.Sub(g.updated)
 			if dropped := g.droppedAt().Add(min(0, skew) - time.Second); dropped.After(before) {
 				before = dropped

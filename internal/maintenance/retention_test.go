@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
-// Each case has the last partition of 1999, and the next one. The files have no bounds.
+// Retention removes a partition only once its whole time range has expired. Each case writes files without column
+// bounds to the last partition of 1999 and the first one of 2000.
 func TestRetentionWaitsForTheEndOfAPartition(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

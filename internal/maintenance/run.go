@@ -35,7 +35,7 @@ type Maintain struct {
 	Ledger  *ledger.Ledger
 	// Stores returns the store of a warehouse. Required.
 	Stores func(ctx context.Context, warehouse string) (*Access, error)
-	// Workers are those of this node. Required.
+	// Workers provides the local and remote workers that this node can use. Required.
 	Workers *Workers
 	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
 	OldestBackup func(context.Context) (time.Time, error)
@@ -82,7 +82,7 @@ type run struct {
 	seen seenTable
 	// unadopted is true in a dry run if a real run would be skipped because the table is not adopted.
 	unadopted bool
-	// others are the tables that use this one's files; nil until a part has found unused ones.
+	// others describes the other tables that use this table's files. It is nil until a part has found unused files.
 	others *claimants
 	// forEngine is the result of a compaction that the engine is to complete.
 	forEngine *state.JobResult
@@ -212,7 +212,7 @@ func (r *run) takesOnePart() bool {
 	return r.order.Engine != "" && slices.Contains(r.order.Parts, worker.Compact)
 }
 
-// startWorker returns when a worker has ended, and at least one more part has a result.
+// startWorker runs one worker and waits for it to exit. If it returns nil, at least one more part has a result.
 func (r *run) startWorker(ctx context.Context) error {
 	remote, left, mayHandOver, onePart := r.doRemote, len(r.order.Parts), r.mayHandOver(), r.takesOnePart()
 	if r.access.OwnCredentials {

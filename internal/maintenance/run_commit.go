@@ -10,13 +10,15 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// seenTable has the facts about a table that a worker relies on, and that its snapshot does not show.
+// seenTable records the state of the table that a worker loaded. The node needs it to validate the worker's commit,
+// because the new snapshot does not carry this information.
 type seenTable struct {
 	// basis is the table's RewriteBasis at the last load.
 	basis string
-	// mixed is true if the loads of a compaction had different bases. Its plan may come from any of them.
+	// mixed is true if the table's RewriteBasis changed between two loads during a compaction. The node then can't know
+	// on which version the worker based its plan.
 	mixed bool
-	// branchAhead is true if main could be fast-forwarded at the last load.
+	// branchAhead is true if another branch was ahead of main when the worker last loaded the table.
 	branchAhead bool
 }
 

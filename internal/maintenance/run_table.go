@@ -63,7 +63,7 @@ func (r *run) read(ctx context.Context, fn func(*maintained) error) error {
 // recordsQueue, so that they don't wait behind commits.
 const commitQueue, recordsQueue = "", "maintain"
 
-// changeTable announces a commit to the table, and makes it under the lease.
+// changeTable calls announce, and then commits a change to the table while holding the task's lease.
 func (r *run) changeTable(ctx context.Context, plan func(context.Context, *maintained, *iceberg.Table) error) error {
 	if err := r.announce(ctx); err != nil {
 		return err
@@ -90,7 +90,8 @@ func (r *run) change(ctx context.Context, queue string, plan func(context.Contex
 		if err != nil {
 			return err
 		}
-		// A pause, a restore, damage and the removal of the table each make the plan fail.
+		// Reject the transaction if, in the meantime, maintenance is paused, a backup is restored, or the table is
+		// marked as damaged or removed.
 		for _, key := range [][]byte{state.MaintenanceSettingsKey(), state.ClusterKey(), state.TableProblemKey(state.ProblemDamaged, m.id), state.MaintenanceKey(m.id)} {
 			if _, err := m.tx.RequireUnchanged(key); err != nil {
 				return err
@@ -230,7 +231,7 @@ func (r *run) finish(ctx context.Context) error {
 	return fmt.Errorf("recording the result: %w", err)
 }
 
-// mergeResults replaces the results of some parts.
+// mergeResults combines new results with earlier ones. A new result replaces the earlier result of the same part.
 func mergeResults(earlier, results []*state.JobResult) []*state.JobResult {
 	return append(slices.DeleteFunc(earlier, func(old *state.JobResult) bool {
 		return slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Job == old.Job })

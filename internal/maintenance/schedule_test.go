@@ -281,7 +281,7 @@ func TestRemoteWorker(t *testing.T) {
 		s.start(l.node)
 		l.withoutDelay()
 		_, current := l.twoOldSnapshots()
-		// start returns the function that cuts the worker off.
+		// start starts a remote worker, and returns a function that disconnects it from the node.
 		start := func() (cut func()) {
 			ctx, stop := context.WithCancel(context.Background())
 			stopped := make(chan struct{})

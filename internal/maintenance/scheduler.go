@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// schedulePage bounds the tables of one transaction.
+	// schedulePage is the maximum number of tables that the scheduler handles in one transaction.
 	schedulePage = 500
 	// maxRuns bounds the unfinished tasks. The other due tables are the backlog.
 	maxRuns = 16
-	// The marks of changed tables are processed once per interval/markedShare, so that a busy table causes few
-	// transactions.
+	// markedShare is how many times per maintenance interval the scheduler processes the tables marked as changed. The
+	// limit prevents a busy table from causing many transactions.
 	markedShare = 60
 )
 
@@ -34,7 +34,7 @@ func (s *Schedule) KeepScheduling(ctx context.Context, leads func() bool, logger
 // in the schedule. For each due table, a task is created.
 type scheduler struct {
 	*Schedule
-	// marksMs is when the marks are read next.
+	// marksMs is the next time at which to process the tables marked as changed.
 	marksMs uint64
 	// index is the log index that the state had at the last poll.
 	index uint64
@@ -43,7 +43,8 @@ type scheduler struct {
 // A step plans a page of work, and reports whether there may be more.
 type step func(p *ledger.Plan, settings *clusterSettings) (more bool, err error)
 
-// poll reads an unchanged state only when the marks are due, because each scan passes over the deleted entries that Pebble still has.
+// poll runs the scheduler's three stages. It skips them if the state is unchanged and marksMs has not been reached,
+// because even an empty scan must step over the deleted keys that Pebble still stores.
 func (s *scheduler) poll(ctx context.Context) error {
 	v, err := s.Ledger.Local()
 	if err != nil {
@@ -134,8 +135,9 @@ func (s *scheduler) sweepPage(p *ledger.Plan, warehouse string, from []byte) ([]
 	return nil, nil
 }
 
-// takeMarks makes the marked tables due within the interval, and busy ones sooner. It may delete a concurrently
-// rewritten mark without reading it. This is harmless, because the run starts after the commit that wrote the mark.
+// takeMarks schedules a run for each table marked as changed: within one interval, or sooner if the table is busy. It
+// may delete a mark that a concurrent commit has just rewritten. This is harmless, because the run starts after that
+// commit.
 func (s *scheduler) takeMarks(p *ledger.Plan, settings *clusterSettings) (bool, error) {
 	now, n := s.Ledger.NowMs(), 0
 	if now < s.marksMs && s.marksMs <= now+settings.intervalMs/markedShare {

@@ -100,8 +100,8 @@ func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, table
 	return s.in(found.warehouse).change(ctx, found.store)
 }
 
-// ownWarehouse searches all commits so far in a task's warehouse, and returns the unreadable tables there that block
-// deletions.
+// ownWarehouse brings the claims of the task's warehouse up to date with all commits so far. It returns that
+// warehouse's unreadable tables that block deletions.
 func (s *search) ownWarehouse(ctx context.Context, attempt *tasks.Attempt) ([]holder, error) {
 	holders, err := s.in(attempt.Task.Warehouse).run(ctx, attempt.Logger, true)
 	if err != nil {
@@ -135,8 +135,9 @@ type warehouseSearch struct {
 	*search
 	name string
 
-	busy chan struct{} // is full during a search
-	// done has, by id, the revisions of the tables that were searched beyond the stored revision. It is valid until the next restore.
+	busy chan struct{} // a lock, held during a search
+	// done maps a table's id to the revision at which it was searched, if that is newer than the revision stored for
+	// the warehouse. A restore invalidates the map.
 	done    map[string]uint64
 	restore uint64
 	// nextRetry is the time from which unreadable tables are read again.
@@ -228,7 +229,7 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	})
 }
 
-// anyHasEnded reports whether one of some tables has been unregistered or overwritten since it was listed.
+// anyHasEnded reports whether any of the tables has been unregistered or overwritten since it was listed.
 func anyHasEnded(tx *catalog.Tx, tables []*catalog.Unsearched) (bool, error) {
 	for _, t := range tables {
 		table, err := catalog.LocateTable(tx.View, tx.Warehouse.Name, t.Record.Id, t.Name.Path())

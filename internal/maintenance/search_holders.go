@@ -16,14 +16,15 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// errDeletionHeld does not name the table, which may be hidden from the reader of the task.
+// errDeletionHeld is returned if an unreadable table blocks a deletion. It omits that table's name, which users who can
+// see the task may not be allowed to know.
 var errDeletionHeld = errors.New("the manifests of a table can't be read, and it may use these files after add_files; floeberg cluster status names the table")
 
 // holder is an unreadable table that may refer to files of other tables. It blocks all deletions.
 type holder struct {
 	*catalog.Unsearched
 	warehouse string
-	// reason says why it may have such files.
+	// reason says why the table may refer to files that it did not write.
 	reason string
 	// tombstone is nil for a table in the catalog.
 	tombstone *state.Tombstone

@@ -26,7 +26,8 @@ type Status struct {
 	// Scheduled counts the tables that have a next run. Backlog counts the tables that are due but whose run has not
 	// started. Running counts the runs in progress.
 	Scheduled, Backlog, Running int
-	// Recent has the last runs. Skipped has some of the SkippedCount tables with a part that is not done. The newest come first.
+	// Recent lists the latest runs. Skipped lists tables whose last run left a part undone; it may be truncated, and
+	// SkippedCount is the full count. Both lists are sorted newest first.
 	Recent, Skipped []TableRun
 	SkippedCount    int
 	Index           uint64
@@ -36,7 +37,7 @@ type Status struct {
 type TableRun struct {
 	Warehouse string
 	Table     catalog.Identifier
-	// Next is zero if only a change makes the table due.
+	// At is the time of the last run, and Next the time of the next one. Next is zero if no run is due until the table changes.
 	At, Next time.Time
 	Results  []*state.JobResult
 

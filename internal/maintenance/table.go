@@ -99,10 +99,12 @@ func (m *maintained) deletion(t *iceberg.Table) deletion.Request {
 	return deletion.Request{Warehouse: m.tx.Warehouse.Name, Table: m.Record, Maintenance: true, Registered: wasRegistered(m.Record, t)}
 }
 
-// exemption returns a refusal if no part may change a table. A pause is no exemption, because the table stays in the schedule.
+// exemption returns a refusal if the table is exempt from all maintenance. It ignores a cluster-wide pause, during
+// which tables stay in the schedule.
 func (m *maintained) exemption(t *iceberg.Table) error { return m.refusal(t, false) }
 
-// refusal is like exemption. If cleanup is true, it also checks the holds that block only expiry and orphan removal.
+// refusal returns the reason why maintenance must skip the table, or nil. If cleanup is true, it also checks the holds
+// that block only expiry and orphan removal.
 func (m *maintained) refusal(t *iceberg.Table, cleanup bool) error {
 	req := m.deletion(t)
 	req.Cleanup = cleanup
@@ -132,7 +134,8 @@ func wasRegistered(rec *state.Table, t *iceberg.Table) bool {
 	return false
 }
 
-// soleFolders returns the folders in which maintenance reads, writes and deletes.
+// soleFolders returns the table's own folders, in which maintenance may read, write and delete. It returns a refusal if
+// another table shares the table's location.
 func (m *maintained) soleFolders() ([]string, error) {
 	rec := m.Record
 	switch shared, err := m.tx.Folders.IsShared(rec.Location, rec.Id); {

@@ -15,10 +15,10 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// A listing counts up to maxListedPrefixes prefixes separately. Only the maxStoredPrefixes largest ones are stored.
+// A listing tracks the sizes of at most maxListedPrefixes unowned prefixes, and stores the largest maxStoredPrefixes of them.
 const maxListedPrefixes, maxStoredPrefixes = 100_000, 100
 
-// ownedTree is true for the directories of tables and views, and false for the directories above them. Its keys end in a slash.
+// ownedTree maps each directory of a table or view to true, and its ancestors to false. Keys end in a slash.
 type ownedTree map[string]bool
 
 // readOwnedTree returns the directories of a warehouse's tables and views, including dropped tables that the catalog
@@ -96,7 +96,7 @@ func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, ac
 		return err
 	}
 	return changeIn(ctx, attempt, m.Ledger, m.Catalog, attempt.Task.Warehouse, func(tx *catalog.Tx) error {
-		if tx.View.CommandVersion < command.HoldsVersion { // An older node would not delete the record with its warehouse.
+		if tx.View.CommandVersion < command.HoldsVersion { // An older node would leave this record behind when it deletes the warehouse.
 			return nil
 		}
 		found.MeasuredMs = tx.NowMs()
@@ -151,7 +151,7 @@ func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, acces
 	return found, left, nil
 }
 
-// Origin is the table that has left the files of an unowned prefix.
+// Origin identifies the table that left files behind under an unowned prefix.
 type Origin struct {
 	Kind  string
 	Claim *state.Claim
@@ -167,8 +167,8 @@ const (
 	originUsed = "used"
 )
 
-// originOf returns the table that has left files under a prefix. Of several tables, it chooses the one whose files are
-// least safe to delete. Claim is nil if there is none.
+// originOf returns the table that left files behind under prefix. If there are several, it chooses the one whose files
+// are least safe to delete. If there is none, origin.Claim is nil.
 func originOf(tx *catalog.Tx, prefix string) (origin Origin, _ error) {
 	order := []string{OriginLeftovers, OriginPurging, OriginDropped, OriginUnregistered, originUsed}
 	found, err := claims.Around(tx.View, claims.Indexed(tx.Warehouse.Root), strings.TrimSuffix(prefix, "/"))

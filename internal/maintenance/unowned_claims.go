@@ -31,7 +31,7 @@ type claimListing struct {
 type leftDirectory struct {
 	// tableID is the id of the directory's former owner, or "" if it had several.
 	tableID string
-	// shared is true if one of its files may belong to another table.
+	// shared is true if a file in the directory may belong to another table.
 	hasFiles, shared bool
 	// bytes excludes the files of nested directories that are counted separately.
 	bytes int64
@@ -104,8 +104,8 @@ func (l *claimListing) add(directory string, tableID []byte) bool {
 	return true
 }
 
-// count adds a file to the directories that tables have left, and reports whether it is in one. owned is true if
-// another table owns the file's location too.
+// count records a listed file in the former table directories that contain it, and reports whether there are any. owned
+// is true if another table now owns the file's location.
 func (l *claimListing) count(o storage.Object, owned bool) bool {
 	var above []*leftDirectory
 	location, shared := claims.Indexed(o.Location), owned
@@ -160,8 +160,9 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 	return nil
 }
 
-// sizeOf returns the listed size of a tombstone's files. It omits the added directories, which no purge touches. known
-// is false if a directory was not listed, or is shared.
+// sizeOf returns the total size of the files that the listing found in a tombstone's directories. It excludes
+// directories from which the table only added files, because purges don't touch those. known is false if a directory
+// was not listed, or is shared.
 func (l *claimListing) sizeOf(tombstone *state.Tombstone) (size int64, empty, known bool) {
 	counted := map[*leftDirectory]bool{}
 	empty = true

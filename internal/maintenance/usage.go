@@ -18,8 +18,8 @@ import (
 // Usage has the stored statistics of the tables in a warehouse or below a namespace.
 type Usage struct {
 	Tables []*TableUsage
-	// Reclaimable has the tables of History.ListReclaimable, without statistics. Their files are also counted in Tables
-	// or Unowned.
+	// Reclaimable lists the tables that History.ListReclaimable returns. They carry no statistics. Their files are
+	// already counted in Tables or Unowned.
 	Reclaimable []*TableUsage
 	// Unowned is nil unless Tables has all tables of the warehouse. Origins has the origins of its prefixes, by location.
 	Unowned *state.UnownedFiles
@@ -41,7 +41,7 @@ type TableUsage struct {
 	Path catalog.Path
 	// Dropped is nil unless the table was dropped.
 	Dropped *catalog.Dropped
-	// Unregistered is true if another catalog may have the dropped table.
+	// Unregistered is true if another catalog may still use the dropped table.
 	Unregistered bool
 	// Stats are empty if the table has never been measured.
 	Stats *state.TableUsage
@@ -127,7 +127,7 @@ func (t *TableUsage) HasMessages() bool {
 // await deletion.
 type Removal struct {
 	Snapshots, ExpiredBytes, OrphanBytes int64
-	// WrittenBytes estimates the files that its compaction would add.
+	// WrittenBytes is the estimated size of the files that the run's compaction would write.
 	WrittenBytes int64
 	// Skipped is the first reason why a part would not run.
 	Skipped string

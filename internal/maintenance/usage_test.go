@@ -48,7 +48,7 @@ func (l *lake) sizeOf(locations ...[]string) (size int64) {
 	return size
 }
 
-// metadataOf returns the current metadata file of t, those of its log, and the others.
+// metadataOf splits the test table's metadata files into the current file, those in the metadata log, and older ones.
 func (l *lake) metadataOf() (current, logged, older []string) {
 	loaded, t := l.load()
 	for _, e := range t.MetadataLog() {

@@ -32,7 +32,7 @@ type Workers struct {
 	local  func(context.Context, worker.Node) error
 	yields func() bool
 
-	busy     chan struct{} // is full while the node's own worker runs
+	busy     chan struct{} // a lock, held while the node's own worker runs
 	offers   chan *session
 	asked    atomic.Int64 // when a remote worker last found no work, in Unix nanoseconds
 	sessions sync.Map     // by id

@@ -29,7 +29,7 @@ type Record struct {
 	Put func(sealed []byte) ([]*command.Write, error)
 }
 
-// kindOf returns the kind of a purpose.
+// kindOf returns the kind of secret, which is the part of purpose before the first slash.
 func kindOf(purpose string) string {
 	kind, _, _ := strings.Cut(purpose, "/")
 	return kind

@@ -181,7 +181,7 @@ func TestUnknownKind(t *testing.T) {
 	readAll(t, b, log, newer, 2)
 }
 
-// others are further nodes, some of which do not respond.
+// others simulates the other nodes of a cluster, some of which do not respond.
 type others map[string]*Encrypter
 
 func (o others) Nodes() []string { return []string{"n1", "n2"} }

@@ -172,7 +172,7 @@ func TestClusterKeysAreCheckedHourly(t *testing.T) {
 	}
 }
 
-// The node can still decrypt, but could not after a restart.
+// A node logs a warning if its key file disappears. It can still decrypt secrets, but could not after a restart.
 func TestLostKeyFileIsLogged(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

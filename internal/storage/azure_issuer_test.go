@@ -22,7 +22,7 @@ import (
 
 // fakeAzure simulates Entra ID and a storage account.
 type fakeAzure struct {
-	endpoint string       // of the Blob Service
+	endpoint string       // URL of the Blob Service
 	empty    bool         // the response has no delegation key
 	refuse   bool         // refuse requests for the delegation key
 	keys     int          // number of delegation keys requested

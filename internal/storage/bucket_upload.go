@@ -104,7 +104,7 @@ func (u *bucketUpload) Finish(ctx context.Context) error {
 	if err := u.send(ctx); err != nil {
 		return err
 	}
-	// Stores assemble the parts before they respond.
+	// Extend the timeout for each part, because stores assemble the whole object before they respond.
 	const perPart = 1 << 20
 	return uploadFailure(u.store.runner.Retry(ctx, func(n int) error {
 		_, err := RunAttempt(ctx, u.store, int64(len(u.tags))*perPart, func(ctx context.Context, _ *Budget) (nothing, error) {
@@ -158,7 +158,7 @@ func (s *Bucket) ReadBlock(ctx context.Context, location string, offset int64, l
 	return RetryAttempts(ctx, s, int64(length), func(ctx context.Context, b *Budget) (Block, error) {
 		response, err := s.Dialect.Get(ctx, location, ByteRange{offset, int64(length)})
 		if errors.Is(err, errRange) && offset == 0 {
-			// It is an empty object or a folder.
+			// A range that starts at 0 is invalid only for an empty object or a folder. Stat distinguishes the two.
 			return Block{}, s.Dialect.Stat(ctx, location)
 		}
 		if err != nil {

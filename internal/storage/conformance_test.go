@@ -268,7 +268,7 @@ func testListKeepsToItsFolder(t *testing.T, store storage.Store, root string) {
 	}
 }
 
-// Some clients write files behind a doubled slash.
+// testDoubledSlashes checks that a store handles paths that contain "//", which some clients write.
 func testDoubledSlashes(t *testing.T, store storage.Store, root string) {
 	ctx := context.Background()
 	mustPut(t, store, root+"/t//metadata/x", []byte("x"))

@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/gcsserver"
 )
 
-// TestConformanceOfEmulators is TestConformance for Google Cloud Storage and Azure.
+// TestConformanceOfEmulators runs the conformance tests against emulators of Google Cloud Storage and Azure.
 func TestConformanceOfEmulators(t *testing.T) {
 	t.Parallel()
 	checkConformance(t, storeMakers{

@@ -29,7 +29,7 @@ type fakeGoogle struct {
 	list      int                              // status of listings; 0 is success
 	failures  int                              // number of observed failures
 	exchanged []url.Values
-	listed    []string // prefix and token
+	listed    []string // the prefix and token of each list request
 }
 
 const limitedToken = "limited-token-that-only-clients-get"

@@ -39,7 +39,7 @@ func TestUploadFaults(t *testing.T) {
 		// fault injects a fault into the n-th request of a kind.
 		fault func(f *fakeS3, kind string, n int, w http.ResponseWriter, r *http.Request) bool
 		want  error  // nil: it succeeded
-		seen  string // the requests
+		seen  string // the expected requests
 		there bool   // whether the object exists although the upload failed
 	}{
 		"nothing": {seen: "begin, part 1, part 2, part 3, complete"},

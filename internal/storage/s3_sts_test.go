@@ -360,7 +360,8 @@ func TestSTSEndpointWithAPath(t *testing.T) {
 	}
 }
 
-// After ErrNoSTS or ErrDenied, "init" would install the cluster without vended credentials.
+// A busy STS must not be reported as ErrNoSTS or ErrDenied, because "init" would then install the cluster without
+// vended credentials.
 func TestBusySTSIsNotMissing(t *testing.T) {
 	for status, wantMissing := range map[int]bool{408: false, 429: false, 500: false, 503: false, 404: true, 501: true} {
 		for _, body := range []string{"<html>Sorry</html>", "<Error><Code>OfThisVendor</Code></Error>"} {

@@ -87,7 +87,7 @@ func (a *Attempt) currentProgress() (now *state.TaskProgress) {
 	return now
 }
 
-// take acquires the lease of a task. It returns nil if another node was first, or after an error.
+// take acquires the lease of a task. It returns a nil Attempt on error, or if another node won the race.
 func (q *Queue) take(ctx context.Context, task *state.Task, revision uint64, logger *slog.Logger) (*Attempt, error) {
 	lease := uuid.New()
 	a := &Attempt{Task: task, Logger: logger, queue: q, lease: lease[:], progress: &state.TaskProgress{}, record: task, revision: revision}
@@ -174,7 +174,7 @@ func (a *Attempt) reload() (*state.TaskLease, error) {
 	return record.Lease, nil
 }
 
-// remaining returns how long this worker may go on, or errLost.
+// remaining returns how much longer the attempt may work under its lease. It returns errLost if no time is left.
 func (a *Attempt) remaining() (time.Duration, error) {
 	lease, err := a.reload()
 	if err != nil {

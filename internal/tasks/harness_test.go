@@ -39,7 +39,7 @@ func inSite(t *testing.T, test func(*testing.T, *site)) {
 	inSiteAt(t, command.NewestVersion, test)
 }
 
-// inSiteAt is inSite for a cluster that uses an older command version.
+// inSiteAt runs a test in virtual time, with a new cluster that uses the given command version.
 func inSiteAt(t *testing.T, version uint32, test func(*testing.T, *site)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { test(t, &site{t: t, log: ledgertest.NewLogAt(t, version)}) })

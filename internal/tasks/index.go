@@ -54,7 +54,7 @@ const lateWrites = 5 * time.Minute
 type sweep struct {
 	restore  uint64 // revision of the record of the last restore
 	revision uint64 // tasks up to this revision have been checked
-	untilMs  uint64 // older versions write nothing after this replicated time; 0 if that is not known yet
+	untilMs  uint64 // replicated time after which older binaries can no longer write tasks; 0 if not known yet
 	finished bool
 }
 
@@ -66,7 +66,7 @@ func (s sweep) missing(v *state.View, nowMs uint64) (entries [][]byte, next swee
 		return nil, s, err
 	}
 	if restore.Revision != s.restore {
-		s = sweep{restore: restore.Revision} // the state may now be that of an older version
+		s = sweep{restore: restore.Revision} // Start over, because an older version may have written the restored state.
 	}
 	if s.finished {
 		return nil, s, nil

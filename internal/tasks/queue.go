@@ -83,7 +83,7 @@ func (q *Queue) Add(p *ledger.Plan, task *state.Task) error {
 		p.OnApplied(func(ledger.Result) {
 			select {
 			case q.added <- task.Id:
-			default: // the next search finds it
+			default: // The runner's next search will find the task.
 			}
 		})
 	}
@@ -136,7 +136,7 @@ func (q *Queue) Cancel(ctx context.Context, ch ledger.Change, id string) (*Info,
 func (q *Queue) planCancel(p *ledger.Plan, task *state.Task) error {
 	kind, known := q.kinds[task.Kind]
 	if !known {
-		// Only the kind can release the task's records.
+		// Cancelling needs the Release function of the task's Kind, which this binary lacks.
 		return ledger.Refuse(ledger.KindUnavailable, "This node does not know tasks of the kind %q; ask a node with a newer version", task.Kind)
 	}
 	now := max(q.ledger.NowMs(), task.CreatedMs)

@@ -33,7 +33,7 @@ type Clients struct {
 	// ones and those that the catalog derives from the store. An empty override removes
 	// such a setting.
 	Defaults, Overrides map[string]string
-	// Clients let the nodes plan their scans if ServerPlanning is true.
+	// ServerPlanning asks clients to have the nodes plan their scans.
 	ServerPlanning bool
 }
 

@@ -36,7 +36,7 @@ type Create struct {
 	PurgeDelay time.Duration
 	// Maintenance is the validated list of maintenance parts that are scheduled for its tables; "" disables maintenance.
 	Maintenance string
-	// Properties are inherited by its tables.
+	// Properties are inherited by the warehouse's tables.
 	Properties map[string]string
 }
 
@@ -218,8 +218,8 @@ func put(p *ledger.Plan, rec *state.Warehouse) error {
 	return p.Put(state.WarehouseKey(rec.GetName()), rec)
 }
 
-// setIdempotencyRecord stores a record as the response to a repeat of the request. The revision is 0 if the plan itself
-// writes the record.
+// setIdempotencyRecord stores rec, without its credentials, as the response to replay if the request is repeated.
+// revision is rec's revision, or 0 if this plan writes rec.
 func setIdempotencyRecord(p *ledger.Plan, rec *state.Warehouse, revision uint64) {
 	shown := proto.CloneOf(rec)
 	if shown.GetStore() != nil {
@@ -228,8 +228,8 @@ func setIdempotencyRecord(p *ledger.Plan, rec *state.Warehouse, revision uint64)
 	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Warehouse{Warehouse: &state.WarehouseResponse{Warehouse: shown, Revision: revision}}}
 }
 
-// fromIdempotencyRecord returns the stored response to a repeated request. Its generation is the current one if the
-// warehouse has not changed since.
+// fromIdempotencyRecord returns the stored response to a repeated request. If no generation was stored, it fills in the
+// current one, provided that the warehouse has not changed since.
 func (w *Warehouses) fromIdempotencyRecord(ctx context.Context, stored *state.IdempotencyRecord) (*Info, error) {
 	then := stored.GetWarehouse().GetWarehouse()
 	v, err := w.ledger.View(ctx, ledger.Read{})

@@ -232,7 +232,7 @@ func (m *Monitor) check(ctx context.Context, name, record string, h *storeHealth
 	h.last = checkResult{record: record, began: h.checkBegan, ended: time.Now(), err: err, ignoresCase: ignoresCase}
 	h.pinged = h.last.ended
 	h.checking, h.checkBegan = false, time.Time{}
-	h.callFailed = time.Time{} // also if a call of the check itself has failed
+	h.callFailed = time.Time{} // This also clears failures that the check itself caused.
 	if err != nil || h.requested {
 		m.wake()
 	}

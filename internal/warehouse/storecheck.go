@@ -42,8 +42,8 @@ type storeCheck struct {
 
 func randomID() [16]byte { return uuid.New() }
 
-// CheckStore needs no cluster. It checks that objects below a canonical root can be listed and, unless cfg is
-// read-only, written, read and deleted.
+// CheckStore checks that objects below a canonical root can be listed. Unless cfg is read-only, it also writes, reads
+// and deletes an object. It needs no cluster.
 func CheckStore(ctx context.Context, root string, cfg storage.Config) error {
 	store, err := provider.Open(root, cfg)
 	if err != nil {
@@ -91,7 +91,7 @@ func (t *storeCheck) run(ctx context.Context, rec *state.Warehouse, own *Credent
 	return t.err
 }
 
-// try opens the store of a record and checks each root.
+// try opens the store that rec describes, and checks that each of the warehouse's roots is usable.
 func (t *storeCheck) try(ctx context.Context, rec *state.Warehouse, own *Credentials) error {
 	var store *Store
 	var err error
@@ -148,7 +148,7 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 	}
 	unlimited := fmt.Errorf("vended credentials for one prefix can write to others: the store ignores the policy of the session, so %w that is safe. "+
 		"Remove the STS settings, and let clients sign their requests (remote-signing)", storage.ErrNoSTS)
-	// The nodes' setting also covers warehouses with their own credentials.
+	// Read AllowAnyCase from the node's settings, because it also applies to warehouses with their own credentials.
 	if err := t.probeDenied(ctx, client, store, folder+"-beside", unlimited); err != nil || t.stores.opts.Config.S3.AllowAnyCase {
 		return err
 	}
@@ -232,7 +232,7 @@ func (t *storeCheck) cleanUp(ctx context.Context, store storage.Store, location 
 	_ = store.Delete(ctx, location)
 }
 
-// storeRefusal returns the refusal for a failed check, and nil for nil.
+// storeRefusal converts the error of a store check to a refusal for the client. It returns nil if err is nil.
 func storeRefusal(err error) error {
 	switch {
 	case err == nil:

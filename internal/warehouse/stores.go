@@ -191,7 +191,7 @@ func (s *Stores) keep(name string, k kept) (*Store, error) {
 	switch {
 	case s.closed:
 		return nil, errors.Join(errStopping, k.store.Close())
-	case ok && before.record == k.record: // another call was first
+	case ok && before.record == k.record: // a concurrent call has already opened the same store
 		_ = k.store.Close()
 		return before.store, nil
 	case ok:

@@ -232,7 +232,7 @@ func updateClients(q Update, next *state.Warehouse) (err error) {
 	return err
 }
 
-// set changes a value if there is a new one.
+// set copies *to into *value. It does nothing if to is nil.
 func set[T any](value, to *T) {
 	if to != nil {
 		*value = *to

@@ -338,7 +338,7 @@ func TestPurgesKeepTheWarehouse(t *testing.T) {
 	}
 }
 
-// seesAll has the permissions that a search for a dropped table asks about.
+// seesAll is a stub that grants the permissions needed to look up a dropped table.
 type seesAll struct{ catalog.Permissions }
 
 func (seesAll) Sees(catalog.ObjectVersion) (catalog.Visibility, error) { return catalog.Whole, nil }

@@ -239,7 +239,7 @@ func (l *Log) ownRecord(r Record) []byte {
 	return l.stamp(&r)
 }
 
-// writeFailures writes the combined authentication failures from time to time.
+// writeFailures periodically writes the records that aggregate repeated authentication failures, until the log closes.
 func (l *Log) writeFailures() {
 	defer close(l.ended)
 	for {

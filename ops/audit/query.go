@@ -13,7 +13,7 @@ import (
 // Query selects records. An empty field matches all. Older binaries ignore fields that they don't know, so Trail.Find
 // filters their responses again. This works only if each new field narrows the selection.
 type Query struct {
-	// Principal is an id. Older binaries use this field.
+	// Principal selects records by the id of their principal. Older binaries use this field instead of Caller.
 	Principal string `json:"principal,omitempty"`
 	// Caller is the id or the name of a principal, or the id of an API key. If it is a key's id, KeyOwner is that key's
 	// principal, and records without a KeyID are matched by this principal instead.

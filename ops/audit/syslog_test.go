@@ -164,8 +164,8 @@ func TestSyslogCollectorRestarts(t *testing.T) {
 	}
 }
 
-// restartCollector ends a collector that has read some records, and reads the others after its
-// return.
+// restartCollector restarts a syslog collector after it has read the given number of records, and checks that the new
+// collector receives all records.
 func restartCollector(t *testing.T, scheme string, read int, start func(address string) net.Listener) {
 	t.Helper()
 	number, err := port.Take()

@@ -23,7 +23,7 @@ const (
 // expectedBytes is the limit for reading a file in parallel with others. A file that exceeds it is read again, alone.
 func (f *index) expectedBytes() int64 { return min(max(f.Size, usualBytes), maxFileBytes) }
 
-// together returns how many of the first files are read at a time.
+// together returns the size of the next batch: how many files from the start of the slice can be read concurrently.
 func together(files []*index) int {
 	n, bytes := 1, files[0].expectedBytes()
 	for ; n < min(len(files), readsAtOnce); n++ {

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// Group has whole data files of one partition of one spec, which are rewritten together.
+// Group is a set of data files that are rewritten together. They all belong to the same partition and partition spec.
 type Group struct {
 	// KeepsFiles is true if the data files are not rewritten, and only their deletes are rewritten. Such a group may
 	// have no inputs.
@@ -24,9 +24,10 @@ type Group struct {
 	// Basis is the RewriteBasis of the table that was read.
 	Basis  string
 	Inputs []Input
-	// Deletes has all position deletes that apply to any input. After Without, it may also have deletes that apply to none.
+	// Deletes lists the position delete files that apply to any input. A group returned by Group.Without may also list
+	// files that no longer apply.
 	Deletes []scan.File
-	// Before counts the inputs.
+	// Before is the number and total size of the input files.
 	Before Count
 
 	// deleteTargets is the plan's cache of the position delete files. If it is nil, Replace reads those files again.
@@ -45,7 +46,7 @@ type Input struct {
 	// Matched has the rows that equality deletes remove, or is nil.
 	Matched *rows.Positions
 
-	// equality is the digest of those deletes.
+	// equality is a digest of the equality deletes that apply to the data file.
 	equality uint64
 	// mergesDeletes is true if the data file is not rewritten, and its deletes are merged into one delete file.
 	// movesDeletes is true if that delete file must be newly written.
@@ -90,8 +91,9 @@ type Compacted struct {
 	RowsDeleted int64
 }
 
-// Compact writes the rows or the deletes of a group into new files in folder. t must be the table version from which
-// the group was planned. parallelism is the number of calls that share the memory and the disk space for sorting.
+// Compact rewrites a group's data files, or only its deletes if g.KeepsFiles is set. It puts the new files in folder. t
+// must be the table version from which the group was planned. parallelism is the number of concurrent Compact calls,
+// which share the memory and disk space for sorting.
 func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string, parallelism int) (c *Compacted, err error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -147,7 +149,7 @@ func (g *Group) hasMatches() bool {
 	return slices.ContainsFunc(g.Inputs, func(in Input) bool { return in.Matched != nil })
 }
 
-// checkRows checks that each row of the inputs is either in an output or deleted.
+// checkRows checks that the row count of the inputs equals the number of rows written plus the number deleted.
 func (c *Compacted) checkRows() error {
 	if c.Group.KeepsFiles {
 		return nil

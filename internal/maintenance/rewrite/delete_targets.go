@@ -10,7 +10,7 @@ import (
 // record wrong bounds, partitions and references, and DuckDB applies such deletes anyway. The files are immutable, so
 // Replace reuses the deleteTargets of the plan.
 type deleteTargets struct {
-	named map[string]namedFiles // by the path of position deletes
+	named map[string]namedFiles // keyed by the path of the position delete file
 	seed  maphash.Seed
 }
 

@@ -23,11 +23,11 @@ var errTooManyNamings = refused("the files of position deletes name data files m
 
 // namedFiles describes the data files that one position delete file refers to.
 type namedFiles struct {
-	// hashes are those of the paths. A collision is harmless, because a rewrite compares the paths themselves.
+	// hashes holds a hash of each data file's path. Collisions are harmless, because a rewrite compares the full paths.
 	hashes []uint64
 	// outsideBounds is true if a path contradicts the bounds in the manifest.
 	outsideBounds bool
-	// refused is the reason if the file can't be read.
+	// refused says why the delete file can't be read. It is nil if the file was read.
 	refused error
 }
 
@@ -41,7 +41,8 @@ type naming struct {
 type positionIndex struct {
 	*deleteTargets
 	namings []naming // sorted by hash
-	// unread has the files whose content is unknown. unreadable is the newest of those that no scan task lists.
+	// unread lists the delete files that could not be read. unreadable is the newest of them that is neither ORC nor
+	// Avro. It blocks the rewrite of every data file that is not newer.
 	unread     []deleteKey
 	unreadable *scan.PositionFile
 }
@@ -69,7 +70,8 @@ func (e *deleteTargets) indexPositions(ctx context.Context, store Store, files [
 			continue
 		}
 		x.unread = append(x.unread, keyOf(f.File))
-		// Only Java writes and reads ORC and Avro, so the rules of scans hold for these formats.
+		// An unreadable delete file may apply to any older data file. ORC and Avro files are exempt: their manifest
+		// entries are trusted to say which data files they apply to, as in scan planning.
 		if f.Format != "orc" && f.Format != "avro" && (x.unreadable == nil || f.Sequence > x.unreadable.Sequence) {
 			x.unreadable = f
 		}
@@ -125,7 +127,8 @@ func (x *positionIndex) apply(s *source, f *liveFile) {
 		case d.ReferencedFile != "" && d.ReferencedFile != f.File.Path:
 			f.dispute(d, "its referenced data file")
 		case d.SpecID != f.File.SpecID || !bytes.Equal(d.Partition, f.File.Partition) && s.hasLayout(d.SpecID):
-			// A spec without a layout may have a dropped column, for which Java writes null.
+			// Partition values are compared only if the spec has a layout. Otherwise one of its columns may have been
+			// dropped, and Java writes null for such a column.
 			f.dispute(d, "its partition")
 		}
 	}

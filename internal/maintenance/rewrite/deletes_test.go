@@ -67,7 +67,7 @@ func TestPositionDeletesApplyByTheirPaths(t *testing.T) {
 	}
 }
 
-// Data files are not compacted if it is unknown which of their rows are deleted. Newer ones are compacted.
+// Compaction skips a data file if it can't determine which of its rows are deleted. It still compacts newer files.
 func TestPositionDeletesInDoubtKeepFiles(t *testing.T) {
 	t.Parallel()
 	for reason, spoil := range map[string]func(l *lake, old []file) (deletes file, kept int64){

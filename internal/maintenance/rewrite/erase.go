@@ -15,9 +15,10 @@ import (
 
 // Erasure is a plan that physically removes all deleted rows and dropped columns from the files of main.
 type Erasure struct {
-	// Groups are committed like those of PlanCompaction.
+	// Groups lists the files to rewrite. The caller passes each group to Compact, and the results to Replace.
 	Groups []Group
-	// snapshot is the one that was read, or nil. leaving has the paths of its delete files and of the data files to rewrite.
+	// snapshot is the snapshot on which the plan is based, or nil. leaving holds the paths of the files that the
+	// erasure must remove: the snapshot's delete files, and the data files to rewrite.
 	snapshot  *iceberg.Snapshot
 	leaving   map[string]bool
 	isDropped func(id int) bool
@@ -68,8 +69,8 @@ func (c *candidate) hasDeletedData() bool {
 	return c.hasDropped || len(c.Deletes) > 0 || c.matched != nil
 }
 
-// findDropped marks the candidates with dropped columns, and returns the most severe reason why a candidate can't be
-// checked.
+// findDropped sets hasDropped on each candidate file that still stores a dropped column. If some files can't be
+// checked, it returns the most severe error.
 func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) error {
 	if isDropped == nil {
 		return nil

@@ -55,7 +55,7 @@ func (p *planner) inspectFile(ctx context.Context, f *candidate) error {
 	return MostSevere(p.checkEntry(f), opened)
 }
 
-// checkEntry returns the refusals that follow from the manifests.
+// checkEntry returns a refusal if the manifests alone show that f can't be rewritten.
 func (p *planner) checkEntry(f *candidate) error {
 	switch {
 	case f.kept != nil:

@@ -38,7 +38,7 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqual
 	return p.groups(ctx, uses)
 }
 
-// groups plans all partitions, after the walk.
+// groups divides the candidate files of each partition into compaction groups. Call it after walking the manifests.
 func (p *planner) groups(ctx context.Context, uses *deleteUses) ([]Group, error) {
 	if err := p.checkVectors(); err != nil {
 		return nil, err
@@ -101,21 +101,22 @@ type candidate struct {
 	// stats returns the file's statistics, and is nil unless the inspector needs them. It extracts them on demand,
 	// because they use less memory inside their manifest.
 	stats func() []scan.Stats
-	// hasEquality is true if equality deletes apply. keys has their fields, and matched the rows that they remove, or nil.
+	// hasEquality is true if equality deletes apply to the file. keys lists the field ids that those deletes compare.
+	// matched holds the positions of the rows that they remove, or is nil.
 	hasEquality bool
 	keys        []int64
 	matched     *rows.Positions
 	// hasDropped is true if the file stores a dropped column. Only PlanErasure sets it.
 	hasDropped bool
-	// refused is the reason to leave the file as it is, once it is inspected.
+	// refused says why the file can't be rewritten. It is meaningful only after the file has been inspected.
 	refused   error
 	inspected bool
-	// manyDeletes demands a rewrite. mergesDeletes and movesDeletes are as in Input.
+	// manyDeletes is true if the deletes alone make the file worth rewriting. See Input for mergesDeletes and movesDeletes.
 	manyDeletes, mergesDeletes, movesDeletes bool
 	grouped                                  bool
 }
 
-// planner collects the candidates of a snapshot.
+// planner finds the data files of a snapshot that are worth compacting, and divides them into groups.
 type planner struct {
 	*source
 	smallBytes int64 // size below which a data file is small
@@ -125,7 +126,7 @@ type planner struct {
 	partitions map[partitionKey]int // index in candidates
 	// covered maps each delete file to the total row count of the data files to which it applies.
 	covered map[*scan.File]int64
-	// repeated has the hashes of all paths, and is true for those that the snapshot lists twice.
+	// repeated maps the hash of each path to whether the snapshot lists that path more than once.
 	repeated map[uint64]bool
 	seed     maphash.Seed
 

@@ -50,11 +50,11 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 	return r.write(ctx)
 }
 
-// replacement edits the manifests of a snapshot for groups that are valid.
+// replacement edits a snapshot's manifests to swap in the new files of compaction groups that have passed validation.
 type replacement struct {
 	*validation
 	draft   *draft
-	begun   []bool // by group: its new files are in a manifest
+	begun   []bool // for each group, whether its new files have been added to a manifest
 	removed map[deleteKey]*liveDelete
 	change  Change
 }
@@ -114,7 +114,7 @@ func (r *replacement) edit(e *manifest.Record) []*manifest.Record {
 	return entries
 }
 
-// add completes and counts the entry of a new file.
+// add sets the snapshot id, sequence number and partition in a new file's manifest entry, and adds the file to the totals.
 func (r *replacement) add(e *manifest.Record, group int, partition []manifest.PartitionValue) *manifest.Record {
 	// Use the sequence number of the snapshot that was read, so that deletes committed since then still apply to the
 	// new data file.

@@ -19,7 +19,7 @@ type Expired struct {
 	Rows       int64 `json:"Rows"`
 	AllRows    int64 `json:"AllRows"`
 	Partitions int   `json:"Partitions"`
-	// The partitions are from FirstDay to LastDay.
+	// FirstDay and LastDay give the range of days that the expired partitions cover.
 	FirstDay int64 `json:"FirstDay"`
 	LastDay  int64 `json:"LastDay"`
 	// HasDeletes is true if the table has delete files.
@@ -114,7 +114,7 @@ func (e *Expired) mayBeMisplaced(r *manifest.Record, lastDay int64) bool {
 	return lastDay < firstDayOf1980
 }
 
-// RowsBefore returns the rows that an earlier cutoff would remove.
+// RowsBefore returns how many rows would expire if the cutoff were moved back to cutoffDay.
 func (e *Expired) RowsBefore(cutoffDay int64) (rows int64) {
 	for last, n := range e.rowsByLastDay {
 		if last < cutoffDay {

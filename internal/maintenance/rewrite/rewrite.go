@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// Store has the files of a table. It gets their locations as the table's metadata spells them, and is called by several
-// goroutines.
+// Store reads and writes a table's files. Locations are passed exactly as the table's metadata spells them.
+// Implementations must be safe for concurrent use.
 type Store interface {
 	rows.Store
 	Put(ctx context.Context, location string, body ...[]byte) error
@@ -29,7 +29,7 @@ type Store interface {
 var (
 	// ErrRefused is wrapped by each error that says why the work can't be done for a table.
 	ErrRefused = rows.ErrRefused
-	// ErrUnsafe is wrapped by the refusals that also hold for the compaction of an engine.
+	// ErrUnsafe is wrapped by a refusal if an external engine must not compact the table either.
 	ErrUnsafe = rows.ErrUnsafe
 	// ErrEqualityKey is wrapped by the refusal of equality deletes that a client applies wrongly.
 	ErrEqualityKey = rows.ErrEqualityKey
@@ -56,7 +56,7 @@ type Change struct {
 	// Before counts the replaced files, and After counts the new files. For MergeManifests, these are manifests. For
 	// Replace, they are data files, or delete files if the groups have KeepsFiles.
 	Before, After Count
-	// Written has the new manifests and the new manifest list.
+	// Written lists the locations of the new manifests and the new manifest list.
 	Written []string
 }
 

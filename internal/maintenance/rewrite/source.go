@@ -20,7 +20,7 @@ const (
 	readAtOnce, readAtOnceBytes = 8, 16 << 20
 )
 
-// source is a snapshot that is read.
+// source reads the manifests of the snapshot from which a rewrite starts.
 type source struct {
 	store    Store
 	table    *iceberg.Table
@@ -29,7 +29,8 @@ type source struct {
 	manifests []*manifest.Listed
 	emptied   int
 	layouts   map[int]*manifest.Layout
-	// withNaN has the specs with a NaN partition value. withEquality has the specs with equality deletes; walk fills it.
+	// withNaN is the set of partition specs that have a NaN partition value. withEquality is the set of specs that have
+	// equality deletes, and is filled in by walk.
 	withNaN, withEquality map[int]bool
 	headers               headers
 	deleteTargets         *deleteTargets
@@ -83,7 +84,7 @@ func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) 
 	})
 }
 
-// layout returns the form in which the manifests of a spec are written, or a refusal.
+// layout returns the manifest layout for a partition spec. It returns a refusal if that spec's manifests can't be rewritten.
 func (s *source) layout(specID int) (*manifest.Layout, error) {
 	if l := s.layouts[specID]; l != nil {
 		return l, nil

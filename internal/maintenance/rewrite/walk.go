@@ -25,14 +25,15 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 type liveFile struct {
 	scan.Task
 	sequence int64 // data sequence number
-	// kept is non-nil if it is unknown which rows are deleted. Neither the worker nor an engine may rewrite the file then.
+	// kept, if non-nil, says why the file's deleted rows can't be determined. Neither the worker nor an engine may
+	// rewrite such a file.
 	kept error
 	// disputed is non-nil if the manifests hide a delete file that applies. An engine trusts the manifests, so the
 	// table must not be passed to one.
 	disputed error
 }
 
-// visited is a manifest of the snapshot.
+// visited is a decoded manifest, as passed to the callback of a walk.
 type visited struct {
 	listed   *manifest.Listed
 	body     []byte

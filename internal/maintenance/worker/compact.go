@@ -17,7 +17,7 @@ import (
 const (
 	// A compaction commits after this many groups or bytes of input, so that a failure loses little work.
 	commitGroups, commitBytes = 100, 1 << 30
-	// engineGB is the input size, in GB, that would keep a worker busy for hours.
+	// engineGB is the input size, in GB, from which an external engine is preferred, because a worker would need hours.
 	engineGB     = 200
 	planningStep = "compact: planning"
 )

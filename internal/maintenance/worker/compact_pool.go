@@ -14,7 +14,7 @@ type compactPool struct {
 	groups []rewrite.Group
 
 	started, running int
-	// ended has room for as many attempts as may run at once.
+	// ended receives finished attempts. Its capacity is the number of attempts that may run at once.
 	ended chan groupAttempt
 }
 

@@ -96,7 +96,7 @@ func (w *worker) recordRound(ctx context.Context, clean *iceberg.Table, throughM
 	return err
 }
 
-// BoundOf returns a bound that covers all snapshots that a table has had.
+// BoundOf returns an upper bound on the sequence numbers and timestamps of all snapshots that t has had.
 func BoundOf(t *iceberg.Table) (*state.SnapshotBound, error) {
 	bound := &state.SnapshotBound{SequenceNumber: t.LastSequenceNumber(), TimestampMs: t.LastUpdatedMs()}
 	for s, err := range t.AllSnapshots() {
@@ -108,8 +108,8 @@ func BoundOf(t *iceberg.Table) (*state.SnapshotBound, error) {
 	return bound, nil
 }
 
-// verifyErasure checks by a listing that the old files of some rounds are gone, and reports the newest such round. If a
-// call fails, the verified erasure time just does not advance.
+// verifyErasure lists the table's files to check which rounds of erasure have no old files left, and reports the newest
+// such round to the node. It returns no error: after a failure, the verified erasure time just does not advance.
 func (w *worker) verifyErasure(ctx context.Context) {
 	if !w.Erases || w.DryRun {
 		return
@@ -158,15 +158,15 @@ func (w *worker) metadataCaveat(ctx context.Context, left *leftovers, round *sta
 
 // leftovers are files in a table's directories that none of its snapshots refers to.
 type leftovers struct {
-	// orphan is the oldest file that not even an expired snapshot refers to, or nil. lists are the manifest lists of
-	// the expired snapshots.
+	// orphan is the oldest file that no snapshot, live or expired, refers to. It is nil if there is none. lists holds
+	// the manifest lists of the expired snapshots.
 	orphan *storage.Object
 	lists  []storage.Object
-	// versions has the oldest noncurrent object of each directory.
+	// versions holds the oldest noncurrent object version in each directory, if the bucket is versioned.
 	versions []storage.Object
 	// versionsCaveat says why there may be further noncurrent versions, or is "".
 	versionsCaveat string
-	// metadata has the earlier metadata files.
+	// metadata lists the table's earlier metadata files.
 	metadata []storage.Object
 	// ahead is how far the store's clock is ahead of the catalog's, or 0.
 	ahead time.Duration
@@ -242,17 +242,19 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 	return left, err
 }
 
-// mayHaveValues is false for the files that are known to have no values of rows.
+// mayHaveValues reports whether a file may contain row data. Empty files, checksums and version hints can't.
 func mayHaveValues(o storage.Object) bool {
 	return o.Size > 0 && !strings.HasSuffix(o.Location, ".crc") && path.Base(o.Location) != "version-hint.text"
 }
 
-// isOld reports whether a file was written while the table had a stale snapshot, from which a job can have copied data.
+// isOld reports whether o was written by the time that the round's stale snapshots expired. Until then, a job could
+// have copied deleted data from those snapshots into the file.
 func (l *leftovers) isOld(o storage.Object, round *state.ErasureRound) bool {
 	return !o.Modified.After(state.Time(round.ExpiredMs).Add(l.ahead))
 }
 
-// requireNoneOf returns an error if a file may have data that was deleted before a round.
+// requireNoneOf returns an error if a leftover file may still contain data that was deleted before the given round of
+// erasure.
 func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
 	isOld := func(o storage.Object) bool { return l.isOld(o, round) }
 	if i := slices.IndexFunc(l.versions, isOld); i >= 0 {

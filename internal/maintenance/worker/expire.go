@@ -57,7 +57,8 @@ func (w *worker) expire(ctx context.Context, result *state.JobResult) error {
 	return nil
 }
 
-// loadOwner loads a table with its unused files, or returns a skipError if other tables may need these.
+// loadOwner loads the table and its records of unused files. It returns a skipError if gc.enabled is off, because other
+// tables may then share the files.
 func (w *worker) loadOwner(ctx context.Context) (*table, error) {
 	t, err := w.load(ctx, OpLoadUnused)
 	if err == nil && !t.meta.OwnsFiles() {
@@ -118,7 +119,8 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 	return nil
 }
 
-// requireSound returns a skipError if the old snapshots may be needed: to repair the table, or by another catalog.
+// requireSound returns a skipError if the table is damaged or another catalog seems to use it. In both cases, its old
+// snapshots may still be needed.
 func (w *worker) requireSound(ctx context.Context, t *table) error {
 	if err := w.newWalk(nil).run(ctx, reach.WithCounts(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err

@@ -22,7 +22,7 @@ func (w *worker) listMetadata(ctx context.Context, t *table) ([]storage.Object, 
 
 // predecessors are the other tables that had the table's folder before it, as after a drop without a purge.
 type predecessors struct {
-	// last is the newest metadata file of any of them, or nil.
+	// last is the newest metadata file that any predecessor wrote, or nil.
 	last *storage.Object
 }
 

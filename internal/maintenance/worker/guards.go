@@ -15,7 +15,7 @@ const (
 	// GuardEqualityDeletes blocks the rewrite of data files whose equality deletes some clients apply wrongly.
 	GuardEqualityDeletes Guard = "equality-deletes"
 	// GuardExpiredRows blocks an unusual removal of expired rows until an owner confirms it. Order.Force does not
-	// include it.
+	// override this guard.
 	GuardExpiredRows Guard = "expired-rows"
 	// GuardFilterChanges blocks a compaction that could change the results of filters, if Order.KeepFilters is set.
 	GuardFilterChanges Guard = "filter-changes"
@@ -27,10 +27,10 @@ const (
 	GuardOlderThanTable Guard = "older-than-table"
 	// GuardOtherCatalog blocks all deletions if another catalog seems to commit to the table.
 	GuardOtherCatalog Guard = "other-catalog"
-	// GuardOtherTable blocks the deletion of files that another table may need. Order.Force does not include it.
+	// GuardOtherTable blocks the deletion of files that another table may need. Order.Force does not override this guard.
 	GuardOtherTable Guard = "other-table"
 	// GuardOutsideFiles blocks the verification of erasure for a table that has used files outside of its directories.
-	// Order.Force does not include it.
+	// Order.Force does not override this guard.
 	GuardOutsideFiles Guard = "outside-files"
 	// GuardSummaryCounts stops a part if a manifest list counts fewer files than its snapshot's summary.
 	GuardSummaryCounts Guard = "summary-counts"
@@ -57,8 +57,8 @@ func (o *Order) IgnoresMoreThan(guards []string) bool {
 	return slices.ContainsFunc(o.Ignore, func(name string) bool { return !slices.Contains(guards, name) })
 }
 
-// guarded returns a skipError, or nil if its guard is off. The text ends with a condition, such as "if nobody needs
-// them,", and the guard's advice follows it.
+// guarded returns a skipError for guard g, or nil if the order overrides g. The command that overrides the guard is
+// appended to the message, so format should end in a condition such as "if nobody needs them,".
 func (o *Order) guarded(g Guard, format string, args ...any) error {
 	if o.ignores(g) {
 		return nil

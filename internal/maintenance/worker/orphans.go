@@ -23,7 +23,7 @@ import (
 const OrphanAge = 3 * 24 * time.Hour
 
 const (
-	// maxOrphans bounds the files that one run records for the next.
+	// maxOrphans is the maximum number of orphan files that one run records for later deletion.
 	maxOrphans = 50_000
 	// Up to fewOrphans orphans are not suspicious, even if the table has fewer files in use.
 	fewOrphans = 100
@@ -35,14 +35,15 @@ var flinkManifest = regexp.MustCompile(`^[0-9a-f]{32}-(.+-)?\d{5,}-\d+-\d+-\d{5,
 
 // listing is the result of one listing of a table's location.
 type listing struct {
-	// unused are the files that were not live before the listing, and metadata the metadata files.
+	// unused holds the listed files that were not live when the listing began. metadata holds the listed metadata files.
 	unused, metadata []storage.Object
 	used             int
 	// ahead is how far the store's clock was ahead of the catalog's at the last commit. It is negative if it was behind.
 	ahead time.Duration
 }
 
-// removeOrphans deletes the old unused files that an earlier run has found too, and records the others.
+// removeOrphans searches for old, unreferenced files. It deletes those that an earlier run recorded and whose delay is
+// over, and records the rest for a later run.
 func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) error {
 	t, err := w.loadOwner(ctx)
 	if err != nil {
@@ -257,7 +258,7 @@ func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, k
 		digests = append(digests, id[:]...)
 	}
 	if wait := t.OrphansWait; len(waiting) > 0 {
-		if w.IgnoresMoreThan(t.OrphansIgnored) { // The wait begins again.
+		if w.IgnoresMoreThan(t.OrphansIgnored) { // Overriding an additional guard restarts the delete delay.
 			wait = cmp.Or(t.NewWait, wait)
 		}
 		report(result, "found %s (such as %s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), waiting[0].Location, wait)

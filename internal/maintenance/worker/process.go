@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// Process describes the process that does one run.
+// Process configures the worker process that executes one maintenance run.
 type Process struct {
 	// Args are the arguments that make this binary call Serve. The memory limit and --worker-cpus are appended.
 	Args []string

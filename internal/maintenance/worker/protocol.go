@@ -21,7 +21,7 @@ type Op string
 
 // The operations, with the fields of Call and Reply that they use.
 const (
-	// OpBegin returns Order.
+	// OpBegin asks for the description of the run, which the node returns in Reply.Order.
 	OpBegin Op = "begin"
 	// OpLoad returns Table, as a linearizable read. OpLoadUnused adds its unused files.
 	OpLoad       Op = "load"
@@ -41,14 +41,16 @@ const (
 	OpOrphans Op = "orphans"
 	// OpClaimed returns those of Files that another table may need. OpDelete also skips such files.
 	OpClaimed Op = "claimed"
-	// OpResult ends a part with Result. HandOver is set if the worker has refused a part that an engine could do.
+	// OpResult ends the current part and reports its outcome in Call.Result. Call.HandOver is set if the worker has
+	// refused a part that an external engine could do.
 	OpResult Op = "result"
 	// OpUsage stores Usage. If the reply has More, the worker measures another table, which the next load returns.
 	OpUsage Op = "usage"
 	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that still need to be verified by a listing.
 	OpRewritten Op = "rewritten"
 	OpRounds    Op = "rounds"
-	// OpErased records the newest Round that is verified, if any, with its Caveats, and the Blocker of the next one.
+	// OpErased reports the result of verifying erasure. Call.Round is the newest verified round, if any, and
+	// Call.Caveats qualifies that result. Call.Blocker says why the next round could not be verified.
 	OpErased Op = "erased"
 	// OpPreview delivers Preview.
 	OpPreview Op = "preview"
@@ -84,9 +86,10 @@ type Reply struct {
 	Expired  int    `json:"Expired,omitempty"`
 	Order    *Order `json:"Order,omitempty"`
 	Table    *Table `json:"Table,omitempty"`
-	// RefusedCode is the code for the result of that part. A node of release 0.5 sends none.
+	// RefusedCode is the result code for a part that is skipped because the node refused the call. Nodes of release 0.5
+	// leave it empty.
 	RefusedCode string `json:"RefusedCode,omitempty"`
-	// Postponed comes with Conflict if the commit must wait for a later run.
+	// Postponed is set, in addition to Conflict, if the commit must wait for a later run.
 	Postponed bool `json:"Postponed,omitempty"`
 
 	Rounds []*state.ErasureRound `json:"Rounds,omitempty"`
@@ -98,7 +101,7 @@ const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 
 // Order describes a run.
 type Order struct {
-	Parts []Part `json:"Jobs"` // the name that released workers know
+	Parts []Part `json:"Jobs"` // released workers expect the JSON name "Jobs"
 	// DryRun changes nothing. Force overrides all guards except GuardOtherTable and GuardExpiredRows. Ignore names
 	// individual guards to override.
 	DryRun bool     `json:"DryRun"`
@@ -121,14 +124,16 @@ type Order struct {
 	ActiveUpdates []int64 `json:"ActiveUpdates,omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string `json:"Engine"`
-	// Rewrite begins a round of erasure before the compaction. Erases is set while any round is open. Older workers ignore both.
+	// Rewrite asks the worker to begin a round of erasure before it compacts. Erases is set while any round is open.
+	// Older workers ignore both fields.
 	Rewrite bool `json:"Rewrite,omitempty"`
 	Erases  bool `json:"Erases,omitempty"`
-	// Retention is nil unless the table has a valid rule. Without Parts, it asks only for a preview of the rule.
+	// Retention is nil unless the table has a valid row retention rule. If it is set and Parts is empty, the worker
+	// only previews the rule's effect.
 	Retention *Retention `json:"Retention,omitempty"`
 	// PreviewRows, if positive, asks only for a preview of that many rows. No remote worker gets such an order.
 	PreviewRows int `json:"PreviewRows,omitempty"`
-	// Root and Storage open the warehouse's store.
+	// Root and Storage are the location and settings with which the worker opens the warehouse's store.
 	Root    string         `json:"Root"`
 	Storage storage.Config `json:"Storage"`
 }
@@ -137,7 +142,7 @@ type Order struct {
 type Table struct {
 	Metadata         json.RawMessage `json:"Metadata"`
 	MetadataLocation string          `json:"MetadataLocation"`
-	// Dropped is set only in a measurement.
+	// Dropped is true if the table has been dropped. Only runs that measure usage load such tables.
 	Dropped bool `json:"Dropped,omitempty"`
 	// Own identifies the metadata files that this catalog has written. An older node leaves it empty.
 	Own provenance.Own `json:"Own"`
@@ -148,13 +153,13 @@ type Table struct {
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs     int64 `json:"NowMs"`
 	CreatedMs int64 `json:"CreatedMs"`
-	// ReadMs is a time just before the read, so the table has all commits that had ended by then.
+	// ReadMs is a timestamp taken just before the node read the table. Metadata includes every commit completed by then.
 	ReadMs int64 `json:"ReadMs"`
 	// Gaps are periods that don't count when an age is computed.
 	Gaps calendar.Gaps `json:"Gaps,omitempty"`
 	// RanMs is the end of the table's last run, or 0.
 	RanMs int64 `json:"RanMs"`
-	// MetadataVersion is the version below which metadata files are recorded as unused already.
+	// MetadataVersion is a watermark: metadata files with a lower version have already been recorded as unused.
 	MetadataVersion int `json:"MetadataVersion"`
 
 	// Expired lists the table's records of expired files, the oldest first. The files of Expired[:Due] may be deleted.
@@ -163,14 +168,14 @@ type Table struct {
 	// Orphans are the digests of the files that an earlier run has found. They may be deleted if OrphansDue is set.
 	Orphans    []byte `json:"Orphans"`
 	OrphansDue bool   `json:"OrphansDue"`
-	// OrphansIgnored are the guards that were ignored by name in that run.
+	// OrphansIgnored lists the guards that were overridden by name in the run that recorded Orphans.
 	OrphansIgnored []string `json:"OrphansIgnored,omitempty"`
 	// ExpiredWait and OrphansWait say how long the files that are not yet due must wait, as in "until …".
 	ExpiredWait string `json:"ExpiredWait"`
 	OrphansWait string `json:"OrphansWait"`
 	// BackupsHold is true if only backups block the deletion of the next expired files.
 	BackupsHold bool `json:"BackupsHold,omitempty"`
-	// NewWait is like ExpiredWait, for files that become unused now. It is "" if they don't wait.
+	// NewWait says how long files that become unused now must wait for deletion, as in "until …". It is "" if there is no delay.
 	NewWait string `json:"NewWait"`
 }
 

@@ -21,7 +21,7 @@ const maxCutoffStep = 7
 type Retention struct {
 	// CutoffDay is the first day whose rows are retained.
 	CutoffDay int64 `json:"CutoffDay"`
-	// Last has the rule, and the record of its earlier runs.
+	// Last is the stored record of the retention rule and its earlier runs.
 	Last *state.RowRetention `json:"Last"`
 	// Registered is true if the rule may have come with a metadata file, and not from an owner.
 	Registered bool `json:"Registered"`

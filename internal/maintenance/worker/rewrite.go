@@ -16,7 +16,8 @@ const maxCommits = 30
 // errOvertaken is returned if every attempt to commit conflicted with another writer's commit.
 var errOvertaken = errors.New("other commits came first too often; the next run tries again")
 
-// errPostponed is returned if a scheduled run has outlasted the gap between two jobs.
+// errPostponed is returned if a scheduled run is too late to commit, because a writer's next update of the table may
+// have begun.
 var errPostponed = skipOtherf("a job may be updating the table now; the next run follows its commit")
 
 // isSkipError reports whether an error is a reason to skip a part, rather than a failure.
@@ -31,7 +32,8 @@ func needsEngine(err error) bool {
 	return errors.Is(err, rewrite.ErrRefused) && !errors.Is(err, rewrite.ErrUnsafe) && !errors.As(err, &d)
 }
 
-// folderFor returns the folder of new files: that of the first property that is set, or a default below the table's location.
+// folderFor returns the folder for new files. It uses the first of the given table properties that is set, and falls
+// back to the named subfolder of the table's location.
 func folderFor(t *iceberg.Table, below string, properties ...string) string {
 	for _, name := range properties {
 		if folder, _ := t.Property(name); folder != "" {

@@ -24,7 +24,7 @@ type worker struct {
 	store *ownStore
 	// parallelism is the number of groups that a compaction rewrites at once.
 	parallelism int
-	// lost is the error of the call that has ended the run.
+	// lost is the error from a failed call to the node. Once it is set, the run is over.
 	lost error
 	// orphans are the files that the last search has found.
 	orphans []storage.Object
@@ -63,7 +63,8 @@ func codeOf(err error) string {
 // result, and is not returned.
 func Run(ctx context.Context, node Node) error { return RunParallel(ctx, node, 1) }
 
-// RunParallel is Run with compactions that rewrite several groups of files at once. parallelism must be positive.
+// RunParallel asks a node for its order and carries it out, like Run. A compaction rewrites up to parallelism groups of
+// files at once. parallelism must be positive.
 func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	begun, err := node(ctx, &Call{Op: OpBegin})
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 // could otherwise copy another table's rows into it.
 type ownStore struct {
 	store storage.Store
-	// folders are those in which files are written and deleted. readable has the added ones too.
+	// folders lists the folders in which the worker may write and delete. readable also includes Table.AddedFolders,
+	// which it may only read.
 	folders, readable []string
 	// uploaded lists the locations that Upload has written. It needs no lock, because Upload is not called
 	// concurrently.

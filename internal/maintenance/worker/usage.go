@@ -22,12 +22,12 @@ const (
 	byExpiring
 	// byRecords is for files that are recorded as expired or orphaned, and await deletion.
 	byRecords
-	// byOldLog is for metadata files that have left the metadata log, and are not recorded yet.
+	// byOldLog is for metadata files that have dropped out of the metadata log, but are not yet recorded for deletion.
 	byOldLog
 	byNothing
 )
 
-// tally sorts the files of a table by their holders.
+// tally adds up the sizes of a table's files, grouped by the reason why each file is still stored.
 type tally struct {
 	*table
 	holders map[reach.Digest]holder
@@ -163,8 +163,8 @@ func (y *tally) snapshotsByHolder(ctx context.Context) (sorted [byRecords][]reac
 	return sorted, nil
 }
 
-// expiryWithoutReaders returns the expiry that would apply if no snapshots were kept for streaming readers, as users
-// are advised to configure.
+// expiryWithoutReaders computes which snapshots would expire if none were kept for streaming readers. It simulates the
+// setting that is suggested to users, history.expire.min-snapshots-to-keep=1.
 func (y *tally) expiryWithoutReaders(ctx context.Context) (*iceberg.Expiry, error) {
 	updates, err := iceberg.ParseUpdates(ctx, []byte(`[{"action":"set-properties","updates":{"history.expire.min-snapshots-to-keep":"1"}}]`))
 	if err != nil {
@@ -211,8 +211,8 @@ func (y *tally) holderOf(location string) holder {
 	return byNothing
 }
 
-// forecast makes a dry run of each deleting part that may have work, so that it finds the same reasons to skip as a
-// real run.
+// forecast predicts the effect of a maintenance run. It dry-runs expiry and orphan removal if they may have work, to
+// learn whether a real run would skip them.
 func (w *worker) forecast(ctx context.Context, y *tally) *state.Forecast {
 	f := &state.Forecast{Snapshots: int64(y.expiring), ExpiredBytes: y.bytes[byExpiring], MetadataBytes: y.bytes[byOldLog]}
 	f.WrittenBytes, _ = rewrite.EstimateCompaction(ctx, w.inputs(), y.meta) // After an error, a run would write nothing either.

@@ -8,16 +8,16 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
 
-// walk is a walk through the table's snapshots that ends at the first reason to skip the part.
+// walk traverses the files of a table's snapshots. It stops at the first problem that requires skipping the current part.
 type walk struct {
 	reach.Walker
-	// uncounted ignores the counts in summaries, which writers can get wrong.
+	// uncounted disables the check against the file counts in snapshot summaries, which writers can get wrong.
 	uncounted bool
 	// lenient is for expired snapshots. It passes over lists and manifests that are gone or outside of the table's folders.
 	lenient bool
 }
 
-// newWalk returns a walk within the folders of the last load.
+// newWalk returns a walk that is confined to the table's readable folders, as of the last time the table was loaded.
 func (w *worker) newWalk(known reach.Known) walk {
 	return walk{Walker: reach.Walker{Store: w.store, Folders: w.store.readable, Known: known}, uncounted: w.ignores(GuardSummaryCounts)}
 }
@@ -30,8 +30,8 @@ func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 		}
 	}
 	return k.Snapshots(ctx, snapshots, func(f reach.File) (err error) {
-		// If a list or manifest is not read, the files that it names are unknown. A data file names no others, so it
-		// may lie outside of the folders.
+		// Manifest lists and manifests must be readable, or the files that they refer to would be unknown. A data file
+		// refers to no other file, so it may lie outside of the table's folders.
 		needed := f.Height == reach.HeightList || f.Height == reach.HeightManifest && !k.SkipData
 		unread := needed && (f.Missing || f.Outside)
 		spelled := f.Location

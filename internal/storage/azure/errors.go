@@ -71,7 +71,7 @@ func classifyAzure(method string, response *http.Response) error {
 		}
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("a lease, a retention policy or a legal hold protects the blob: %w", r.Cause())}
 	case "BlobAlreadyExists", "PathAlreadyExists", "ConditionNotMet", "TargetConditionNotMet",
-		// for signatures that may create but not overwrite
+		// Azure returns this code if the signature allows creating a blob, but not overwriting one.
 		"UnauthorizedBlobOverwrite":
 		return &storage.Failure{Kind: storage.ErrExists, Cause: storage.ErrTaken}
 	case "ContainerNotFound", "ContainerBeingDeleted", "ContainerDisabled", "FilesystemNotFound":

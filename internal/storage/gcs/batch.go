@@ -46,7 +46,7 @@ func batchStatuses(response *http.Response) (map[int]int, error) {
 		}
 		number, err := strconv.Atoi(strings.TrimPrefix(strings.Trim(part.Header.Get("Content-ID"), "<>"), "response-"))
 		if err != nil {
-			continue // An error about the whole batch has no number.
+			continue // A part that reports an error for the whole batch has no request number.
 		}
 		if status, ok := statusLine(part); ok {
 			statuses[number] = status

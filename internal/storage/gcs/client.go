@@ -57,7 +57,7 @@ func Open(cfg storage.Config) (*storage.Bucket, error) {
 // GOOGLE_APPLICATION_CREDENTIALS, in gcloud's, and from the machine.
 type googleCredentials struct {
 	file   string
-	key    []byte // of a service account
+	key    []byte // content of a service account's key file
 	client *http.Client
 	scope  string // of the tokens
 }

@@ -24,7 +24,7 @@ import (
 // fallbackRegion is the region that stores other than AWS expect in a signature by default.
 const fallbackRegion = "us-east-1"
 
-// Open opens the buckets of one endpoint.
+// Open returns a backend that can access any bucket at the configured S3 endpoint.
 func Open(cfg storage.Config) (*Backend, error) {
 	endpoint, secure, err := parseEndpoint(cfg.S3.Endpoint)
 	if err != nil {
@@ -77,7 +77,7 @@ func bucketLookup(cfg storage.S3Config, endpoint url.URL) minio.BucketLookupType
 	case cfg.PathStyle:
 		return minio.BucketLookupPath
 	case s3utils.IsVirtualHostSupported(endpoint, "bucket"):
-		return minio.BucketLookupAuto // the host name, except for buckets with dots, which certificates don't cover
+		return minio.BucketLookupAuto // host style, unless the bucket name has dots, which TLS certificates don't cover
 	case cfg.HostStyle && net.ParseIP(endpoint.Hostname()) == nil:
 		return minio.BucketLookupDNS
 	}
@@ -148,7 +148,7 @@ func parseEndpoint(endpoint string) (host string, secure bool, err error) {
 	return u.Host, u.Scheme == "https", nil
 }
 
-// endpointURL returns the URL for the results of parseEndpoint.
+// endpointURL returns the URL of host, with the scheme https if secure is set and http otherwise.
 func endpointURL(host string, secure bool) url.URL {
 	if secure {
 		return url.URL{Scheme: "https", Host: host}

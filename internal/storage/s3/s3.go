@@ -116,7 +116,7 @@ func (d *dialect) Remove(ctx context.Context, location string) error {
 	return classify(err)
 }
 
-// BatchSize is the limit of S3.
+// BatchSize returns the maximum number of objects that S3 deletes in one request.
 func (*dialect) BatchSize() int { return 1000 }
 
 func (d *dialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
@@ -176,8 +176,8 @@ func (d *dialect) Page(ctx context.Context, b *storage.Budget, location, from st
 			objects, last = nil, from
 			continue
 		}
-		// SeaweedFS lists folder by folder, so keys may be out of order. A page must end at a key above from, or pages
-		// could repeat forever.
+		// SeaweedFS lists folder by folder, so keys may be out of order. A page's last key must sort after its start
+		// key, or pages could repeat forever.
 		last = info.Key
 		if strings.HasSuffix(info.Key, "/") {
 			continue // a folder's marker

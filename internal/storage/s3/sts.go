@@ -33,7 +33,7 @@ type stsIssuer struct {
 	client    *http.Client
 	runner    *storage.Runner
 	observe   func(string, time.Duration, error)
-	lifetime  atomic.Int64 // of the last credentials
+	lifetime  atomic.Int64 // lifetime of the most recently issued credentials
 	// plainSince holds the Unix time at which the store refused the extended session policy but accepted the plain one.
 	// Read grants and write grants are tracked separately.
 	plainSince struct{ read, write atomic.Int64 }
@@ -170,7 +170,7 @@ func mayRefusePolicy(err error, attempt int) bool {
 	return errors.Is(err, storage.ErrDenied) && !storage.Retryable(err) && !errors.Is(err, errUnreadable)
 }
 
-// s3Issued returns credentials with the names that Iceberg clients have for them.
+// s3Issued converts S3 credentials to the settings that Iceberg clients expect.
 func s3Issued(id, secret, token string) storage.Issued {
 	settings := map[string]string{"s3.access-key-id": id, "s3.secret-access-key": secret}
 	if token != "" {

@@ -19,7 +19,7 @@ func SplitBucket(location string) (bucket, key string) {
 	return bucket, key
 }
 
-// canonicalBucket is Canonical for stores whose locations are a bucket and a key.
+// canonicalBucket returns the canonical form of a scheme://bucket/key location. valid checks the bucket name.
 func canonicalBucket(location, scheme, rest string, valid func(string) bool) (string, error) {
 	after, ok := strings.CutPrefix(rest, "//")
 	if !ok {
@@ -39,8 +39,9 @@ func canonicalBucket(location, scheme, rest string, valid func(string) bool) (st
 	return joinReusing(location, scheme+"://", after[:len(bucket)+1+len(key)]), nil
 }
 
-// canonicalAzure is Canonical for container@account.dfs.core.windows.net/key, the spelling of all engines. The older
-// schemes wasb and wasbs, with the account's blob host, are refused, so that each location has only one spelling.
+// canonicalAzure returns the canonical form of an Azure location: abfss://container@account.dfs.core.windows.net/key,
+// which all engines use. The older schemes wasb and wasbs, with the account's blob host, are refused, so that each
+// location has only one spelling.
 func canonicalAzure(location, rest string) (string, error) {
 	const form = "write abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH"
 	after, ok := strings.CutPrefix(rest, "//")

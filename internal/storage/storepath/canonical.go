@@ -70,8 +70,9 @@ func Canonical(location string) (string, error) {
 	}
 }
 
-// CanonicalFile is Canonical for a file, whose location may have doubled slashes: some clients append to a location
-// that ends in a slash. Doubled slashes belong to the key in an object store, and count as one slash in a file system.
+// CanonicalFile returns the canonical form of a file's location. Unlike Canonical, it accepts doubled slashes, because
+// some clients append to a location that ends in a slash. They are preserved in an object store's key, and collapsed in
+// a file system path.
 func CanonicalFile(location string) (string, error) {
 	start := strings.Index(location, "://") + len("://")
 	doubled := strings.Index(location[min(start, len(location)):], "//")
@@ -90,10 +91,10 @@ func CanonicalFile(location string) (string, error) {
 	return strings.TrimSuffix(canonical, single) + tail, nil
 }
 
-// CanonicalObject is CanonicalFile for a file that is to be deleted, whose path may also have "#", "?" and backslashes:
-// writers put the names and values of partitions into paths as they are. Some stores read a backslash as a slash, so
-// "." and ".." are also refused between backslashes. Within returns false for locations with these characters, so
-// compare them by prefix instead.
+// CanonicalObject returns the canonical location of a file that is to be deleted. Unlike CanonicalFile, it accepts "#",
+// "?" and backslashes, because writers don't escape partition names and values in paths. Some stores read a backslash
+// as a slash, so "." and ".." are also refused between backslashes. Within returns false for locations with these
+// characters, so compare them by prefix instead.
 func CanonicalObject(location string) (string, error) {
 	first := strings.IndexAny(location, `#?\`)
 	if first < 0 {
@@ -148,7 +149,7 @@ func Ancestors(root, location string) []string {
 	return ancestors
 }
 
-// Below is Within for locations that are known to be canonical.
+// Below reports whether location is root or lies below it. Unlike Within, it assumes that both are canonical.
 func Below(root, location string) bool {
 	if root == location {
 		return true
