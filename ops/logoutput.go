@@ -20,7 +20,7 @@ const (
 type LogOutput struct {
 	// To is the output.
 	To io.Writer
-	// Dropped gets the number of dropped lines when the output works again. It may log.
+	// Dropped is called with the number of dropped lines once the output works again. It may write to the log.
 	Dropped func(lines int)
 
 	mu      sync.Mutex
@@ -32,7 +32,7 @@ type LogOutput struct {
 	due     time.Time
 }
 
-// Write implements io.Writer. Each line must be one call.
+// Write implements io.Writer. Each call must pass exactly one line.
 func (o *LogOutput) Write(line []byte) (int, error) {
 	o.mu.Lock()
 	if o.size < maxWaitingBytes {

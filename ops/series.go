@@ -28,7 +28,7 @@ func (s *Series) value(v float64, labels ...string) prometheus.Metric {
 	return prometheus.MustNewConstMetric(s.desc, s.kind, v, labels...)
 }
 
-// The series that this package fills from the typed sources.
+// Series whose values this package reads from structs such as RaftGauges.
 var (
 	raftState         = newSeries("raft_state", "1 for the state that this node is in, 0 for the others.", "state")
 	raftTerm          = newSeries("raft_term", "Latest Raft term seen.")
@@ -54,7 +54,7 @@ var (
 	healthAlertInfo         = newSeries("health_alert_info", "1 for each code of a problem that has an alert of its own.", "code", "alertname")
 )
 
-// The proxies, if floeberg configures them.
+// Metrics of HAProxy and keepalived, reported if floeberg configures them.
 var (
 	ProxyProblems          = newSeries("proxy_problems", "Warnings about HAProxy and keepalived on this machine.")
 	ProxyCertificateExpiry = newSeries("proxy_certificate_expiry_seconds", "Time until the certificate on this machine's port 443 expires.")
@@ -154,7 +154,7 @@ var (
 	PlanCacheMissesTotal = newSeries("plan_cache_misses_total", "Manifests read from an object store.")
 )
 
-// Secrets, snapshots and the log archive.
+// Metrics of secrets, snapshots and the log archive.
 var (
 	SecretDataKeys          = newSeries("secret_data_keys", "Data keys of the state that this node can decrypt.")
 	SecretDataKeysClosed    = newSeries("secret_data_keys_closed", "Data keys of the state that this node can't decrypt.")

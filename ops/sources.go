@@ -20,9 +20,9 @@ type Sources struct {
 	Entities func(context.Context) (EntityGauges, error)
 	// CountEvery is how long a result of Entities is reused. Default 15 s.
 	CountEvery time.Duration
-	// Certificates are those of this node.
+	// Certificates returns the remaining validity of this node's certificates.
 	Certificates func() []CertificateGauges
-	// Gauges are the values of further series.
+	// Gauges lists functions that return the values of additional series.
 	Gauges []func() Gauges
 }
 
@@ -47,7 +47,7 @@ type ClusterGauges struct {
 	Voter int
 	// Members is the number of members by health.
 	Members map[string]int
-	// Proxies is empty without proxies.
+	// Proxies holds the metrics of HAProxy and keepalived. It is empty if there are no proxies.
 	Proxies Gauges
 	// Problems is the number of health problems of each kind.
 	Problems map[ProblemLabels]int

@@ -12,7 +12,7 @@ const longestComparison = 10 * time.Minute
 type comparisons struct {
 	// first is the time of the first check. next is when the next check is due.
 	first, next time.Time
-	// ended is closed by end.
+	// ended is the channel that Scheduler.Compared returns. Calling end closes it.
 	ended chan struct{}
 	end   func()
 }

@@ -30,7 +30,7 @@ type About struct {
 	RestoredFrom string
 }
 
-// The phases.
+// The phases of creating or verifying a snapshot.
 const (
 	// PhaseWriting streams the state to the store.
 	PhaseWriting Phase = "writing"

@@ -136,8 +136,8 @@ func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 	return line, nil
 }
 
-// lineAfter returns the line of the newest mark if this node has applied every marked entry of that line. Otherwise it
-// reports a Revert and returns the next line number.
+// lineAfter chooses the backup line for new backups. If this node has applied every marked entry of the newest line,
+// that line continues. Otherwise lineAfter reports a Revert and returns the next line number.
 func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error) {
 	if len(marks) == 0 {
 		return 0, nil

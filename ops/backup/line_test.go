@@ -17,7 +17,7 @@ import (
 type history struct {
 	content, applied, committed uint64
 	reverts                     []backup.Revert
-	// refusal is the result of recording a revert.
+	// refusal is the error to return when a revert is reported, or nil.
 	refusal error
 }
 
@@ -63,7 +63,7 @@ func TestDeposedLeaderFindsNoRevert(t *testing.T) {
 	}
 }
 
-// An older binary writes no marks.
+// A revert is detected even if the backups come from an older binary, which writes no marks.
 func TestRevertInAStoreWithoutMarks(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ ahead, line uint64 }{"the cluster has the backup": {0, 0}, "the backup is ahead": {1, 1}} {
@@ -76,7 +76,7 @@ func TestRevertInAStoreWithoutMarks(t *testing.T) {
 	}
 }
 
-// An older binary has led since the last mark, and has archived entries that the cluster lacks.
+// A revert is detected even if an older binary, which writes no marks, archived the lost entries after the last mark.
 func TestRevertBehindAnOldMark(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t)

@@ -26,7 +26,7 @@ type (
 	Phase           = record.Phase
 )
 
-// Values in manifests.
+// The names that manifests use for the compression and encryption methods.
 const (
 	compressionZstd = "zstd"
 	methodAge       = "age"

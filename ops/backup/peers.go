@@ -34,7 +34,7 @@ const (
 	askStatus     = "status"
 )
 
-// response has one of its fields set.
+// response is a Scheduler's reply to another node. Only one of its fields is set.
 type response struct {
 	Operation  *Operation  `json:"operation,omitempty"`
 	Operations []Operation `json:"operations,omitempty"`
@@ -45,7 +45,7 @@ type response struct {
 	KeyReused   bool   `json:"key_reused,omitempty"`
 }
 
-// remoteError is an error of another node, with its text.
+// remoteError is an error that another node returned. It preserves the original message.
 type remoteError struct {
 	kind error
 	text string

@@ -13,7 +13,7 @@ import (
 type Retention struct {
 	// Keep is the maximum number of snapshots; 0 means no limit.
 	Keep int
-	// MaxAge is their maximum age; 0 means no limit.
+	// MaxAge is the maximum age of a snapshot; 0 means no limit.
 	MaxAge time.Duration
 	// Abandoned exempts the snapshots of earlier backup lines (see Revert) from deletion. Otherwise they are treated as
 	// the oldest snapshots.

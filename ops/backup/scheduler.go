@@ -54,7 +54,7 @@ type SchedulerOptions struct {
 	// Room returns the free bytes in Scratch. Verify refuses a test restore that could fill the disk, because the
 	// node needs it for its log. If Room is nil, there is no such check.
 	Room func() (int64, error)
-	// ExtraProblems returns the problems of related parts, for the status. It may be nil.
+	// ExtraProblems returns health problems of related components, which Status then includes. It may be nil.
 	ExtraProblems func() []health.Problem
 	// Logger receives the messages for operators. Required.
 	Logger *slog.Logger
@@ -92,7 +92,8 @@ type Scheduler struct {
 	repository *Repository
 	started    time.Time // when the scheduler started
 	newest     *Manifest
-	// offsetMs is the highest offset of replicated time since the last backup of this node.
+	// offsetMs is the highest Calendar.OffsetMs seen since this node's last backup. A lower offset means that replicated
+	// time was set back.
 	offsetMs int64
 	// listed is when the store was last listed, by this machine's clock. listFailed is the error of that attempt.
 	listed     time.Time

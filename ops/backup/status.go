@@ -33,7 +33,7 @@ type Status struct {
 	// Failures is the number of consecutive failed uploads of this node. LastError is the last upload's error.
 	Failures  int     `json:"failures"`
 	LastError *string `json:"last_error"`
-	// Problems are those that this node sees. Warnings has their messages, for nodes before release 0.7.
+	// Problems lists the backup problems that this node sees. Warnings repeats their messages for nodes older than release 0.7.
 	Problems []health.Problem `json:"-"`
 	Warnings []string         `json:"warnings"`
 }

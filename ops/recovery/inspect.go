@@ -41,7 +41,7 @@ func (f *FolderInfo) Compare(other *FolderInfo) int {
 	return cmp.Or(cmp.Compare(f.LastTerm, other.LastTerm), cmp.Compare(f.LastIndex, other.LastIndex))
 }
 
-// member returns a node's entry in the newest configuration that the directory has.
+// member looks up a node in the newest Raft configuration stored in the directory.
 func (f *FolderInfo) member(id string) (Peer, bool) {
 	for _, m := range f.Members {
 		if m.ID == id {

@@ -42,7 +42,7 @@ type Recovery struct {
 	Folder *FolderInfo
 	// Peers are the members of the new cluster.
 	Peers []Peer
-	// LeftToDo has the steps that the new cluster needs. Run sets it.
+	// LeftToDo lists the steps that the operator must still take on the new cluster. Run sets it.
 	LeftToDo []string
 
 	opts   Options

@@ -35,7 +35,7 @@ func (p *Place) close() error {
 	return p.Close()
 }
 
-// plan is a restore whose snapshot was found.
+// plan identifies the snapshot and the archived log that a restore will read.
 type plan struct {
 	place    *Place
 	backups  *backup.Repository
@@ -100,7 +100,7 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 		}
 		choices = append(choices, choice(id, about))
 		if clear && r.ToIndex == 0 && r.ToTime.IsZero() {
-			break // the newest state is that of the latest cluster
+			break // no point was requested, and the most recent cluster has the newest state
 		}
 	}
 	switch {
@@ -191,7 +191,7 @@ type coverage struct {
 	plan      *plan
 	snapshots []*backup.Manifest // newest first
 	segments  []archive.Segment
-	hint      string // suffix for errors, which mentions abandoned backup lines
+	hint      string // note about abandoned backup lines, appended to error messages
 }
 
 // newestBefore returns the newest snapshot that is not after the requested point, or nil.
@@ -216,8 +216,7 @@ func (c *coverage) lastFrom(m *backup.Manifest) uint64 {
 	return last
 }
 
-// check returns an error that lists the possible points if the requested one is not
-// among them.
+// check verifies that the requested point can be restored. If it can't, the error lists the points that can.
 func (c *coverage) check(ctx context.Context) error {
 	q, m := c.plan.request, c.plan.snapshot
 	if m == nil {
@@ -273,7 +272,7 @@ func (c *coverage) refuse(ctx context.Context, why string) error {
 	end := uint64(0)
 	for _, m := range slices.Backward(c.snapshots) {
 		if m.Index <= end {
-			continue // the range before includes this snapshot
+			continue // the previous range already covers this snapshot
 		}
 		end = c.lastFrom(m)
 		at, err := c.lastTime(ctx, m, end)

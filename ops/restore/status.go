@@ -11,7 +11,7 @@ import (
 // Status is the phase of a restore.
 type Status string
 
-// The statuses.
+// The statuses of a restore.
 const (
 	// Copying means that the backup is read and copied into the log. The cluster's state is
 	// unchanged.
@@ -32,7 +32,7 @@ type Restore struct {
 	ID     string
 	Status Status
 	Drill  bool
-	// Node is the node that runs it, or ran it last.
+	// Node is the node that is running the restore, or that ran it last.
 	Node              string
 	Started, Finished time.Time
 	// Store, ClusterID and Snapshot identify the restored snapshot.
@@ -56,7 +56,7 @@ type Restore struct {
 	UncheckedReason string
 	// Error is the reason of a failure.
 	Error string
-	// LeftToDo has the steps that the cluster still needs after Done.
+	// LeftToDo lists the steps that the operator must still take once the restore is Done.
 	LeftToDo []string
 	// LogIndex is the entry of this cluster's log that the status reflects.
 	LogIndex uint64

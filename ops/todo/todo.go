@@ -6,10 +6,10 @@ import "github.com/floeberg/floeberg/fsm/state"
 // Drill is the only step after a restore drill: it asks the operator to remove the drill cluster.
 const Drill = "this cluster is a restore drill: it is read only, deletes no files and writes no backups; afterwards, stop it and delete its data directories"
 
-// CheckAdminKey is a step after each restore.
+// CheckAdminKey reminds the operator after each restore that the first admin key is still valid.
 const CheckAdminKey = "this cluster's first admin key stays valid, even if the old cluster had revoked or ignored it: check floeberg key list"
 
-// FirstBackup returns the step for a cluster that has got a new id.
+// FirstBackup returns a reminder for the operator to note the cluster's new id and create a backup.
 func FirstBackup(clusterID string) string {
 	return "backups have the new cluster id " + clusterID + ": write it down for --cluster-id; with a backup store, run floeberg backup create"
 }

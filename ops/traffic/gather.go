@@ -13,7 +13,7 @@ const Service = "traffic"
 // gatherTimeout is short, because the console's first page waits for the result.
 const gatherTimeout = time.Second
 
-// Cluster has the requests of all nodes that responded.
+// Cluster holds the summed request counts of all nodes that responded.
 type Cluster struct {
 	// Intervals are sorted by time. Intervals for which no node has data are omitted.
 	Intervals []Sum
@@ -21,14 +21,14 @@ type Cluster struct {
 	Missing []MissingNode
 }
 
-// Sum is an interval with the requests of several nodes.
+// Sum holds the request counts of one interval, summed over the nodes.
 type Sum struct {
 	Interval
-	// Nodes is the number of nodes that have the interval. A node loses its intervals when it restarts.
+	// Nodes is the number of nodes that reported counts for the interval. A node loses its counts when it restarts.
 	Nodes int
 }
 
-// MissingNode is a node whose requests are unknown.
+// MissingNode is a node whose request counts could not be fetched.
 type MissingNode struct {
 	Node   string `json:"node"`
 	Reason string `json:"reason"`

@@ -15,13 +15,13 @@ const (
 	Span = time.Hour
 )
 
-// Interval has the requests of one Step.
+// Interval holds the request counts for a period of length Step.
 type Interval struct {
 	Start time.Time `json:"start"`
 	Counts
 }
 
-// History has the intervals of one node.
+// History holds the recent request counts of one node, by interval.
 type History struct {
 	read func() Counts
 

@@ -61,7 +61,7 @@ func TestClientsPage(t *testing.T) {
 	})
 }
 
-// startWithTLS starts a node with a certificate of its own CA, and returns the shell of its admin.
+// startWithTLS starts a node whose certificate comes from a newly created CA, and returns a shell for the admin.
 func startWithTLS(t *testing.T, options cluster.Options) shell {
 	t.Helper()
 	s := newShell(t, "")

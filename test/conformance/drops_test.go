@@ -94,7 +94,8 @@ func (s dropSite) reclaim(t *testing.T, ns string) {
 	s.awaitPurges(t, ns)
 }
 
-// wantDataFiles checks whether the tables with the given name have Parquet files in their own directories.
+// wantDataFiles looks for Parquet files in the directories of the tables with the given name. It fails the test unless
+// their presence matches want.
 func (s dropSite) wantDataFiles(t *testing.T, ns, table string, want bool) {
 	t.Helper()
 	var found []string

@@ -55,7 +55,7 @@ func TestDuckDBBesideAWriter(t *testing.T) {
 	}
 }
 
-// duckDBDifferences are the steps in which floeberg differs on purpose.
+// duckDBDifferences returns the steps in which floeberg deliberately differs from the reference server.
 func duckDBDifferences() map[string]difference {
 	listed := map[string]difference{}
 	list := func(why string, wants map[string]string) {

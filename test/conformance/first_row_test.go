@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestFirstRowWithoutSTS runs the client of docs/install.md on a warehouse with the settings that init makes for a store without STS.
+// TestFirstRowWithoutSTS runs the client example of docs/install.md. The warehouse uses remote signing, as "floeberg
+// init" configures it for a store without STS.
 func TestFirstRowWithoutSTS(t *testing.T) {
 	t.Parallel()
 	python, options := environment(t, "pyiceberg"), onMinIO(t, 1)

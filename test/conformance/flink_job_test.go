@@ -64,7 +64,7 @@ func (f *flink) start(t *testing.T, checkpoint string, inserts ...string) {
 	f.ask(t, slices.Concat([]string{"start", checkpoint}, f.catalogs, inserts))
 }
 
-// upsertTable is a table that mirrors the changes.
+// upsertTable describes a table to which Flink applies the change events.
 type upsertTable struct {
 	name        string
 	format      int

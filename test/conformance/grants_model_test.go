@@ -45,7 +45,7 @@ type heldRestriction struct {
 type grantsModel struct {
 	grants []heldGrant
 	rules  []groupRule
-	// restrictions never give access, so the methods level and finds ignore them.
+	// restrictions lists the masks and row filters. They never give access, so grantsModel.level and grantsModel.finds ignore them.
 	restrictions []heldRestriction
 	// entries maps each name to its kind, "tables" or "views".
 	entries map[string]string

@@ -28,17 +28,18 @@ func (s *hiveSite) connect(t *testing.T, catalog string) *hive.Client {
 	return c
 }
 
-// keepsDatabase expects the refusal of DROP DATABASE CASCADE.
+// keepsDatabase checks that the metastore refuses DROP DATABASE CASCADE.
 func (s *hiveSite) keepsDatabase(t *testing.T, name string, deleteData bool) {
 	t.Helper()
 	want := s.dropError
-	if want == guardedByKey { // The error can also come with the query for the next table.
+	if want == guardedByKey { // The error may surface only when the metastore queries the next table.
 		want = "Exception thrown"
 	}
 	s.refused(t, want, "call", "drop_database", name, deleteData, true)
 }
 
-// checkEntries fences the entries that Hive itself makes, whose folders a drop would delete.
+// checkEntries tests fencing on the kinds of table entries that Hive itself creates. Without a fence, dropping such a
+// table would delete its directory.
 func (s *hiveSite) checkEntries(t *testing.T, version string) {
 	type values = map[string]string
 	s.do(t, "create", "kinds.plain")

@@ -85,7 +85,7 @@ func (s *hiveSite) checkReturn(t *testing.T, version string) {
 	expectRows(t, "the table that stayed", s.do(t, "rows", "old", "sales.stays"), strings.Fields(stayed[0]))
 }
 
-// fenceAsReleased fences a database with release 0.4, to produce the sealed metastore entries that this release writes.
+// fenceAsReleased fences a database with the binary of release 0.4, which writes sealed metastore entries.
 func (s *hiveSite) fenceAsReleased(t *testing.T, database string) {
 	t.Helper()
 	release, err := cluster.FindRelease("0.4")
@@ -99,7 +99,7 @@ func (s *hiveSite) fenceAsReleased(t *testing.T, database string) {
 	}
 }
 
-// checkReleasedFence repairs and undoes the fences of release 0.4.
+// checkReleasedFence checks that the current binary can repair and undo a fence that release 0.4 created.
 func (s *hiveSite) checkReleasedFence(t *testing.T) {
 	const name = "earlier.orders"
 	s.do(t, "create", name)

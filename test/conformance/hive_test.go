@@ -115,7 +115,8 @@ func (s *hiveSite) checkWriter(t *testing.T, catalog, name string) []string {
 	return rows
 }
 
-// checkSparkIsFenced tries the old catalog with tables that Spark has loaded before the fence, and again after it has noticed the fence.
+// checkSparkIsFenced checks that Spark can't change fenced tables through the old catalog, both while it still has
+// them cached and after it has noticed the fence.
 func (s *hiveSite) checkSparkIsFenced(t *testing.T) {
 	t.Helper()
 	s.refused(t, movedAway, "finish_commit")

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// TestHiveWithTrino moves a table and a view of Trino, and leaves out its materialized view.
+// TestHiveWithTrino imports a table and a view that Trino created. The import must skip Trino's materialized view.
 func TestHiveWithTrino(t *testing.T) {
 	t.Parallel()
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "4"), JavaFlags: javaFlags()}, 1)
@@ -30,8 +30,8 @@ func TestHiveWithTrino(t *testing.T) {
 	run("old", "CREATE SCHEMA sales")
 	run("old", "CREATE TABLE orders AS SELECT 1 AS id, 'Fram' AS ship, DECIMAL '1.50' AS price, TIMESTAMP '2024-01-02 03:04:05.678901' AS seen")
 	run("old", "INSERT INTO orders SELECT 2, 'Maud', price, seen FROM orders")
-	// A view stores the catalog name of the session that created it. Users give that name to the new catalog; here, both
-	// catalogs exist at once.
+	// A view stores the catalog name of the session that created it. Real users give the new catalog the old one's name.
+	// Here both catalogs exist at once, so create the view from a session of the new catalog.
 	s.runImport(t, 0)
 	run("lake", "CREATE VIEW old.sales.first COMMENT 'The first one' AS SELECT id, ship, price, seen, 'x' AS mark, ARRAY[id] AS ids FROM sales.orders WHERE id = 1")
 	run("old", "CREATE MATERIALIZED VIEW totals AS SELECT sum(price) AS total FROM orders")

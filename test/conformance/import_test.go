@@ -40,7 +40,7 @@ func newGate(t *testing.T, target string, loads int) (address string, closed cha
 		t.Fatal(err)
 	}
 	proxy := httputil.NewSingleHostReverseProxy(to)
-	proxy.ErrorLog = log.New(io.Discard, "", 0) // the client is killed
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // errors are expected, because the test kills the client
 	var loaded atomic.Int64
 	closed = make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

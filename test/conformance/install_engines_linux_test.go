@@ -16,7 +16,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/machine"
 )
 
-// writeRow lets each engine append a row, and compares its table with the model. No engine repeats a statement.
+// writeRow makes each engine append a row, and checks that its table then contains all rows written so far. Failed
+// statements are not retried.
 func (s *installation) writeRow(row string) {
 	s.t.Helper()
 	s.rows = append(s.rows, row)
@@ -50,7 +51,7 @@ func (s *installation) connect(engine string) (snippet engines.Snippet) {
 	return snippet
 }
 
-// startWriter runs install/writer.py. Its system trusts the company's CA, but not the cluster's.
+// startWriter runs install/writer.py. The system trust store contains the company's CA, but not the cluster's.
 func (s *installation) startWriter(engine, python, settings string) appender {
 	s.t.Helper()
 	here, err := filepath.Abs(".")
@@ -61,7 +62,7 @@ func (s *installation) startWriter(engine, python, settings string) appender {
 	return pythonAppender{startCoprocess(s.t, engine, cmd)}
 }
 
-// startSpark starts a Spark of its own. Its host reaches no Maven repository, so the packages come from files.
+// startSpark starts Spark in a separate JVM. The workstation can't reach a Maven repository, so Spark uses local jars.
 func (s *installation) startSpark() appender {
 	s.t.Helper()
 	tools := newSparkTools(s.t)

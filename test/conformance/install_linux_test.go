@@ -80,7 +80,7 @@ func (s *installation) initCommand(flags ...string) string {
 	return command
 }
 
-// joinCommand returns the command of docs/install.md, with the token from an output.
+// joinCommand returns the join command from docs/install.md, filled in with the token found in the printed output.
 func (s *installation) joinCommand(printed string) string {
 	s.t.Helper()
 	found := regexp.MustCompile(`(?m)^\s*floeberg join (\S+)$`).FindStringSubmatch(printed)
@@ -98,7 +98,7 @@ func (s *installation) install(flags ...string) (join string) {
 	s.uploadInput(first)
 	join = s.joinCommand(s.follow(first.Run, manual.Block{Text: s.initCommand(append(flags, storeCAFlag)...)}))
 	s.follow(s.machines[1].Run, manual.Block{Text: join})
-	s.follow(s.machines[2].Run, manual.Block{Text: join[:60] + " " + join[60:]}) // as pasted from a wrapped line
+	s.follow(s.machines[2].Run, manual.Block{Text: join[:60] + " " + join[60:]}) // with a stray space, as if pasted from a wrapped line
 	s.write(recoveryFile, s.read(first.Path("/root/"+recoveryFile)))
 	s.key = apiKey.FindString(s.follow(first.Run, s.step("install.md", "key create")))
 	s.follow(s.machines[1].Run, manual.Block{

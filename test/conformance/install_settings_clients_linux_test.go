@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/dexserver"
 )
 
-// chainedCertificates lets an intermediate CA issue the catalog's certificates. NAME.leaf lacks the intermediate certificate.
+// chainedCertificates is a script that issues the catalog's certificates from an intermediate CA. The NAME.leaf files
+// omit the intermediate certificate.
 const chainedCertificates = `cd "$SITE"
 new() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -keyout "$1.key" -out "$1.leaf" -subj "/CN=$1" "${@:2}"; }
 new issuing -CA company-ca.crt -CAkey company-ca.key -addext keyUsage=keyCertSign
@@ -50,7 +51,8 @@ func (s *installation) tryWrongCertificates() {
 	s.expectFailure(`floeberg config set proxy-cert=@"$SITE/renewed.pfx"`, "openssl pkcs12")
 }
 
-// changeSignOn acts as an admin from the identity provider. Each node has seen her token.
+// changeSignOn changes the sign-on settings as an admin who signed in through the identity provider. Every node must
+// have seen the admin's token before the call.
 func (s *installation) changeSignOn(provider *dexserver.Server) {
 	s.expectBreaking(`floeberg config set --key "$TOKEN" oidc-groups-map=interns=reader`, "loses analysts=admin")
 	s.paste(`printf 'analysts=admin\ninterns=reader\n' | floeberg config set --key "$TOKEN" oidc-groups-map=@-`)

@@ -184,7 +184,7 @@ SSL_CERT_FILE=~/ca.crt floeberg table list --addr https://%[1]s:8181 --key "$TOK
 	return script
 }
 
-// copyOf returns the unencrypted part of a machine's copy of the settings.
+// copyOf reads the cluster settings that a machine has stored locally, and returns their unencrypted part.
 func (s *installation) copyOf(host int) string {
 	s.t.Helper()
 	plain, _, _ := strings.Cut(s.read(s.machines[host].Path("/var/lib/floeberg/settings/current.json")), `"encrypted"`)
@@ -224,7 +224,8 @@ func (s *installation) addStoreKey(name string) {
 	s.addStoreKeyWith(name, "readwrite")
 }
 
-// addStoreKeyWith gives the user one of MinIO's policies, or no-team, which forbids writes below team/.
+// addStoreKeyWith creates a MinIO user with the given policy. The policy is either built into MinIO, or is "no-team",
+// which forbids writes below team/.
 func (s *installation) addStoreKeyWith(name, policy string) {
 	s.t.Helper()
 	var archive bytes.Buffer

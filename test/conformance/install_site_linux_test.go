@@ -43,7 +43,7 @@ const (
 // The example values of docs/install.md.
 const catalogName, virtualIP, recoveryFile = "catalog.example.com", "10.0.0.10", "floeberg-recovery.json"
 
-// companyCertificates creates a company's CA, and certificates for its store and its catalog.
+// companyCertificates is a script that creates a company's CA, and certificates for its store and its catalog.
 const companyCertificates = `cd "$SITE"
 new() { openssl req -x509 -newkey rsa:2048 -nodes -days 90 -keyout "$1.key" -out "$1.crt" -subj "/CN=$1" "${@:2}"; }
 new company-ca -addext keyUsage=keyCertSign
@@ -178,7 +178,7 @@ func (s *installation) step(page, text string) manual.Block {
 	return blocks[i]
 }
 
-// follow runs a block in a shell, and checks the output that its page shows.
+// follow runs a code block from the manual in a shell, and checks that it prints what the manual shows.
 func (s *installation) follow(shell func(string) string, b manual.Block) string {
 	s.t.Helper()
 	began := time.Now()
@@ -190,7 +190,7 @@ func (s *installation) follow(shell func(string) string, b manual.Block) string 
 	return printed
 }
 
-// command returns a script that runs on the workstation.
+// command returns a command that runs the script on the workstation.
 func (s *installation) command(script string, args ...string) *exec.Cmd {
 	cmd := exec.Command("nsenter", append([]string{
 		"--net=" + s.network.Host(workstation).Namespace(), "unshare", "--mount", "bash", "-euc", enterWorkstation + script, "bash",

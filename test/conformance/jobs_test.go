@@ -91,7 +91,7 @@ func (j *jobs) clickhouse(t *testing.T, python, pyiceberg string) {
 	t.Helper()
 	newShell(t, j.proxy.URL).paste(t, "## PyIceberg", pyiceberg)
 	j.run(t, python, "clickhouse/job.py", map[string]any{"database": snippet(t, "ClickHouse", j.proxy.URL, cluster.Key)})
-	// This fails if the end of the session has dropped the table.
+	// This fails if ClickHouse dropped the table when its session ended.
 	newShell(t, j.proxy.URL).run(t, "floeberg table drop fleet.ships --yes")
 }
 

@@ -148,7 +148,8 @@ func (k *kafka) call(t *testing.T, method, path string, body any) (res *client.R
 	return res
 }
 
-// addSink starts the sink for a table, configured as floeberg connect prints it, with short intervals and more settings.
+// addSink starts the sink for a table. It takes the settings that "floeberg connect" prints, shortens the intervals,
+// and adds the given settings.
 func (k *kafka) addSink(t *testing.T, table, url string, more map[string]string) {
 	t.Helper()
 	config := properties(t, strings.NewReplacer("name=events", "name="+table, "streams.events", "streams."+table).Replace(snippet(t, "Kafka Connect", url, cluster.Key)))

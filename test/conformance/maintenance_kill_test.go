@@ -84,7 +84,7 @@ func hasDeleted(ctx context.Context, c *cluster.Cluster) error {
 	return errors.New("no node has deleted a file")
 }
 
-// killWorker kills the next child process of a node.
+// killWorker waits until any node has a worker process, and kills that worker.
 func killWorker(ctx context.Context, c *cluster.Cluster) error {
 	return await.Check(ctx, "a worker", func(context.Context) error {
 		for _, n := range c.Nodes {

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// wantRowsInPlace checks that table verify compares all partition values of a table, and reports nothing.
+// wantRowsInPlace checks that "table verify" examines all partition values of a table, and finds no misplaced rows.
 func wantRowsInPlace(t *testing.T, c *cluster.Cluster, table string) {
 	t.Helper()
 	printed := mustCommand(t, c, "table", "verify", table, "-o", "json")
@@ -27,7 +27,7 @@ func wantRowsInPlace(t *testing.T, c *cluster.Cluster, table string) {
 	}
 }
 
-// eventTable has a row for each hour of two days, and one a year later.
+// eventTable describes a table with hourly rows for two days, plus one row dated a year later.
 type eventTable struct {
 	name, transform string
 	format          int
@@ -40,7 +40,8 @@ func (e eventTable) create() string {
 			UNION ALL SELECT 48, TIMESTAMPTZ '2027-06-15 12:00:00+00'; SELECT 'done'`, e.name, e.transform, e.format)
 }
 
-// misplaceAndRepair lets DuckDB write the table in a time zone, and runs the statement that table verify prints for an engine.
+// misplaceAndRepair makes DuckDB write the table in a time zone that puts rows into the wrong partitions. It then runs
+// the repair statement that "table verify" prints for the given engine.
 func (e eventTable) misplaceAndRepair(t *testing.T, c *cluster.Cluster, duckdb *coprocess, zone, engine string, run func(statement string)) {
 	t.Helper()
 	duckdb.ask(t, fmt.Sprintf("SET TimeZone = '%s'; %s", zone, e.create()))

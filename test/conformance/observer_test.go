@@ -57,7 +57,7 @@ func committedTable(r *http.Request) string {
 	return table
 }
 
-// beforeCommit makes the next commit to a table wait for a function.
+// beforeCommit makes the proxy call f before it forwards the next commit to the table.
 func (o *observer) beforeCommit(table string, f func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -20,7 +20,7 @@ type provider struct {
 	issuer, tokenURL string
 }
 
-// The provider's configuration: a service client that gets tokens and is their audience.
+// The service client that is registered with the provider. It requests tokens, and is also their audience.
 const (
 	providedID     = "sid1"
 	providedSecret = "verysecret"

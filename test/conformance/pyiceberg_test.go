@@ -78,8 +78,8 @@ func killLeaders(ctx context.Context, t *testing.T, c *cluster.Cluster, pause ti
 	return nil
 }
 
-// killLeader kills the leader. The cluster runs without it for the length of the pause, and then
-// with all nodes.
+// killLeader kills the leader, waits for a new one, and restarts the killed node after the pause. It then lets the
+// cluster run with all nodes.
 func killLeader(ctx context.Context, t *testing.T, c *cluster.Cluster, pause time.Duration) error {
 	leader, err := awaitLeader(c)
 	if err != nil {

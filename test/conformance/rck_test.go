@@ -133,8 +133,7 @@ type kitOutcome struct {
 	Failed            []string
 }
 
-// run runs the whole kit against an empty catalog, and compares the numbers of results and the
-// tests that failed.
+// run runs the whole kit against an empty catalog. The result counts and the names of the failed tests must match want.
 func (k kit) run(t *testing.T, url string, want kitOutcome) {
 	t.Helper()
 	reports := t.TempDir()

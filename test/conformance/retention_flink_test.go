@@ -33,7 +33,7 @@ func TestRetentionBesideFlink(t *testing.T) {
 	f.load(t, ids)
 	f.checkpoint(t, tables...)
 
-	// Each cutoff is five days from the nearest rows, so midnight changes nothing.
+	// Each cutoff is five days from the nearest rows, so the result is the same if the test runs past midnight.
 	for _, days := range []int{45, 45, 35, 25, 25} {
 		for _, table := range tables {
 			mustCommand(t, c, "table", "update", "streams."+table, "--yes", "--property=floeberg.retain-by=d", fmt.Sprintf("--property=floeberg.retain-rows=%dd", days))

@@ -41,7 +41,7 @@ func TestRetriesOfDuckDB(t *testing.T) {
 	j.failWith("401", "a revoked key", resetAfter(t, j.revokeKey))
 }
 
-// TestRetriesOfSpark also checks that Spark keeps the files of a commit that it can't retry.
+// TestRetriesOfSpark injects faults into Spark's commits. Spark must not delete the files of a commit that it can't retry.
 func TestRetriesOfSpark(t *testing.T) {
 	t.Parallel()
 	j := startRetryingJob(t, "spark")
@@ -143,7 +143,8 @@ func (j *retryingJob) surviveLostResponses() {
 	j.survive("500 and 503", reportUnknownOutcome, reportUnavailable)
 }
 
-// surviveRefusedConnections closes the port for as long as the virtual IP needs to leave a dead HAProxy.
+// surviveRefusedConnections checks that an append succeeds although the proxy's port is closed for a while. The outage
+// lasts as long as a failover of the virtual IP after HAProxy dies.
 func (j *retryingJob) surviveRefusedConnections() {
 	j.t.Helper()
 	if err := j.proxy.server.Close(); err != nil {

@@ -81,7 +81,7 @@ func TestDbtLabels(t *testing.T) {
 	}
 }
 
-// protectByLabels labels the models, puts the policies, and then lets the analysts read.
+// protectByLabels labels the dbt models, installs the label-based policies, and then grants the analysts read access.
 func protectByLabels(s *trinoSite) {
 	for _, m := range labelledModels {
 		label := "floeberg table label sales." + m.name

@@ -129,7 +129,7 @@ func (m *trinoModel) drawPermissions() {
 	m.putPolicies(text)
 }
 
-// granted reports whether a user has one of the levels on a name.
+// granted reports whether a user holds one of the given access levels on the named object or on an enclosing namespace.
 func (m *trinoModel) granted(user, name string, levels ...string) bool {
 	for g := range m.grants {
 		if slices.Contains(levels, g[0]) && strings.HasPrefix(name+".", g[1]+".") && slices.Contains(trinoHolders[user], g[2]) {
@@ -139,7 +139,8 @@ func (m *trinoModel) granted(user, name string, levels ...string) bool {
 	return false
 }
 
-// sees returns some rows of a table as a user sees them.
+// sees applies the user's row filters and mask to the given rows. It also reports whether the user may read the table,
+// and whether any restriction applies.
 func (m *trinoModel) sees(user, table string, all []trinoRow) (rows []trinoRow, reads, restricted bool) {
 	rows = slices.Clone(all)
 	for _, holder := range trinoHolders[user] {

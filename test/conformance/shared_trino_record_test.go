@@ -79,7 +79,7 @@ func (r *trinoRecorder) add(req *http.Request, body, response []byte) {
 			return
 		}
 	}
-	text, _ := json.Marshal(line) // The node has accepted the JSON.
+	text, _ := json.Marshal(line) // This can't fail: the node has already parsed the same JSON.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !isRequest || !r.seen[string(text)] {
@@ -94,7 +94,7 @@ func withoutData(body []byte) []byte {
 		Requirements []map[string]any `json:"requirements"`
 		Updates      []map[string]any `json:"updates"`
 	}
-	_ = json.Unmarshal(body, &commit) // The node has accepted it.
+	_ = json.Unmarshal(body, &commit) // The body is valid, because the node has accepted it.
 	commit.Requirements = slices.DeleteFunc(commit.Requirements, func(r map[string]any) bool { return r["type"] != "assert-create" })
 	commit.Updates = slices.DeleteFunc(commit.Updates, func(u map[string]any) bool {
 		action, _ := u["action"].(string)

@@ -268,8 +268,7 @@ func restricting(principal, table, filter, masks string) (text string) {
 		principal, strings.ReplaceAll(table, ".", "/"))
 }
 
-// labelPolicies returns the manual's three label-based policies. The mask applies to the group analysts in some
-// namespaces.
+// labelPolicies returns the manual's three label-based policies. The mask applies to the group "analysts" in maskedNamespaces.
 func labelPolicies(t testing.TB, maskedNamespaces ...string) string {
 	t.Helper()
 	find := func(page, pattern string) string {

@@ -29,7 +29,7 @@ func snippet(t *testing.T, engine, url, key string, flags ...string) string {
 	return string(text)
 }
 
-// withCredential replaces the key in the properties of a Java engine by its id and secret.
+// withCredential rewrites a Java engine's properties to send the API key as a credential (id and secret) instead of a token.
 func withCredential(t *testing.T, text string) string {
 	t.Helper()
 	before, after, found := strings.Cut(text, "token="+cluster.Key)

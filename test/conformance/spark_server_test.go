@@ -58,7 +58,8 @@ func newSparkTools(t *testing.T) sparkTools {
 	return sparkTools{python: tool(t, "python.sh", "spark/requirements.txt", "pyiceberg/requirements.txt"), jars: tool(t, "maven.sh", "spark/pom.xml")}
 }
 
-// session returns the arguments with which spark/session.py opens a session with a configuration.
+// session starts the shared Spark JVM if necessary. It returns the arguments that spark/session.py needs to open a
+// session with the settings in conf.
 func (s sparkTools) session(t *testing.T, conf map[string]string) map[string]any {
 	t.Helper()
 	sparkServer.once.Do(func() { sparkServer.err = s.startServer() })
@@ -75,7 +76,8 @@ func (s sparkTools) session(t *testing.T, conf map[string]string) map[string]any
 	return map[string]any{"server": sparkServer.address, "conf": conf}
 }
 
-// setInServer reports whether a setting belongs to the whole JVM. It fails the test if the JVM has another value.
+// setInServer reports whether a setting applies to the whole JVM rather than to a session. It fails the test if the
+// shared JVM uses a different value.
 func (s sparkTools) setInServer(t *testing.T, key, value string) bool {
 	t.Helper()
 	switch key {
@@ -162,7 +164,7 @@ func (s sparkTools) startServer() (err error) {
 	if err := json.NewDecoder(out).Decode(&server.address); err != nil {
 		return fmt.Errorf("reading the address: %w", err)
 	}
-	// The JVM must not block if it prints there too.
+	// Keep draining the pipe, so that the JVM does not block if it prints more.
 	go func() { _, _ = io.Copy(&server.printed, out) }()
 	return nil
 }

@@ -37,7 +37,7 @@ func TestSpark(t *testing.T) {
 	c.AllServed(t, rotation)
 }
 
-// sparkDifferences are the steps in which floeberg differs on purpose.
+// sparkDifferences returns the steps in which floeberg deliberately differs from the reference server.
 func sparkDifferences() map[string]difference {
 	listed := map[string]difference{
 		"namespaces 12": {
@@ -71,7 +71,7 @@ func sparkDifferences() map[string]difference {
 			want: `{"refused": "org.apache.iceberg.exceptions.NoSuchNamespaceException: Namespace does not exist: nowhere"}`,
 		},
 	}
-	// The job's names with a percent sign or a slash, by their index.
+	// These names contain a percent sign or a slash. The keys are their indexes in the job's list of names.
 	for number, name := range map[int]string{2: "per%cent", 3: "a%2Fb", 7: "a/b"} {
 		for i, want := range []string{
 			"[]", "[]", "[]", "[[1]]", fmt.Sprintf("[[%q, %q, false]]", "lab.`"+name+"`", name), "[]", "[]",

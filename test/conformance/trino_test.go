@@ -24,12 +24,12 @@ func newTrinoTools(t *testing.T) trinoTools {
 	return trinoTools{java: tool(t, "java25.sh"), jars: tool(t, "maven.sh", "trino/pom.xml")}
 }
 
-// start runs Trino with a catalog of each configuration, and returns its URL. Trino does not start
-// if it doesn't know a setting.
+// start runs Trino and returns its URL. catalogs maps each catalog's name to its properties. Trino refuses to start if
+// a property is unknown.
 func (tools trinoTools) start(t *testing.T, catalogs map[string]string) string {
 	t.Helper()
 	folder := t.TempDir()
-	// The connector gets the same jars as Trino itself, and must be named as a service.
+	// The connector uses the same jars as Trino itself, and must be registered in META-INF/services.
 	plugin := filepath.Join(folder, "plugin", "iceberg")
 	files := map[string]string{
 		"Trino.java": `void main() { new io.trino.server.Server().start("476"); }`,

@@ -46,8 +46,8 @@ const (
 		`"resource":{"type":"Table","warehouse":"default","namespace":["a"],"name":"NAME"}}`
 )
 
-// MakeTable creates a table in the namespace ["a", "b.c"], and that namespace if it is missing.
-// It returns the metadata location.
+// MakeTable creates a table in the namespace ["a", "b.c"], and returns its metadata location. It creates the namespace
+// if necessary.
 func MakeTable(t testing.TB, h http.Handler, name string) string {
 	t.Helper()
 	for _, path := range []string{`["a"]`, `["a","b.c"]`} {

@@ -43,7 +43,7 @@ func NewSite(t testing.TB) *Site {
 	return NewSiteAt(t, command.NewestVersion)
 }
 
-// NewSiteAt is NewSite for a test of an older command version; see fsmtest.NewLogAt.
+// NewSiteAt returns a site whose log uses the given command version; see fsmtest.NewLogAt.
 func NewSiteAt(t testing.TB, version uint32) *Site {
 	t.Helper()
 	root := "file://" + t.TempDir()

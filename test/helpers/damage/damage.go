@@ -13,7 +13,7 @@ import (
 // Kind is a way to lose a file or a directory.
 type Kind string
 
-// The kinds. Missing, Empty and Older also apply to directories.
+// The kinds of damage. All apply to files; Missing, Empty and Older also apply to directories.
 const (
 	Missing Kind = "missing"
 	Empty   Kind = "empty"
@@ -35,7 +35,7 @@ const blockBytes = 4096
 
 // Loss is the loss of one file or directory.
 type Loss struct {
-	// Path is relative to the data directory, which is ".".
+	// Path is relative to the data directory; "." means the whole directory.
 	Path string
 	Kind Kind
 }

@@ -131,7 +131,7 @@ func (l *Log) WaitApplied(ctx context.Context, index uint64) error {
 // NowMs returns the replicated time.
 func (l *Log) NowMs() uint64 { return l.Calendar().Time(l.SteadyMs()) }
 
-// Calendar returns the relation of replicated time to steady time.
+// Calendar returns the mapping from steady time to replicated time.
 func (l *Log) Calendar() calendar.Calendar { return l.machine.Calendar() }
 
 // LeapMs returns the replicated time plus ClocksAhead, or 0 if ClocksAhead is 0.

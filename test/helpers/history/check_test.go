@@ -90,7 +90,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestMain removes the visualizations of the bad histories.
+// TestMain deletes the visualization files that Check writes for invalid histories.
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "floeberg-history-test-")
 	if err != nil {

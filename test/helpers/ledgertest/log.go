@@ -20,7 +20,7 @@ func NewLog(t testing.TB) Log {
 	return Log{fsmtest.NewLog(t)}
 }
 
-// NewLogAt is NewLog for a test of an older command version; see fsmtest.NewLogAt.
+// NewLogAt returns a log that uses the given command version; see fsmtest.NewLogAt.
 func NewLogAt(t testing.TB, version uint32) Log {
 	t.Helper()
 	return Log{fsmtest.NewLogAt(t, version)}

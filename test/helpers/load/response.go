@@ -57,7 +57,7 @@ func (a response) read() reading {
 	case a.refused(status, kind):
 		r.good, r.recorded, r.outcome = true, true, history.Refused
 	case status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests:
-		// The response does not show the outcome of an earlier attempt.
+		// This attempt had no effect, but an earlier one whose connection broke may have been applied.
 		r.recorded, r.outcome = write && a.response.Unsure, history.Unknown
 		if a.response.Header.Get("Retry-After") == "" {
 			r.wrong = "no Retry-After"
@@ -70,7 +70,7 @@ func (a response) read() reading {
 	return r
 }
 
-// done returns the status of a successful operation.
+// done returns the HTTP status that means success for this kind of operation.
 func (a response) done() int {
 	switch a.op.Kind {
 	case history.Drop, history.Look:

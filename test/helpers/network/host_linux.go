@@ -77,7 +77,7 @@ func inside(space *os.File, f func() error) error {
 	return <-done
 }
 
-// newHost creates a namespace with an interface that has this address.
+// newHost creates a network namespace with one interface, which has the given address.
 func newHost(address netip.Prefix, ethernet bool) (*Host, error) {
 	h := &Host{address: address.Addr()}
 	done := make(chan error)

@@ -47,7 +47,7 @@ func (tr *Trial) Follow() (verify func()) {
 			if !n.Running() {
 				continue
 			}
-			// Later commits have expired snapshots of the shared tables, so only names are compared.
+			// Compare only the table names, because later commits have expired some of the shared tables' snapshots.
 			names, err := c.namesIn(ctx, tr.cluster.At(i), config.Overrides.Prefix)
 			if tr.must(err); !slices.Equal(names, slices.Sorted(maps.Keys(first))) {
 				tr.t.Errorf("%s lists %q for the first moment, which had %v", n.ID, names, first)

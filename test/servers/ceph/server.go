@@ -106,7 +106,7 @@ func (c *cluster) command(ctx context.Context, binary string, args ...string) *e
 	return cmd
 }
 
-// run runs a binary until it exits. It waits for the monitor and the OSD, if it needs them.
+// run runs a Ceph tool until it exits. A tool that needs the monitor and the OSD waits for them by itself.
 func (c *cluster) run(binary string, args ...string) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), await.Timeout)

@@ -17,7 +17,7 @@ import (
 // Version is the version that test/tools/garage.sh installs.
 const Version = "2.2.0"
 
-// Region is the only one that the server accepts.
+// Region is the only S3 region that the server accepts.
 const Region = "garage"
 
 const configuration = `metadata_dir = "meta"

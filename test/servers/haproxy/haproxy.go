@@ -38,8 +38,8 @@ type Proxy struct {
 	process *os.Process
 }
 
-// Start runs HAProxy in front of three nodes, given as host:port, until the test ends. It adds
-// lines to the frontend of the configuration.
+// Start runs HAProxy in front of three nodes, given as host:port, until the test ends. Any further arguments are added
+// as lines to the configuration's frontend section.
 func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 	t.Helper()
 	return StartOn(t, loopback{}, nodes, frontend...)

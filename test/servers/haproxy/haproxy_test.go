@@ -30,7 +30,7 @@ type lostNodes struct {
 
 	mu   sync.Mutex
 	seen map[string][]int    // the nodes that received each request, keyed by its path
-	keys map[string][]string // the Idempotency-Keys of these requests
+	keys map[string][]string // the Idempotency-Key of each attempt, keyed by the request's path
 }
 
 func startLostNodes(t *testing.T, lose func(*testing.T, net.Conn)) *lostNodes {
@@ -77,8 +77,8 @@ func (n *lostNodes) stopListening() {
 	}
 }
 
-// got returns the nodes that received the request, in their order. They must have received the
-// same Idempotency-Key.
+// got returns the nodes that received the request for path, in order of arrival. It fails the test unless all received
+// the same Idempotency-Key.
 func (n *lostNodes) got(t *testing.T, path string) []int {
 	t.Helper()
 	n.mu.Lock()
@@ -155,8 +155,8 @@ func TestNodeLostInARequest(t *testing.T) {
 	}
 }
 
-// TestLossOnAKeptConnection loses a node in a request that is not the first on its connections. The request is repeated.
-// A large one is sent once; HAProxy closes the connection without a response.
+// TestLossOnAKeptConnection makes a node fail during a request on a reused connection. HAProxy must retry a small
+// request. It can't retry a large one, and closes the connection without a response.
 func TestLossOnAKeptConnection(t *testing.T) {
 	t.Parallel()
 	nodes := startLostNodes(t, reset)
@@ -212,7 +212,7 @@ func TestRefusalAfterALoss(t *testing.T) {
 			}
 		}
 	}
-	// A conflict is decided by the Raft log, so it also holds for the first attempt.
+	// A 409 for the retry may reach the client: the Raft log decides conflicts, so the result also holds for the first attempt.
 	if status, _, _ := send(t, once, proxy, http.MethodPost, "/lost/conflict?status=409", nil, false); status != http.StatusConflict {
 		t.Errorf("a conflict: %d", status)
 	}
@@ -328,7 +328,7 @@ func TestRequestDuringAReload(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	send(t, once, proxy, http.MethodGet, "/", nil, false) // HAProxy accepts connections in their order
+	send(t, once, proxy, http.MethodGet, "/", nil, false) // HAProxy accepts connections in order, so it has now accepted conn
 	if err := proxy.Retire(); err != nil {
 		t.Fatal(err)
 	}

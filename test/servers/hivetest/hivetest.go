@@ -30,7 +30,7 @@ type Table struct {
 	Parameters         map[string]string
 }
 
-// Iceberg returns a table as Spark creates it.
+// Iceberg returns the metastore entry that Spark would create for an Iceberg table.
 func Iceberg(database, name, metadataFile string) Table {
 	folder, _ := path.Split(metadataFile)
 	folder, _ = path.Split(folder[:max(len(folder)-1, 0)])
@@ -56,11 +56,11 @@ type Metastore struct {
 	before    func(method string)
 }
 
-// Settings are the differences between metastores.
+// Settings select the behaviors in which real metastores differ.
 type Settings struct {
 	// Compares makes the metastore honor expected_parameter_key, as Hive 2.3.10 and 4 do.
 	Compares bool
-	// ComparisonError is the error that the metastore returns for each change with that key. Optional.
+	// ComparisonError, if set, is returned for every change that specifies expected_parameter_key.
 	ComparisonError string
 	// Methods in Unknown don't exist. Those in Failing return an internal error. Those in NoResponse take effect, and
 	// then the connection is closed.

@@ -40,7 +40,7 @@ func Start(t testing.TB, buckets ...string) *Server {
 func StartIn(t testing.TB, folder string, buckets ...string) *Server {
 	t.Helper()
 	binary := process.Tool(t, "minio.sh", "minio-"+Version, "minio")
-	// ClickHouse signs for no other region.
+	// ClickHouse always signs requests for us-east-1.
 	s := &Server{Region: "us-east-1", AccessKey: "floeberg-test", SecretKey: "floeberg-test-secret"}
 	s.Service = process.Serve(t, "MinIO", func(port int) *exec.Cmd {
 		cmd := exec.Command(binary, "server", "--quiet", "--address", fmt.Sprintf("127.0.0.1:%d", port), folder)

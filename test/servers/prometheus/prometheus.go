@@ -52,7 +52,7 @@ func Start(t testing.TB, nodes []string, hasty bool) *Server {
 	}, func(port int) (string, int) { return fmt.Sprintf("http://127.0.0.1:%d/-/ready", port), http.StatusOK })}
 }
 
-// Series is a result of a query. If the query is for a range, it has the times of the samples.
+// Series is one time series in a query's result. For a range query, Times holds the times of its samples.
 type Series struct {
 	Labels map[string]string
 	Times  []time.Time

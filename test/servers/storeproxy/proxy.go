@@ -25,7 +25,7 @@ type Fault struct {
 	Methods []string
 	// Path selects requests by path; nil selects all.
 	Path *regexp.Regexp
-	// Every selects each n-th of these requests; 0 selects all.
+	// Every limits the fault to every nth request that matches Methods and Path; 0 selects all of them.
 	Every int
 
 	// The first of the following fields that is set takes effect.
@@ -98,7 +98,7 @@ func (p *Proxy) Met() int {
 	return p.met
 }
 
-// Settle waits until the requests of Fault.Lands have been sent.
+// Settle waits until all requests delayed by Fault.Lands have been sent to the store.
 func (p *Proxy) Settle() { p.late.Wait() }
 
 // Down refuses new connections and breaks the open ones.

@@ -35,7 +35,7 @@ func BenchmarkAged(b *testing.B) {
 		if _, err := os.Stat(dir); err != nil {
 			draft := dir + ".incomplete"
 			check(b, os.RemoveAll(draft))
-			if smaller > 0 { // The history takes longest, so it is generated once.
+			if smaller > 0 { // Start from the smaller catalog, to reuse its history, which takes longest to generate.
 				check(b, exec.Command("cp", "-a", filepath.Join(root, strconv.Itoa(smaller)), draft).Run())
 			}
 			if !b.Run("generate-"+size, func(b *testing.B) { generate(b, draft, smaller, tables) }) {

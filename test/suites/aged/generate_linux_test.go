@@ -32,7 +32,7 @@ const (
 
 // generate grows the catalog in a directory from one number of tables to another.
 func generate(b *testing.B, dir string, from, to int) {
-	s := open(b, dir, "--raft-heartbeat-timeout", "3s") // The load would cause elections.
+	s := open(b, dir, "--raft-heartbeat-timeout", "3s") // With the default timeout, the load would cause elections.
 	if from == 0 {
 		check(b, s.send(patch(management+"/maintenance", object{"paused": true}), patch(management+"/history", object{"max_bytes": *historyMB << 20})))
 		check(b, s.addTeam(0))
@@ -151,7 +151,7 @@ func (s *site) writeFiles(loaded *client.Response, snapshot object) error {
 	return errors.Join(err, s.put(r.Path, data), s.put(listed.Path, entries), s.put(snapshot["manifest-list"].(string), list))
 }
 
-// addStreams creates tables with the snapshots of one commit per minute for five days.
+// addStreams creates tables that have as many snapshots as five days of one commit per minute would leave.
 func (s *site) addStreams() {
 	const perCommit = 900
 	check(s.b, s.send(client.NamespaceRequest(s.admin, nil, "streams"), grant("read", userTeam, "streams"), createTables("streams", "table%d", streams)))

@@ -81,7 +81,7 @@ func (s *site) measure(c *caller, line string) string {
 		return res, time.Since(began)
 	}
 	res, first := send(0)
-	if res.Status == http.StatusForbidden || res.Status == http.StatusNotFound { // for admins only, or not in a new catalog
+	if res.Status == http.StatusForbidden || res.Status == http.StatusNotFound { // the route is for admins, or a new catalog lacks the object
 		return fmt.Sprintf("status %d | | | |", res.Status)
 	}
 	var times []time.Duration
@@ -108,7 +108,8 @@ func (s *site) measure(c *caller, line string) string {
 	return fmt.Sprintf("%.1f | %.1f | %.1f | %.0f | %.0f", ms(first), ms(times[len(times)/2]), ms(cpu)/n, count("gets")+count("iterators"), count("rows_scanned"))
 }
 
-// routesMissingIn returns the routes of the OpenAPI description and of the Iceberg protocol that have no request in a text.
+// routesMissingIn returns the routes for which text contains no request. It considers both the OpenAPI description and
+// the Iceberg protocol.
 func (s *site) routesMissingIn(text string) []string {
 	var served struct {
 		Endpoints []string

@@ -12,7 +12,7 @@ import (
 
 const hourlyTables, hourlySnapshots = 48, 24
 
-// idleRows is more than an idle cluster writes in two seconds.
+// idleRows is an upper bound on the Pebble rows that an idle cluster writes in two seconds.
 const idleRows = 100
 
 type scheduleStatus struct{ Scheduled, Backlog, Running int }
@@ -31,11 +31,11 @@ func (s *site) awaitSchedule(reached func(scheduleStatus) bool) {
 	}
 }
 
-// scheduleAll gives each table a record in the schedule, which is paused.
+// scheduleAll pauses maintenance, and waits until every table has a record in the schedule.
 func (s *site) scheduleAll(tables int) {
 	check(s.b, s.send(patch(warehouseAPI, object{"maintenance": "all"}), patch(management+"/maintenance", object{"paused": true, "interval_seconds": 3600})))
 	s.awaitSchedule(func(status scheduleStatus) bool { return status.Scheduled >= tables })
-	// A reused catalog has the records already, but the leader checks each table again.
+	// Wait until the writes subside. A reused catalog already has the records, but the leader checks each table again.
 	for last := -1.0; ; time.Sleep(2 * time.Second) {
 		written := s.scrape(s.Nodes[0])["floeberg_pebble_rows_written_total"]
 		if last >= 0 && written-last < idleRows {
