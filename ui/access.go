@@ -36,7 +36,7 @@ func accessLink(at place, kind client.Kind) string {
 	return at.link(kinds[kind].path, at.name) + "&tab=" + accessTab
 }
 
-// accessQuery returns the query for a page of the holders or grants of this page's place.
+// accessQuery returns the API query that lists one page of a place's grants or holders.
 func (r *request) accessQuery(at place, rows int) url.Values {
 	query := pathQuery(at)
 	query.Set("page_token", r.FormValue("page"))
@@ -94,7 +94,7 @@ func (r *request) accessLists(at place) []tab {
 	return []tab{{"Levels", link, !r.showsGrants()}, {"All grants in it", link + "&list=grants", r.showsGrants()}}
 }
 
-// placeOf returns the place of a grant, and the kind of its page.
+// placeOf returns the place that a grant applies to, and its kind. A warehouse counts as a namespace.
 func placeOf(on management.GrantPlace) (place, client.Kind) {
 	if len(on.Path) == 0 {
 		return place{warehouse: on.Warehouse}, client.KindNamespace
@@ -110,7 +110,7 @@ func placeText(at place, kind client.Kind) string {
 	return string(kind) + " " + at.name.String()
 }
 
-// mayOpenKind is mayOpen for a place of any kind.
+// mayOpenKind reports whether the user may open the page of a warehouse, namespace, table or view.
 func (r *request) mayOpenKind(at place, kind client.Kind) bool {
 	if kind == client.KindNamespace {
 		return r.mayOpen(at)

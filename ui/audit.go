@@ -30,7 +30,7 @@ var events = audit.EventNames()
 
 // audit shows the records that the parameters of the page's address select.
 func (c *console) audit(r *request) (templ.Component, error) {
-	if strings.Contains(r.URL.RawQuery+"&", "=&") { // from the empty fields of the form
+	if strings.Contains(r.URL.RawQuery+"&", "=&") { // remove the empty parameters that the form submits
 		return nil, redirect(r.with())
 	}
 	query, err := auditQuery(r)

@@ -28,7 +28,7 @@ type place struct {
 	name      client.Name
 }
 
-// link returns the address of the page about a place below this one.
+// link returns the URL of the console page at the given path, for the named object in p's warehouse.
 func (p place) link(path string, name client.Name) string {
 	return path + "?" + url.Values{"warehouse": {p.warehouse}, "in": name}.Encode()
 }

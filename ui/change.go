@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// change is a change that the user must confirm.
+// change describes an action that the user must confirm on the shared confirmation page.
 type change struct {
 	// page is the path of the page that shows the result. The confirmation page is at page/name.
 	page, name string

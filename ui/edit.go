@@ -81,7 +81,7 @@ type subject struct {
 	properties map[string]string
 	labels     client.Labels
 	schemaID   int
-	table      *client.Table // nil for other places
+	table      *client.Table // nil unless the subject is a table
 	// refusal is why the API has refused the form, or "".
 	refusal string
 	// warnings are consequences that the user has not confirmed yet.

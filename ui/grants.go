@@ -29,8 +29,7 @@ func (r *request) holder() string {
 	return kind + ":" + name
 }
 
-// grantRequest returns the request to the API for a form about this page's place. Grants apply to names, so the request
-// has no UUID.
+// grantRequest converts the grant form's values to an API request. Grants apply to names, so the request has no UUID.
 func (r *request) grantRequest(at place) management.ChangeGrant {
 	req := management.ChangeGrant{Level: cmp.Or(r.FormValue("level"), string(authz.LevelRead)), Holder: r.holder(), Path: at.name}
 	if len(at.name) > 0 {

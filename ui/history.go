@@ -148,7 +148,7 @@ func (r *request) changesOf(at place, op changesOperation, query url.Values, may
 	return page, nil
 }
 
-// historyAt returns a page of the changes of each table that has had the name of this page's table.
+// historyAt returns one page of a table's changes, including those of earlier tables with the same name.
 func (r *request) historyAt(at place) (*changePage, error) {
 	return r.changesOf(at, management.OpTableHistory.In(at.warehouse).Of(at.name), url.Values{}, r.mayChange(authz.ActionCommitTable, at))
 }
@@ -175,7 +175,8 @@ func (c *console) events(r *request) (templ.Component, error) {
 // wayBack is a sentence about a missing object, and a link to the page that restores it.
 type wayBack struct{ text, label, link string }
 
-// wayBackAfter describes the rename or drop of this page's missing object. It returns nil for other errors and for hidden objects.
+// wayBackAfter explains a "not found" error by describing the rename or drop that removed the page's object. It returns
+// nil for other errors and for hidden objects.
 func (r *request) wayBackAfter(err error) *wayBack {
 	kind := client.MissingKind(err)
 	if kind == "" {

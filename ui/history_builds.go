@@ -9,7 +9,8 @@ import (
 // stepsOfABuild is the usual number of changes in a dbt build.
 const stepsOfABuild = 4
 
-// readWholeBuilds is readChanges, but reads up to twice as many changes so that the page does not end within a dbt build.
+// readWholeBuilds returns a page of changes. To avoid ending in the middle of a dbt build, it extends the page to at
+// most twice the given size.
 func (r *request) readWholeBuilds(op changesOperation, query url.Values, token string, size int) (management.ChangeList, error) {
 	list, err := r.readChanges(op, query, token, size)
 	if err != nil {

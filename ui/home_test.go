@@ -15,7 +15,7 @@ func TestHomeListsTheUsersTables(t *testing.T) {
 	n.grant("own", "key:olga", "sales")
 	n.fillOrders()
 	opened := n.open("ann", "/ui/catalog/table?in=sales&in=eu&in=neighbour")
-	n.linkTo(opened, "orders") // in the tree
+	n.linkTo(opened, "orders") // the navigation tree must link to the sibling table
 	cookie := opened.Result().Cookies()[0]
 	home := func(as string) *httptest.ResponseRecorder {
 		header := http.Header{"Cookie": {"floeberg_key=" + apitest.KeyOf(as) + "; " + cookie.Name + "=" + cookie.Value}}

@@ -20,7 +20,7 @@ const (
 	shownRuns = 20
 )
 
-// maintenancePart is a part of a run. The console shows its consequence before a user starts it.
+// maintenancePart is one kind of work in a maintenance run. The console shows its consequence before a user starts it.
 type maintenancePart struct{ name, consequence string }
 
 var maintenanceParts = []maintenancePart{

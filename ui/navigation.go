@@ -139,7 +139,7 @@ type branch struct {
 	more, moreTables string
 }
 
-// tree returns the warehouses, with the namespaces on the way to the page's place.
+// tree returns the navigation tree. Its roots are the warehouses, and the path to the current page is expanded.
 func (r *request) tree() (roots []branch) {
 	at := place{warehouse: r.openWarehouse()}
 	if at.warehouse == "" {

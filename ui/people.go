@@ -32,7 +32,7 @@ var builtInGroups = map[string]string{
 
 var levelVerbs = map[string]string{string(authz.LevelRead): "reads", string(authz.LevelWrite): "writes", string(authz.LevelOwn): "owns"}
 
-// listedPerson is a user, or else the principal of a key.
+// listedPerson is an entry in the list of people: either a user or the principal of an API key.
 type listedPerson struct {
 	management.Person
 	key *management.Key

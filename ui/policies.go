@@ -110,8 +110,8 @@ func (c *console) policyDiff(r *request) (templ.Component, error) {
 	return policyDiffPage(r, d), err
 }
 
-// textLines shows a text in which each line has an id, such as line-1 in the class "line". The style
-// sheet colors the lines of the class "diff", whose text is in the format of `diff -u`.
+// textLines renders text in a <pre> element with the given CSS class. Each line gets the id CLASS-NUMBER, such as
+// line-1. For the class "diff", the text is in the format of `diff -u`, and the style sheet colors its lines.
 func textLines(class, text string) templ.Component {
 	var b strings.Builder
 	fmt.Fprintf(&b, `<pre class="%s" tabindex="0" role="group" aria-label="Policies">`, class)

@@ -109,7 +109,7 @@ func quoted(text string, p *management.PolicyProblem) (before, wrong, after stri
 	return string(line[:start]), wrong, after
 }
 
-// effect has the recent requests for which a draft would change the authorization decision.
+// effect describes how a policy draft would change the authorization decisions of recent requests.
 type effect struct {
 	management.PolicyTrial
 	// untested is why the text was not tested, or "".

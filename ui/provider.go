@@ -52,7 +52,7 @@ func (c *console) beginAtProvider(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	attempt := url.Values{"state": {state}, "verifier": {verifier}, "redirect": {back}, "next": {pageOf(r.FormValue("next"))}}
-	if key := keyOf(r); authn.IsLoginToken(key) { // the browser won't send the SameSite=Strict key cookie when it returns
+	if key := keyOf(r); authn.IsLoginToken(key) { // save the token: its SameSite=Strict cookie is not sent on return from the provider
 		attempt.Set("replaces", key)
 	}
 	setAttempt(w, r, attempt)

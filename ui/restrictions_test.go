@@ -58,7 +58,7 @@ func TestMaskForEveryoneLeavesAnOwnersPagesAlone(t *testing.T) {
 	n.send("/management/v1/warehouses/default/restrictions", management.ChangeRestriction{Type: management.TypeMask, Path: []string{"sales"}, Column: "id"})
 	for _, path := range pages {
 		if regexp.MustCompile(`tab=(preview|access)|/restrictions|/access`).MatchString(path) {
-			continue // These show rows, or the mask itself.
+			continue // These pages may differ, because they show rows or the mask itself.
 		}
 		if diff := cmp.Diff(without[path], show(path)); diff != "" {
 			t.Errorf("%s: %s", path, diff)

@@ -67,7 +67,7 @@ type panel struct {
 func tabbed(r *request, at place, present, past []panel) (templ.Component, error) {
 	wanted := r.FormValue("tab")
 	for _, p := range slices.Concat(present[1:], past) {
-		if wanted == "" && r.Form.Has(p.key) { // a link from an older release without tabs, such as snapshots=25
+		if wanted == "" && r.Form.Has(p.key) { // support links from releases without tabs, such as ?snapshots=25
 			wanted = p.key
 		}
 	}

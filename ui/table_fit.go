@@ -14,7 +14,8 @@ const (
 	longestText = 1000
 )
 
-// fitting is like part, for rows of different sizes. It returns as many rows as fit into room bytes, and at least one.
+// fitting returns one page of rows, starting at the offset in the given URL parameter, and the next page's URL. The page
+// has as many rows as fit into the byte limit room, and at least one.
 func fitting[T any](r *request, parameter string, rows []T, room int, size func(*T) int) (shown []T, next string) {
 	rest, _ := part(r, parameter, rows, len(rows))
 	count := 0
@@ -26,7 +27,8 @@ func fitting[T any](r *request, parameter string, rows []T, room int, size func(
 	return part(r, parameter, rows, max(count, 1))
 }
 
-// fittingValues applies the function fitting to the entries of a property map or a snapshot summary.
+// fittingValues returns one page of a property map or snapshot summary, and the next page's URL. It clips long names and
+// values. The argument room limits the page's size in bytes.
 func fittingValues(r *request, parameter string, all map[string]string, room int) (shown map[string]string, next string) {
 	names, next := fitting(r, parameter, sorted(all), room, func(name *string) int { return 50 + htmlSize(*name, all[*name]) })
 	shown = map[string]string{}

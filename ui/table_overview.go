@@ -92,7 +92,8 @@ func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) 
 	return owners, nil
 }
 
-// namespaceOwner returns the nearest property "owner" in the namespaces that the user may load, or nil.
+// namespaceOwner searches a namespace and then its ancestors for the property "owner". It stops at the first namespace
+// that the user may not load, and returns nil if it finds no owner.
 func (r *request) namespaceOwner(at place) []owner {
 	for ; len(at.name) > 0 && r.mayAt(authz.ActionLoadNamespace, at); at = at.parent() {
 		if properties, err := r.api.Namespace(r.Context(), at.name); err == nil && properties["owner"] != "" {

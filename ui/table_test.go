@@ -59,7 +59,7 @@ func TestNestedColumns(t *testing.T) {
 		{"id":3,"name":"items","type":{"type":"list","element-id":6,"element-required":true,"element":{"type":"struct","fields":[{"id":7,"name":"price","type":"double"}]}}},
 		{"id":4,"name":"notes","type":{"type":"map","key-id":8,"key":"string","value-id":9,"value":"string"}}`)
 	wantText(t, get(t, a, tablePage+"&tab=columns"), http.StatusOK, `/labels?in=a&amp;in=b&amp;warehouse=default&amp;field=7"`)
-	a.responses[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable) // gets no links to add labels
+	a.responses[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable) // this user sees no links to add labels
 	wantWords(t, get(t, a, tablePage+"&tab=columns"), "4 columns with 5 nested fields",
 		"shipping.street | string | With number | pii: yes | 5 |", "shipping.street | int required | | | 2 |", "items.element | struct required |",
 		"items.element.price | double | | unit: <EUR> |", "notes.key | string required |", "notes.value | string | | free: text |")

@@ -142,7 +142,7 @@ type request struct {
 	console *console
 	// api is this node's API with the user's key.
 	api *client.Client
-	// slowAPI is api with slowReadTimeout. Use it only after @loading.
+	// slowAPI is an API client whose reads may take up to slowReadTimeout. Use it only after the template has rendered @loading.
 	slowAPI *client.Client
 	header  http.Header // the headers of the response
 	// signedIn is true if the browser has a key in its cookie, so that the user can sign out.

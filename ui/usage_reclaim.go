@@ -17,7 +17,7 @@ import (
 
 const (
 	reclaimPath = usagePath + "/reclaim"
-	// reclaimDays is the number of days after a drop from which the form preselects a table, as floeberg reclaim does.
+	// The form preselects tables that were dropped at least reclaimDays days ago, as "floeberg reclaim" does.
 	reclaimDays = 30
 	// reclaimWord must be typed to confirm.
 	reclaimWord = "delete"

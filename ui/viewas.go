@@ -30,7 +30,7 @@ func viewedAs(r *http.Request) url.Values {
 
 // principals lists the keys that the user can choose for "view as".
 func (c *console) principals(r *request) (templ.Component, error) {
-	if table := r.here(); len(table.name) > 0 { // older links ask who may read a table
+	if table := r.here(); len(table.name) > 0 { // older links used this page to show a table's readers
 		return nil, redirect(accessLink(table, client.KindTable))
 	}
 	if !r.may(authz.ActionListKeys) {

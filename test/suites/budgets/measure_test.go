@@ -84,7 +84,7 @@ func readCounters() cost {
 	}
 }
 
-// scrape returns the remaining counters, from the node's metrics.
+// scrape reads the counts of audit records and object store calls from the node's metrics.
 func (n *node) scrape(t *testing.T) (total cost) {
 	t.Helper()
 	series := map[string]int{"floeberg_audit_records_total": auditRecords, "floeberg_object_store_duration_seconds_count": storeCalls}

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// operation builds the request for the i-th object.
+// operation is a kind of request whose cost is measured. Its request function builds the request for the i-th object.
 type operation struct {
 	name    string
 	request func(i int) client.Request

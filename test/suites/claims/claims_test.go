@@ -21,8 +21,8 @@ import (
 
 const stepsPerRound = 125
 
-// kind is a kind of step. Unless on is nil, do receives a random table for which on returns true. do reports whether the
-// step succeeded.
+// kind is a kind of step. The function do performs the step and reports whether it succeeded. If the predicate "on" is
+// set, do receives a random table that satisfies it.
 type kind struct {
 	name   string
 	weight int
@@ -96,7 +96,7 @@ func TestRandomClaims(t *testing.T) {
 	}
 	rounds, succeeded := long.Size(5, 40), map[string]int{}
 	lacking := func() []kind { return filter(kinds, func(k kind) bool { return succeeded[k.name] == 0 }) }
-	// Further rounds run until each kind of step has succeeded, unless a round has failed or -run has left one out.
+	// Run extra rounds until each kind of step has succeeded once. Skip them if a round failed or was excluded by -run.
 	for i, complete := 0, true; i < rounds || complete && len(lacking()) > 0; i++ {
 		if i == rounds+10 {
 			t.Fatalf("no step of the kind %q has succeeded", lacking()[0].name)

@@ -28,9 +28,9 @@ type status string
 
 const (
 	live     status = "live"
-	dropped  status = "dropped"  // without a purge, or overwritten
+	dropped  status = "dropped"  // dropped without a purge, or overwritten
 	external status = "external" // unregistered, or imported and dropped: another catalog may use it
-	purged   status = "purged"   // also while the purge waits
+	purged   status = "purged"   // purged, or waiting for its purge
 )
 
 // table is the model of one table UUID, through all its drops and registrations.
@@ -39,9 +39,9 @@ type table struct {
 	earlier      client.Table // before its last write
 	number       int
 	name         string
-	earlierNames []string // before each registration
+	earlierNames []string // the table's name before each registration
 	status       status
-	added        []string // the directories of `table folders --add`
+	added        []string // the directories added with `table folders --add`
 	// written holds the files that the table wrote, including those of failed writes. used holds all files that it ever needed.
 	written, used                                        map[string]bool
 	generated, registered, imported, adopted, rolledBack bool

@@ -45,7 +45,7 @@ type node struct {
 	*apitest.Site
 	handler http.Handler
 	stop    func()
-	// skipped is added to the virtual time, so that the node need not run weeks of polling.
+	// skipped is added to the virtual time, so that a test can skip weeks without running the node's polling for that long.
 	skipped atomic.Int64
 	// resume, if set, pauses the next purge after its first batch until the channel is closed.
 	resume atomic.Pointer[chan struct{}]
@@ -143,7 +143,7 @@ func (n *node) settle() {
 }
 
 func (n *node) send(as, method, path string, body any) *httptest.ResponseRecorder {
-	// Like the CLI, the steps may rename a table away from its mask.
+	// As the CLI does, allow a rename after which a mask no longer covers the table.
 	ask := apitest.Ask{As: as, Method: method, Path: path, Header: http.Header{management.LiftRestrictionsHeader: {"true"}}}
 	if body != nil {
 		text, err := json.Marshal(body)

@@ -251,7 +251,7 @@ func (w *world) dropWithPurge(t *table) bool {
 // purgeNow purges a live table, or one that can be undropped. An external one needs force.
 func (w *world) purgeNow(t *table) bool {
 	if t.status == live && w.newestDrop(t.name) != "" {
-		w.drop(etl, t, false) // The name alone would be ambiguous.
+		w.drop(etl, t, false) // The name also matches an earlier drop, so get a drop id to purge by.
 	}
 	t.forced = t.status == external || t.imported && !t.adopted
 	w.must(admin, "POST", warehousePath+"/purge", management.PurgeNow{Path: []string{"n", t.name}, ID: t.dropID, Force: t.forced})
@@ -321,7 +321,7 @@ func (w *world) register(as string, t, old *table, imported bool) bool {
 	}
 	w.logf("    as %s, in place of %v", name, old)
 	v := w.evaluate(as, []string{t.Metadata.Location}, old)
-	v.may = v.may || !w.keepsFiles(t) || t.requested // Its purge has begun, or is held.
+	v.may = v.may || !w.keepsFiles(t) || t.requested // A refusal is fine if the table's purge has begun or is held.
 	if t.status == purged && t.requested && w.canUndrop(t) {
 		v.must = "its purge waits"
 	}
@@ -426,7 +426,8 @@ func (w *world) pass(d time.Duration) bool {
 	return true
 }
 
-// drain lets all delays end. A purge may have to wait for another one, and then for its own retry.
+// drain advances the time past all purge delays, and checks the purges. It advances several times, because a purge may
+// have to wait for another purge, and then for its own retry.
 func (w *world) drain() bool {
 	for range 4 {
 		w.pass(9 * day)

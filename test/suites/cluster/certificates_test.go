@@ -101,7 +101,7 @@ func shownSerial(n *cluster.Node) (string, error) {
 // hello is the start of a call between nodes: the byte that selects the protocol, and the preface and settings of HTTP/2.
 const hello = "\x02PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00"
 
-// replyOn returns what the other side sends, up to the first byte or the end of the connection.
+// replyOn sends the hello message and returns the first byte of the reply, or "" if the peer closes the connection.
 func replyOn(conn net.Conn) (string, error) {
 	defer conn.Close()
 	if err := conn.SetDeadline(time.Now().Add(await.Timeout)); err != nil {

@@ -85,7 +85,7 @@ func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	})
 }
 
-// oldDrops is a namespace with the drops of makeDrops.
+// oldDrops describes the tables that makeDrops dropped before the upgrade.
 type oldDrops struct {
 	t       *testing.T
 	cluster *cluster.Cluster
@@ -96,7 +96,8 @@ type oldDrops struct {
 	writer, masked string
 }
 
-// makeDrops leaves one table in each state. It sends the drops to the first node, and runs commands with the released binary.
+// makeDrops creates tables and drops each in a different way. It sends the drops to the first node, and runs commands
+// with the released binary.
 func makeDrops(t *testing.T, s *cluster.Cluster, released string) *oldDrops {
 	c := s.At(0)
 	d := &oldDrops{t: t, cluster: s, ns: must.Namespace(t, c), files: map[string][]string{}}
@@ -193,7 +194,8 @@ func (d *oldDrops) awaitPurge(name string) {
 	delete(d.files, name)
 }
 
-// wantKept checks the files of all tables whose purge is not due, and that the mask guards its table's directory.
+// wantKept asserts that the files of all tables whose purge is not due still exist, and that the restricted key can't
+// register the masked table under another name.
 func (d *oldDrops) wantKept() {
 	d.t.Helper()
 	for name, files := range d.files {

@@ -119,7 +119,8 @@ func (l *lake) exclusive(name, folder string) bool {
 	return true
 }
 
-// check reads every file with the credentials and the signatures of every table.
+// check asserts that each table's vended credentials and remote signatures give access to its own files in unshared
+// folders, and to no file of another table.
 func (l *lake) check() {
 	l.t.Helper()
 	for reader := range l.files {

@@ -45,7 +45,7 @@ func TestReadAtOnceThroughAnotherNode(t *testing.T) {
 	}
 }
 
-// freshness is one worker with its own namespace and table.
+// freshness is a worker that checks that writes are visible at once on other nodes. It has its own namespace and table.
 type freshness struct {
 	t     *testing.T
 	nodes []*client.Client
@@ -62,7 +62,7 @@ func (f *freshness) writeThenRead(n int) error {
 	if !f.made {
 		f.made = true
 		create := client.CreateTableRequest(w, f.ns, mine)
-		// Otherwise most of the time goes into writing and reading the list of former metadata files.
+		// Keep the list of former metadata files short, or writing and reading it would take most of the test's time.
 		create.Body.(client.Object)["properties"] = client.Object{"write.metadata.previous-versions-max": "1"}
 		if err := f.expect(w, http.StatusOK, create); err != nil {
 			return err

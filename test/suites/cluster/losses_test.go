@@ -75,7 +75,7 @@ type crashedCluster struct {
 func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedCluster {
 	c := &crashedCluster{copies: t.TempDir(), old: t.TempDir(), gossipKey: strings.Repeat("A", 43) + "="}
 	dir := t.TempDir()
-	// With a pending key in their directories, the nodes keep the first admin key in a file, as if they had generated it.
+	// Plant admin.key.pending, so that the nodes store the first admin key in a file as if they had generated it.
 	for _, id := range []string{"n1", "n2", "n3"} {
 		noErrors(t, os.Mkdir(filepath.Join(dir, id), 0o700), os.WriteFile(filepath.Join(dir, id, "admin.key.pending"), []byte(cluster.Key), 0o600))
 	}
@@ -154,7 +154,8 @@ func (c *crashedCluster) killAll(t *testing.T) {
 	}
 }
 
-// losses returns the losses of the victim's files, except those that test/suites/losses covers.
+// losses returns the ways to damage the victim's files, except those that test/suites/losses covers. Without
+// -all-losses, it returns only a sample.
 func (c *crashedCluster) losses(t *testing.T) (out []damage.Loss) {
 	all, err := damage.List(filepath.Join(c.copies, c.Nodes[victim].ID), c.old)
 	noErrors(t, err)

@@ -153,7 +153,7 @@ type purgeLake struct {
 	s3    *cluster.S3
 	store storage.Store // bypasses the proxy
 	ns    string
-	files map[string][]string // by table
+	files map[string][]string // keyed by table name
 }
 
 const purgeLakeRoot = "s3://lake/warehouse"

@@ -95,7 +95,7 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	})
 	forbidWarnings(t, left.Log(1 << 20)[old:], backupWarnings...)
 
-	// check restores a point and compares the namespaces.
+	// check runs a restore with the given arguments, and checks the source cluster and the restored namespaces.
 	check := func(from string, want, not string, args ...string) {
 		t.Helper()
 		var got restored

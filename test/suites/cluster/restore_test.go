@@ -134,8 +134,7 @@ func TestLoseAllMachines(t *testing.T) {
 		t.Errorf("to the index of %s, %s: %+v, checksum %s", second.ID, second.StateChecksum, got, got.checksum())
 	}
 
-	// Restore the whole archive after a metadata file was lost, through a node that has no key
-	// at first.
+	// Delete a metadata file, and then restore the whole archive through a node that initially lacks the backup key.
 	if err := os.Remove(strings.TrimPrefix(made.MetadataLocation, "file://")); err != nil {
 		t.Fatal(err)
 	}

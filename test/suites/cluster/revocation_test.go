@@ -129,7 +129,7 @@ func leadersDie(ctx context.Context, t *testing.T, c *cluster.Cluster, next *ato
 	}
 }
 
-// revoker is one worker.
+// revoker is a worker that revokes access and checks that the nodes enforce the revocation.
 type revoker struct {
 	t         *testing.T
 	nodes     []*client.Client
@@ -162,7 +162,7 @@ func status(res *client.Response, err error, want int) error {
 
 // make creates a key in a group, through node n.
 func (r revoker) make(n int, group string) (id, secret string, err error) {
-	// Without an Idempotency-Key: if the response is lost, the new key is simply not used.
+	// The request needs no Idempotency-Key: if the response is lost, the created API key simply stays unused.
 	q := client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": fmt.Sprint("k", n), "groups": []string{group}}}
 	for range 20 {
 		res, err := r.again(n, cluster.Key, q)
@@ -205,8 +205,7 @@ func (r revoker) token(n int, id, secret string) (string, error) {
 	return given.Token, nil
 }
 
-// uses returns the requests that a key is used for: reads with each consistency that has a
-// guarantee, and changes.
+// uses returns the reads and changes with which the test tries a key.
 func (r revoker) uses(n int) map[string]client.Request {
 	at := r.nodes[0]
 	change := client.CommitRequest(at, r.ns, r.table, nil, []client.Object{client.SetProperty("by", fmt.Sprint(n))})

@@ -144,7 +144,7 @@ func TestRoundTrips(t *testing.T) {
 			_, err := files.StatObject(t.Context(), "lake", strings.TrimPrefix(table.MetadataLocation, "s3://lake/"), minio.StatObjectOptions{})
 			return err != nil
 		})
-	}, 1, 8, 8, 1, 8, 8) // the metadata file, the lists, the manifests, the oldest metadata file; the search for shared files
+	}, 1, 8, 8, 1, 8, 8) // waves: metadata file, manifest lists, manifests, oldest metadata file; then the search for shared files
 
 	name, table = must.Table(t, c, ns)
 	rebased := func() {

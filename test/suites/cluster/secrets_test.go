@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// keyFiles are the cluster keys of each node, which an operator changes between restarts.
+// keyFiles manages each node's file of cluster keys, which an operator edits between restarts.
 type keyFiles struct {
 	t   *testing.T
 	dir string

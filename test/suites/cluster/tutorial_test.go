@@ -45,7 +45,7 @@ func follow(t *testing.T, address string, blocks []manual.Block) []string {
 	if len(blocks) < 3 || !strings.Contains(blocks[0].Text, "FLOEBERG_KEY=…") {
 		t.Fatalf("%d blocks; the first must set the address and the key:\n%s", len(blocks), blocks[0].Text)
 	}
-	// The first block has the reader's own address and key.
+	// Replace the first block, in which a reader of the page would enter their own address and key.
 	script := fmt.Sprintf("set -eu\nexport FLOEBERG_ADDR=%s FLOEBERG_KEY=%s\n", address, cluster.Key)
 	const mark = "=== end of a block ==="
 	for _, b := range blocks[1:] {

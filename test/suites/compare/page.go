@@ -79,11 +79,11 @@ func metricOf(operation string, connections int, of func(bench.Result) float64) 
 	}
 }
 
-// table is a table with one row for each operation.
+// table defines a Markdown table of results, with one row for each operation.
 type table struct {
 	title, format string
 	of            func(bench.Result) float64
-	row           func(operation string) string // "" leaves the operation out
+	row           func(operation string) string // returns the row's label, or "" to omit the operation
 }
 
 const cpuTitle = "CPU time per request, in milliseconds, of all processes of a server"

@@ -56,7 +56,7 @@ func (r *results) plot() string {
 	return b.String() + "</svg>\n"
 }
 
-// percentiles returns the response times of an operation with the fewest connections.
+// percentiles returns an operation's P50 and P99 latency in milliseconds, measured at the lowest number of connections.
 func (r *results) percentiles(server, operation string) (p50, p99 float64) {
 	p50, _ = r.median(server, metricOf(operation, r.connections[0], func(res bench.Result) float64 { return res.P50Ms }))
 	p99, _ = r.median(server, metricOf(operation, r.connections[0], func(res bench.Result) float64 { return res.P99Ms }))

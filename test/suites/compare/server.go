@@ -24,7 +24,7 @@ type server struct {
 	key       string
 	addresses []string
 	pids      []int
-	started   time.Duration // from the start of its first process until it responded
+	started   time.Duration // the time from starting the first process until the server responded
 }
 
 const (
@@ -33,7 +33,7 @@ const (
 	rustbergBinary = "rustberg"
 )
 
-// name returns the column of a server in tables.
+// name returns the server's column heading in the result tables.
 func (s *server) name() string {
 	if s.binary == rustbergBinary {
 		return s.binary

@@ -34,7 +34,7 @@ const (
 
 // distantStore is a MinIO behind a proxy that delays each request.
 type distantStore struct {
-	endpoint string // of the proxy
+	endpoint string // the proxy's endpoint
 	// near reaches the store directly, and far through the proxy.
 	near, far *minio.Client
 	// metadataFiles counts the metadata files that were sent through the proxy.

@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	// manyTables is the size of the large transaction.
+	// manyTables is the number of tables that the large transaction changes.
 	manyTables = 40
-	// writers is the number of clients of a busy table. They write busyTimes times as long as the other measurements last.
+	// writers is the number of clients that append to the busy table. busyTimes is the factor by which that measurement
+	// lasts longer than the others.
 	writers, busyTimes = 16, 5
 )
 
@@ -34,7 +35,7 @@ type storeWaits struct {
 // busyTable is the result of many writers that append to one table.
 type busyTable struct {
 	perSecond float64
-	// filesPerAppend counts metadata files.
+	// filesPerAppend is the number of metadata files written per append.
 	filesPerAppend float64
 	// storeMs is the store's CPU time for each append, including the writers' own requests.
 	storeMs float64
@@ -42,10 +43,10 @@ type busyTable struct {
 	least, most float64
 }
 
-// session is a namespace on a server.
+// session is a client that runs measurements in one namespace of a server.
 type session struct {
 	*client.Client
-	prefix string // of the catalog's paths
+	prefix string // the prefix of the catalog's URL paths
 	store  *distantStore
 }
 
@@ -212,7 +213,7 @@ func (c *session) tableOf(ctx context.Context, writer int, r client.Request) (*c
 type lists struct {
 	store *distantStore
 	mu    sync.Mutex
-	head  *manifest.List // as last read
+	head  *manifest.List // the manifest list that was read last
 }
 
 func (l *lists) write(ctx context.Context, t *client.Table, id int64) error {

@@ -229,8 +229,8 @@ func (b *browser) wantFrame(user, pages string) {
 	}
 }
 
-// fetchPage requests an address, and returns the problems found on the page, and the page's links to this node. Links have
-// the same form if they differ only in names and numbers.
+// fetchPage is a script that fetches a URL, and returns the page's problems and its links to this node. Each link has a
+// pattern in the field "form", made of its path, its tab and the names of its parameters.
 const fetchPage = `return (async (address) => {
 	const answer = await fetch(address), faults = [];
 	const page = new DOMParser().parseFromString(await answer.text(), "text/html");
@@ -244,8 +244,8 @@ const fetchPage = `return (async (address) => {
 	}))};
 })(%q)`
 
-// crawl checks that the links that the user can reach lead to pages that work. It follows the first
-// three links of each form.
+// crawl checks that the links that the user can reach lead to working pages. It follows at most three links with the
+// same path, tab and parameter names.
 func (b *browser) crawl(user string) {
 	b.t.Helper()
 	var first string

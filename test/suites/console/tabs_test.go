@@ -37,7 +37,7 @@ func addOrders(t *testing.T, c *cluster.Cluster) {
 	post("/views/recent", `{"updates":[{"action":"add-view-version","view-version":`+version("SELECT 'second'")+`},{"action":"set-current-view-version","view-version-id":-1}]}`)
 }
 
-// useTabs does the tasks of the tabs of a table and a view as an administrator, and then as a reader.
+// useTabs exercises the tabs on the pages of a table and a view, first as an administrator and then as a reader.
 func (b *browser) useTabs(c *cluster.Cluster) {
 	b.t.Helper()
 	addOrders(b.t, c)

@@ -182,7 +182,7 @@ func (c *chartCluster) reinstall() {
 	c.run(lastCommands)
 }
 
-// upgradeToWorkers moves maintenance to a worker's pod, with both ways to upgrade.
+// upgradeToWorkers runs both of the manual's upgrade procedures. The last upgrade moves maintenance to a worker pod.
 func (c *chartCluster) upgradeToWorkers() {
 	blocks := c.section("Upgrade the pods")
 	c.run(`kubectl -n lake create secret generic floeberg-worker --from-literal FLOEBERG_KEY=$FLOEBERG_KEY \

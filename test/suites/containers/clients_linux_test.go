@@ -37,7 +37,7 @@ func newWorkstation(t *testing.T) *box.Docker {
 	return d
 }
 
-// pythonInContainer returns the command that runs Python in a container with more options, and with the caller's key.
+// pythonInContainer returns a "docker run" command with the given options that runs Python. The container inherits FLOEBERG_KEY.
 func pythonInContainer(t *testing.T, d *box.Docker, options string) string {
 	t.Helper()
 	return "docker run --rm --interactive --env FLOEBERG_KEY " + options + " " + d.ClientImage() + " " + box.Python(t)
@@ -48,7 +48,7 @@ func withInput(command, text string) string {
 	return command + " <<'END'\n" + text + "\nEND"
 }
 
-// readmePython returns the README's Python lines, and then checks and drops their table.
+// readmePython returns a script that runs the README's Python examples, and then checks and drops their table.
 func readmePython(t *testing.T) string {
 	t.Helper()
 	var script strings.Builder

@@ -67,7 +67,7 @@ func createComposeStandIns(t *testing.T, d *box.Docker) {
 	for name, image := range map[string]box.Image{
 		"chrislusf/seaweedfs:4.18": {
 			Binaries: []string{box.Tool(t, "seaweedfs.sh")},
-			Setup:    "cp --parents /lib*/ld-linux-* .", // it needs the loader, but ldd lists nothing
+			Setup:    "cp --parents /lib*/ld-linux-* .", // the binary needs the dynamic loader, but ldd lists nothing
 		},
 		"haproxy:3.2-alpine": {Binaries: []string{"haproxy"}, Changes: []string{"USER 99"}},
 		"prom/prometheus:v3.5.0": {

@@ -91,7 +91,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 		}
 	}
 
-	// The first release does not know the journal, which only a clean stop empties.
+	// Only a clean stop empties the journal. The first release can't read the journal, so it must refuse to start after a kill.
 	killed := c.Follower(t)
 	tr.Inject(c.Nodes[killed].Kill9)
 	if release.Number == cluster.FirstRelease.Number {

@@ -62,8 +62,8 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 		appended++
 		return nil
 	}
-	// logOf returns the number of bytes that an append adds to the leader's log. Other entries disturb some measurements.
-	// New entries get into the log's database with a delay.
+	// logOf returns the number of bytes that an append adds to the leader's log. It measures repeatedly, because unrelated
+	// entries distort some measurements. New entries reach the log's database only after a delay.
 	logOf := func() float64 {
 		t.Helper()
 		least, leader := math.Inf(1), c.Nodes[c.MustLeader(t)]

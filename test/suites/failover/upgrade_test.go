@@ -115,7 +115,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	return tr.Gaps()
 }
 
-// awaitVersion waits until every node applies commands of a version.
+// awaitVersion waits until every node uses the given command version.
 func awaitVersion(t testing.TB, c *cluster.Cluster, version float64) {
 	t.Helper()
 	for i := range c.Nodes {

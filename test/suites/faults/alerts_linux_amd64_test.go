@@ -23,13 +23,13 @@ import (
 	"github.com/floeberg/floeberg/test/servers/prometheus"
 )
 
-// cause is a reason for an alert that TestChaos knows without the nodes' metrics.
+// cause is a condition that justifies an alert. TestChaos detects it independently of the nodes' metrics.
 type cause string
 
 const (
-	// never is for alerts that must not even be pending.
+	// never marks alerts that must neither fire nor become pending.
 	never cause = "never"
-	// election is for alerts that are pending for some seconds after an election, and must not fire.
+	// election marks alerts that may be pending for a few seconds after an election, but must not fire.
 	election cause = "an election"
 
 	// These causes last from the beginning of a fault until all nodes are ready again.
@@ -46,14 +46,14 @@ const (
 	failedBackups  cause = "backups that met a failing disk"
 	slowRequests   cause = "slow requests"
 	conflicts      cause = "conflicts"
-	// earlierFaults cause frequent elections.
+	// earlierFaults justifies an alert about frequent elections.
 	earlierFaults cause = "earlier faults"
 )
 
 // faultCauses are the causes that have ended when all nodes are ready.
 var faultCauses = []cause{anyFault, fullDisk, hangingDisk, failingDisk}
 
-// causes has the cause of each alert.
+// causes maps each alert to the condition that justifies it.
 var causes = map[string]cause{
 	"FloebergNoNodes":              never,
 	"FloebergSnapshotOld":          never,
@@ -95,7 +95,7 @@ var causes = map[string]cause{
 // period is a time in which a cause was present. Its end is zero while it lasts.
 type period struct{ begin, end time.Time }
 
-// periods are the times of each cause, in their order.
+// periods maps each cause to the periods in which it was present, oldest first.
 type periods map[cause][]period
 
 // begin records that the causes are present from the given time on. It skips causes that are already present.
@@ -149,7 +149,7 @@ func TestCausesOfAlerts(t *testing.T) {
 	}
 }
 
-// watch is a Prometheus with the rules for operators.
+// watch monitors the cluster with a Prometheus server that evaluates the shipped alert rules.
 type watch struct {
 	periods
 	server *prometheus.Server
@@ -202,7 +202,7 @@ func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 // failedBackup matches a backup that failed because of a node's disk. The backup store has no faults.
 var failedBackup = regexp.MustCompile(`writing a backup failed.*(no space left on device|read-only file system|input/output error)`)
 
-// addRound records the causes that the clients of a round have seen, and the nodes have logged.
+// addRound records the causes of alerts that appear in a round's load report or in the nodes' logs.
 func (w *watch) addRound(began time.Time, r load.Report, logs string) {
 	for c, seen := range map[cause]bool{
 		failedRequests: float64(len(r.Failed)) > 0.003*float64(r.Requests), // half of the lowest threshold in the alert rules

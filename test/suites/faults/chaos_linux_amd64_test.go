@@ -66,7 +66,7 @@ func TestChaos(t *testing.T) {
 	c.alerts.evaluate(t)
 }
 
-// chaos is a cluster with all kinds of faults.
+// chaos is a cluster into which every kind of fault can be injected.
 type chaos struct {
 	meshed
 	t      *testing.T // the subtest of the current round

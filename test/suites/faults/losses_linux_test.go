@@ -69,7 +69,7 @@ type hangingFiles struct {
 	leads bool
 	// others says whether the last node is current, behind or down when a file begins to hang.
 	others string
-	// writesWithin is the time in which a node under load writes each file that it writes at all.
+	// writesWithin is how long a node under load may take to write to each of its active files.
 	writesWithin time.Duration
 }
 
@@ -183,7 +183,7 @@ func (h *hangingFiles) awaitReaction(t *testing.T) (outcome string) {
 		name := client.NewName("served")
 		err = succeeds(t.Context(), own, client.NamespaceRequest(own, nil, name))
 		if err != nil && h.others == "down" && strings.Contains(err.Error(), "The audit log takes no records now") {
-			// The majority needs this node, so it stays ready. It must serve reads, which need no audit log.
+			// The node stays ready because the quorum depends on it. It must still serve reads, which need no audit log.
 			outcome = "refused"
 			return succeeds(t.Context(), own, client.Get("/v1/default/namespaces"))
 		}

@@ -42,7 +42,7 @@ func TestPartitions(t *testing.T) {
 	n, down := m.network, network.Link{Down: true}
 	for _, cut := range []struct {
 		name string
-		// progress means that a majority must accept writes meanwhile.
+		// progress is true if a majority must accept writes during the partition.
 		progress bool
 		begin    func(leader, follower int)
 	}{

@@ -47,7 +47,7 @@ func TestWarehouseStore(t *testing.T) {
 		name   string
 		faults []storeproxy.Fault
 		down   bool
-		// hidden means that requests may take longer, but must not fail.
+		// hidden is true if the nodes must hide the fault from clients: requests may take longer, but must not fail.
 		hidden bool
 	}{
 		{name: "dead", down: true},

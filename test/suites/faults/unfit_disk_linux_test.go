@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// unfitDisk is a disk with which a node can't follow the others.
+// unfitDisk describes a disk fault that prevents a node from keeping up with the others.
 type unfitDisk struct {
 	name   string
 	faults disk.Faults
@@ -63,8 +63,8 @@ func BenchmarkLimitUnfitDisk(b *testing.B) {
 	}
 }
 
-// reactions holds three durations: until a node became unready, from then until the status gave the reason, and that of
-// the node's slowest response.
+// reactions records how fast a node reacted to a bad disk. Unready is the time until it became unready. Warning is the
+// further time until the status gave the reason. Response is its longest response time.
 type reactions struct{ Unready, Warning, Response time.Duration }
 
 func (u unfitDisk) run(t testing.TB) (took reactions) {

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/damage"
 )
 
-// history is the life of a cluster before the loss.
+// history describes the events that a cluster goes through before a file is damaged.
 type history struct {
 	name string
 	// snapshots makes the nodes flush their states and truncate their logs.
@@ -26,8 +26,8 @@ type history struct {
 	// powerCut makes all nodes also lose their last writes to unsyncedFile.
 	powerCut bool
 
-	// These fields select the cases that run without -all-losses. fixedLog selects each loss of the log's files in the
-	// first column. fixedSample selects each file and each kind of loss, spread over all columns.
+	// These fields select the cases that run without -all-losses. fixedLog tests all damage to the log's files, in the first
+	// column of the test matrix. fixedSample covers each file and each kind of damage, spread over all columns.
 	fixedLog, fixedSample bool
 }
 
@@ -46,7 +46,7 @@ const unsyncedFile = "raft/acknowledged"
 type recording struct {
 	history
 	root string
-	// The nodes in their last roles. Only third can lack commits.
+	// These fields hold the index of the node that last had each role. Only the third node can lack commits.
 	leader, follower, third int
 	acknowledged            commits
 	// shown is the result of each node's last stale read.
@@ -70,7 +70,7 @@ func newCluster(t *testing.T, logger *slog.Logger) *clustertest.Cluster {
 	}})
 }
 
-// record runs a history. If lagging is set, the third node crashes early.
+// record runs a cluster through the history and saves its data directories. If lagging is set, the third node crashes early.
 func (h history) record(t *testing.T, lagging bool) *recording {
 	r := &recording{history: h, root: t.TempDir()}
 	clustertest.Run(t, func(t *testing.T) {

@@ -16,19 +16,19 @@ import (
 
 func TestMain(m *testing.M) { clustertest.VerifyTestMain(m) }
 
-// others is the condition of the other two nodes while the damaged one starts.
+// others describes the state of the two undamaged nodes when the damaged node starts.
 type others string
 
 const (
-	// current nodes have all commits, and run.
+	// current means that both undamaged nodes are running and have all commits.
 	current others = "current"
-	// behind is the dangerous case: one node lacks commits and runs, and the one that has them is down.
+	// behind is the dangerous case: the undamaged node that is running lacks commits, and the one that has them is down.
 	behind others = "behind"
-	// down nodes have all commits, and start later.
+	// down means that both undamaged nodes have all commits, but start after the damaged node.
 	down others = "down"
 )
 
-// column is a situation in which the victim loses a file.
+// column is a column of the test matrix: the cluster's situation when the victim loses a file.
 type column struct {
 	others others
 	// role is the victim's last role before the loss.
@@ -41,7 +41,7 @@ var columns = []column{
 
 // The outcomes of a case that passes.
 const (
-	// whole: the cluster needed no operator.
+	// whole: the cluster recovered without an operator.
 	whole = "whole"
 	// refused: the damaged node stopped, and the repair in its message worked.
 	refused = "refused"

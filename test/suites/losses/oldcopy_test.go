@@ -16,8 +16,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/damage"
 )
 
-// isOldCopy reports whether all files of the victim are as they were at an earlier time. The node can't know that, so its
-// stale reads may go back to that time. Without snapshots, the state on disk has not changed since then.
+// isOldCopy reports whether the damage reverts all of the victim's files to an earlier time. The node can't detect that,
+// so its stale reads may go back to that time. Without snapshots, reverting only the Raft directory has the same effect,
+// because the state on disk has not changed.
 func (tr *trial) isOldCopy() bool {
 	return tr.loss.Kind == damage.Older && (tr.loss.Path == "." || tr.loss.Path == "raft" && !tr.from.snapshots)
 }

@@ -34,8 +34,8 @@ func (tr *trial) checkRefusal(i int, reason error) {
 	}
 }
 
-// repair follows the advice of the victim's refusal. It does not wait for the nodes that are down: the advice must be
-// safe at any time.
+// repair follows the advice in the error with which the victim stopped. It does not wait for the nodes that are down:
+// the advice must be safe at any time.
 func (tr *trial) repair() {
 	if strings.Contains(tr.refusal.Error(), rebuildState) {
 		tr.refusal = nil

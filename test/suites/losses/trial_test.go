@@ -29,7 +29,7 @@ const (
 	timeout = 30 * time.Second
 )
 
-// trial is one case of the table.
+// trial is one case of the test matrix: a cluster in which one node, the victim, has a damaged file or directory.
 type trial struct {
 	t      *testing.T
 	c      *clustertest.Cluster
@@ -65,7 +65,8 @@ func newTrial(t *testing.T, from *recording, victim int, loss damage.Loss) *tria
 	}
 }
 
-// run starts the nodes, and returns the outcome when the cluster has fully recovered.
+// run starts the nodes and returns the outcome. It waits for a full recovery, except in the case that it passes to
+// runWithoutObserver.
 func (tr *trial) run(o others) string {
 	if tr.isOldCopy() {
 		tr.shown[tr.victim] = tr.from.shownByCopy[tr.victim]
@@ -152,7 +153,7 @@ func (tr *trial) write() {
 	}
 }
 
-// await takes steps until a condition holds.
+// await calls tr.step until the condition returns nil. It fails the test after a timeout.
 func (tr *trial) await(what string, holds func() error) {
 	end := time.Now().Add(timeout)
 	for err := holds(); err != nil; err = holds() {

@@ -40,7 +40,7 @@ func TestChartUpgrade(t *testing.T) {
 	accepted(old, needed[1], "image=a")
 	k.awaitImages("a a a")
 
-	// The first chart lacks the check: it replaces pod 2 although pod 0 is not ready.
+	// The first chart doesn't check readiness before an upgrade: it replaces pod 2 although pod 0 is not ready.
 	k.setReady(true, 1, 2)
 	accepted(old, "image=b")
 	k.awaitImages("a a b")

@@ -26,7 +26,7 @@ func run(t *testing.T, dir string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = dir
-	// Without the build information of git, as in a container that has only the checkout.
+	// Build without git's version information, as in a container that has only the checkout.
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -buildvcs=false")
 	var stderr strings.Builder
 	cmd.Stderr = &stderr

@@ -94,7 +94,7 @@ func followImport(t *testing.T, m *loneMachine, store *s3server.Server) {
 type loneMachine struct {
 	t            *testing.T
 	dir, address string
-	// local replaces the directories and the address of the manual.
+	// local rewrites the manual's directories and address to those of this simulated machine.
 	local *strings.Replacer
 	node  *exec.Cmd
 	log   output.Buffer

@@ -23,8 +23,8 @@ import (
 // which are ready.
 type kubernetes struct {
 	t        *testing.T
-	binaries string // a directory
-	config   string // the file for clients
+	binaries string // the directory with the Kubernetes binaries
+	config   string // the path of the kubeconfig file
 }
 
 // startKubernetes runs Kubernetes on loopback until the test ends.

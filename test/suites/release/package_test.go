@@ -30,7 +30,7 @@ func built(t *testing.T, dir, suffix string) string {
 	return found[0]
 }
 
-// TestReproducible builds a platform again, from an archive of the source in another directory.
+// TestReproducible rebuilds the linux/amd64 release from a source archive in another directory. The checksums must match.
 func TestReproducible(t *testing.T) {
 	built(t, *dist, ".deb")
 	source := t.TempDir()

@@ -124,7 +124,7 @@ func TestRunbook(t *testing.T) {
 	o.paste("floeberg cluster verify --deep")
 }
 
-// operator has a machine of their own and reaches the others over SSH.
+// operator simulates a person at a workstation who manages the servers over SSH.
 type operator struct {
 	*system
 	network  *network.Network

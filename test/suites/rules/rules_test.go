@@ -22,7 +22,7 @@ type pkg struct {
 	ImportPath   string
 	Imports      []string
 	TestImports  []string
-	XTestImports []string // of the tests in package x_test
+	XTestImports []string // the imports of the external test package
 	Deps         []string // without the dependencies of tests
 	CgoFiles     []string
 	Standard     bool
@@ -162,7 +162,7 @@ func TestFormat(t *testing.T) {
 		}
 		for _, imported := range p.Imports {
 			codec := belowAny(path, []string{module + "/internal/iceberg/manifest", module + "/internal/iceberg/rows"}) && below(imported, "github.com/klauspost/compress")
-			forRows := belowAny(imported, []string{"github.com/parquet-go", "github.com/RoaringBitmap"}) // TestHomes limits them to one package
+			forRows := belowAny(imported, []string{"github.com/parquet-go", "github.com/RoaringBitmap"}) // TestHomes restricts their importers
 			jsontext := imported == "github.com/go-json-experiment/json/jsontext"
 			if !all[imported].Standard && !codec && !forRows && !jsontext && topPackageOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)

@@ -31,7 +31,7 @@ type machines struct {
 	t *testing.T
 	// dir has the binary, and the settings, data and logs of all nodes.
 	dir string
-	// called are the nodes in the administrator's FLOEBERG_ADDR.
+	// called holds the nodes that the administrator's FLOEBERG_ADDR lists.
 	called []*cluster.Node
 	// words has pairs of a text in the manual and its replacement.
 	words []string
@@ -86,7 +86,7 @@ func (m *machines) boot() *machines {
 	m.namespace = must.Namespace(m.t, c)
 	m.table, _ = must.Table(m.t, c, m.namespace)
 	m.last = must.Append(m.t, c, m.namespace, m.table)
-	list := strings.TrimPrefix(m.last.Metadata.Snapshots[0].ManifestList, "file://") // table verify reads it
+	list := strings.TrimPrefix(m.last.Metadata.Snapshots[0].ManifestList, "file://") // "floeberg table verify" reads this file
 	check(m.t, os.WriteFile(list, manifesttest.List(m.last.Metadata.Current(), nil), 0o600))
 	check(m.t, os.Chown(list, nodeUser, nodeUser))
 	return m
@@ -155,7 +155,8 @@ func (m *machines) createFolder(path string) {
 	check(m.t, errors.Join(os.Mkdir(path, 0o700), os.Chown(path, nodeUser, nodeUser)))
 }
 
-// localize replaces the manual's addresses, and the paths on the machine of a node if there is one.
+// localize replaces the manual's example values and addresses in text with those of the test. If a node is given, it
+// also substitutes that node's settings file and data directory.
 func (m *machines) localize(on *cluster.Node, text string) string {
 	var pairs []string
 	for i, n := range m.Nodes {

@@ -25,7 +25,7 @@ func TestRunbookMostMachinesAreLost(t *testing.T) {
 	})
 }
 
-// recoverCluster follows the recovery from the remaining nodes. The lost ones get new machines.
+// recoverCluster follows the manual to recover the cluster from the remaining nodes. It gives the lost nodes new machines.
 func (m *machines) recoverCluster(remaining []*cluster.Node, lost ...*cluster.Node) {
 	m.t.Helper()
 	s := m.open(operations, "Most machines are lost")

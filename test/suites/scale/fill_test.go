@@ -95,7 +95,7 @@ func likePattern(t *testing.T, c *client.Client, pattern client.Object, some ...
 	}
 }
 
-// commits sends a commit to one of the tables as a client does, and reads it again.
+// commits sets a property on table n as a client would, and asserts that a load then returns the property.
 func commits(t *testing.T, c *client.Client, n int) {
 	t.Helper()
 	id := loadFilled(t, c, n)["table-uuid"]

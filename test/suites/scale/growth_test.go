@@ -157,8 +157,8 @@ func workOf(t *testing.T, node *cluster.Node, batch func()) work {
 	return work{busy.allocated - idle.allocated, max(0, busy.blocks-idle.blocks)}
 }
 
-// costs sends requests one after the other, and returns the work for one request of each kind. It logs the median time
-// and the node's CPU time.
+// costs sends requests sequentially, and returns the node's allocations and block reads per request of each kind. It
+// logs the median latency and the node's CPU time.
 func costs(t *testing.T, node *cluster.Node, c *client.Client, count, requests int) map[string]work {
 	t.Helper()
 	// No table is used twice, because a cached table would take less work.

@@ -61,7 +61,7 @@ func (s *signal) wake() {
 // startClients starts a reader and a writer, which end with the process.
 func (p *process) startClients(random *rand.Rand) {
 	p.startClient(random, func(ctx context.Context, _ *rand.Rand) {
-		_, _ = p.read(ctx, cluster.Linearizable) // a read may fail; checkReadyServes has the limits
+		_, _ = p.read(ctx, cluster.Linearizable) // this read may fail; checkReadyServes checks when reads must succeed
 	})
 	p.startClient(random, func(ctx context.Context, random *rand.Rand) {
 		switch again, ok := p.model.takeRepeat(); {
@@ -139,7 +139,7 @@ func (p *process) plan(v *state.View, table int, key string) (*timeline, *change
 
 // repeat is a request that a client sends again, through any node.
 type repeat struct {
-	// table and key belong to a request with an Idempotency-Key.
+	// table and key describe the request if it has an Idempotency-Key.
 	table int
 	key   string
 
@@ -200,8 +200,8 @@ func (p *process) propose(ctx context.Context, table int) error {
 
 // resend sends a transaction again, and checks invariant I3.
 func (p *process) resend(ctx context.Context, r repeat) {
-	// A transaction is never resent after its process has ended. So skip it after a data loss, when its revisions may
-	// refer to other changes.
+	// A real node never resends a transaction after its process has ended. So don't resend one after a possible data loss,
+	// when its revisions may refer to other changes.
 	if p.node.ClusterID() != r.timeline.id || p.model.mayFork() {
 		return
 	}
@@ -229,7 +229,7 @@ func (p *process) resend(ctx context.Context, r repeat) {
 	}
 }
 
-// transact changes a table with an Idempotency-Key.
+// transact commits a table change through the ledger, using the request's Idempotency-Key.
 func (p *process) transact(ctx context.Context, r repeat) {
 	request := ledger.Change{Principal: principal, Key: r.key, Fingerprint: []byte(r.key)}
 	result, err := p.ledger.Transact(ctx, request, func(_ context.Context, plan *ledger.Plan) error {

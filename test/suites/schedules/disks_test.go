@@ -53,7 +53,7 @@ func (r *run) healDisk(n *node) {
 	n.badDisk = false
 }
 
-// hang is an access to a state that lasts until ended is closed.
+// hang simulates a stuck disk access of the state machine. The access blocks until the channel ended is closed.
 type hang struct {
 	ended     chan struct{}
 	endAccess func()

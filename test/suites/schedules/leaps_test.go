@@ -59,7 +59,7 @@ func (r *run) correctClocks() {
 	}
 }
 
-// setTime confirms the time as an operator would, although the clocks may be wrong.
+// setTime makes the cluster accept the clocks' time, as an operator's command would. The clocks may be wrong.
 func (r *run) setTime() {
 	if n := r.pick(isReady); n != nil {
 		r.journal.step("set time", "through %s: %v", named(n), request(n.process.node.SetTime))

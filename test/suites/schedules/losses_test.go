@@ -108,13 +108,13 @@ func (r *run) rollBackSeen() {
 		return
 	}
 	r.copyFolder(nodes[0])
-	r.demandWhole() // this also writes changes
+	r.demandWhole() // this also commits changes that the copy lacks
 	r.pause(memoryTime)
 	r.forgetChanges(nodes[0], nodes[1], nodes[2], true)
 }
 
-// forgetChanges reverts the node forgets, so that it loses changes that only it and the observer had. It then restarts
-// that node and the lagging node, while the observer remains down.
+// forgetChanges reverts the first of the given nodes to its old copy, so that it loses changes that only it and the
+// observer had. It then restarts that node and the lagging node, while the observer remains down.
 func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.end(behind)
 	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)
@@ -128,7 +128,7 @@ func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.pause(between(r.random, time.Second, 3*time.Second))
 }
 
-// wholeFolder is the loss of everything since the copy.
+// wholeFolder is the damage that replaces a node's whole data directory with its older copy.
 var wholeFolder = damage.Loss{Path: ".", Kind: damage.Older}
 
 // mayGoUnnoticed reports whether damage to a stopped node may silently lose acknowledged changes. A node must detect all

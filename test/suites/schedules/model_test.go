@@ -103,7 +103,7 @@ type model struct {
 	timelines []*timeline
 	// current is the cluster that the operator keeps; nil while a new one is expected.
 	current   *timeline
-	changes   []*change // by id
+	changes   []*change // indexed by change id
 	revisions map[revision]*change
 	// shown is the newest state that each node has returned from a read since it last lost files.
 	shown   map[string]point
@@ -140,7 +140,7 @@ func (m *model) mayFork() bool {
 	return locked(m, func() bool { return m.current != nil && m.current.mayFork })
 }
 
-// isForked reports whether a legitimate loss has happened.
+// isForked reports whether any timeline has lost changes in a way that no node could prevent.
 func (m *model) isForked() bool {
 	return locked(m, func() bool { return slices.ContainsFunc(m.timelines, func(l *timeline) bool { return l.forked }) })
 }
@@ -165,7 +165,7 @@ func (m *model) newChange(v *state.View, table int, parent *change, key string) 
 	if first := parent.withKey(key); key != "" && first != nil {
 		c.repeatsExpired = v.Calendar.Steady(v.TimeMs) >= first.responseUntilMs
 	}
-	// In the released formats, steady time leaps with the clocks when all nodes start.
+	// Before SetTimeVersion, steady time leaps with the clocks when all nodes start, so the idempotency record may expire.
 	if v.CommandVersion < command.SetTimeVersion {
 		c.responseUntilMs = v.Calendar.Steady(v.TimeMs) + uint64(idempotencyLifetime.Milliseconds())
 	}
@@ -289,7 +289,7 @@ func (m *model) refused(node string, l *timeline, c *change) {
 // lowerBound is the minimum state that a read must return. It is captured when the read begins.
 type lowerBound struct {
 	shown point
-	known []point // for all timelines, because a new node has none yet; empty for a stale read
+	known []point // one point per timeline, because a new node's timeline is not known yet; empty for a stale read
 }
 
 func (m *model) lowerBoundOf(node string, linearizable bool) lowerBound {

@@ -32,15 +32,16 @@ type node struct {
 	badDisk   bool
 	stateHang atomic.Pointer[hang]
 
-	// damaged is set from a loss until the directory is emptied: the node may refuse to run at any time.
+	// damaged is true from the time the node loses files until its directory is emptied. Meanwhile the node may refuse to
+	// run at any time.
 	damaged bool
-	// forgetful is set from a loss, or the emptying of its directory, until the node has caught up.
+	// forgetful is true if the node has lost files or was emptied, and has not caught up since.
 	forgetful bool
 	// reverted is set while the node may be an old copy, because the images of the machines were taken at different times.
 	reverted bool
 	// hasOnlyCopy is set while the node has applied entries that all other nodes have forgotten or missed.
 	hasOnlyCopy bool
-	// These are set once the operator has tried to remove or to demote the node.
+	// removalAsked is set once the operator has tried to remove the node. demotionAsked is set after an attempt to demote it.
 	removalAsked, demotionAsked bool
 	// oldCopy is a copy of the node's data directory, or "". oldVoters is the number of voters when the copy was made.
 	oldCopy   string
@@ -66,8 +67,8 @@ func isRemoved(n *node) bool {
 	return errors.Is(err, cluster.ErrRemoved)
 }
 
-// abstains reports whether a running node has lost data, and has learned that from another node. It may have caught up
-// before, with a leader that it should not have elected.
+// abstains reports whether a running node is unready because another node has revealed that its data is an old copy.
+// This can happen even after it has caught up with a leader that it should not have elected.
 func abstains(n *node) bool {
 	return (n.damaged || n.reverted) && strings.Contains(n.process.node.Status().NotReady, "old copy")
 }
@@ -93,7 +94,7 @@ type process struct {
 	ctx     context.Context // ends with the process
 	cancel  context.CancelFunc
 	clients sync.WaitGroup
-	// quiet prevents the clients from writing. caughtUp is set by a linearizable read.
+	// quiet prevents the clients from writing. caughtUp is true once a linearizable read has succeeded.
 	quiet, caughtUp atomic.Bool
 
 	// These are from the last check: the state, the last entry whose checksum was compared, and the node's estimate of
@@ -124,8 +125,8 @@ func (p *process) check() {
 			p.model.checkSum(p.seen.timeline, p.summed+1, checksum{sum, term, p.id})
 		}
 	}
-	// A node may have counted time that a leader skips. Its estimate can therefore go back when the offset changes, or
-	// while the node catches up.
+	// A node's estimate of steady time may include an interval that the leader skips. The estimate can therefore go back
+	// when the calendar's offset changes, or while the node catches up.
 	offset, now := p.node.Calendar().OffsetMs, p.node.SteadyMs()
 	if now < p.seen.timeMs || now < p.nowMs && offset == p.offsetMs {
 		p.model.journal.violation("steady time on %s goes back to %d from %d, at %v", p.id, now, p.nowMs, p.seen)
@@ -268,7 +269,7 @@ func (r *run) refuses(n *node, err error) {
 	if !n.damaged && !isObserver && !hasOtherHistory {
 		r.journal.violation("false alarm: %s has lost nothing", n)
 	}
-	if isObserver && (n.reverted || n.hasOnlyCopy) { // Its entries may change no table, so the model can't see their loss.
+	if isObserver && (n.reverted || n.hasOnlyCopy) { // The lost entries may change no table, so the model may miss the loss.
 		r.model.update(func() { r.model.contradiction(r.model.current, "%s has entries that the others lack", n) })
 	}
 }

@@ -221,7 +221,8 @@ func (r *run) hasLostMajority() bool {
 	return len(members) == 0 || slices.ContainsFunc(members, func(n *node) bool { return !r.hasMajority(n, isRunning) })
 }
 
-// hasMajority reports whether most voters that a node knows are running with their data, and belong to its cluster.
+// hasMajority reports whether a majority of the voters in n's configuration are running, still have their data, and
+// belong to n's cluster.
 func (r *run) hasMajority(n *node, belongs func(*node) bool) bool {
 	voters, apart := n.voters(), r.otherHistories(n)
 	able := r.matching(func(n *node) bool {
@@ -365,7 +366,8 @@ func (r *run) endSplit() {
 	}
 }
 
-// takesChanges reports whether a node leads, and does not refuse a change because of a successor.
+// takesChanges proposes a change if n is the leader. It reports whether n is the leader and did not refuse the change
+// with ErrSuperseded.
 func takesChanges(n *node) bool {
 	return isLeader(n) && !errors.Is(request(func(ctx context.Context) error { return n.process.propose(ctx, 0) }), cluster.ErrSuperseded)
 }
@@ -373,7 +375,7 @@ func takesChanges(n *node) bool {
 // backedUp is a snapshot in the snapshot store.
 type backedUp struct {
 	manifest *backup.Manifest
-	// has is a state that the node returned from a read before the snapshot was taken.
+	// The snapshot must include this state, which the node returned from a read before the snapshot was taken.
 	has point
 }
 
@@ -414,7 +416,7 @@ func (r *run) backUp() {
 	}
 }
 
-// restore loses all directories, and restores the backup into a new cluster. A crash may interrupt that.
+// restore empties all data directories, and restores the backup into a new cluster. Crashes may interrupt the restore.
 func (r *run) restore() {
 	if r.backup == nil || !r.isCalm() {
 		return

@@ -34,7 +34,7 @@ type machineImage struct {
 
 func (r *run) imageDir(n *node) string { return r.c.Dir(n.index) + ".image" }
 
-// takeImages copies all directories. It calls wait between two machines.
+// takeImages copies the data directory of each node in use. It calls the function wait between consecutive copies.
 func (r *run) takeImages(wait func()) *images {
 	m := r.model
 	all := &images{timeline: m.currentTimeline(), machines: make([]machineImage, len(r.nodes))}
@@ -126,7 +126,7 @@ func (r *run) revertApart() {
 		return
 	}
 	r.journal.step("images apart", "of all machines")
-	r.images = nil // their directories are used again
+	r.images = nil // the new images overwrite the earlier ones
 	all := r.takeImages(func() {
 		if r.random.IntN(4) == 0 {
 			r.crashAndStart()

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 )
 
-// step is a kind of step. It chooses its nodes, and does nothing if there are none.
+// step is an action that a schedule can take. It picks the nodes to act on, and does nothing if no node is eligible.
 type step struct {
 	weight int
 	do     func(*run)
@@ -108,7 +108,7 @@ func (r *run) cutOneWay() {
 	r.cut(nodes[:1], nodes[1:])
 }
 
-// cutAllWays cuts all calls of one node, or all calls to it.
+// cutAllWays picks a node and blocks either all its outgoing calls or all its incoming calls.
 func (r *run) cutAllWays() {
 	nodes := r.shuffled(isUsed)
 	from, to := nodes[:1], nodes[1:]

@@ -59,7 +59,7 @@ func TestSoak(t *testing.T) {
 	}
 }
 
-// startCluster starts nodes whose backups and maintenance come within minutes.
+// startCluster starts a cluster that runs maintenance every minute and backups every two minutes.
 func startCluster(t *testing.T) *cluster.Cluster {
 	binary, err := cluster.Binary()
 	if err != nil {
