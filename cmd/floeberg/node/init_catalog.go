@@ -36,11 +36,10 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 	} else if err := fillCatalog(ctx, r, in, cli.OrEmpty(status.ClusterID)); err != nil {
 		return err
 	}
-	justRestored := in.Kind != install.Init && !in.Finished()
 	if err := in.Finish(ctx); err != nil {
 		return err
 	}
-	if justRestored {
+	if in.Kind != install.Init {
 		warnOfLockedSecrets(ctx, r)
 	}
 	if in.Kind == install.Drill {
