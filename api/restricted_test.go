@@ -18,10 +18,10 @@ const lent = tenantPolicies + `
 // No route returns a table to a restricted caller unless the client enforces restrictions. The response then includes them.
 func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 	t.Parallel()
-	// The marker is the value of a property. A property's name would be unsuitable, because restricted callers may see
-	// it in the list of changes.
+	// Restricted callers may see the list of changes, which has the names of properties but not their values.
+	const property = "only-in-the-changes"
 	const marker = "only-in-the-metadata"
-	const commit = `{"requirements":[],"updates":[{"action":"set-properties","updates":{"p":"` + marker + `"}}]}`
+	const commit = `{"requirements":[],"updates":[{"action":"set-properties","updates":{"` + property + `":"` + marker + `"}}]}`
 	shown := 0
 	for _, r := range newTenants(t).routes {
 		name := r.Method + " " + r.Path
@@ -45,8 +45,10 @@ func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 					a.Header.Set("X-Iceberg-Client-Capabilities", "read-restrictions")
 				}
 				response := a.Of(s).Body.String()
+				listsChanges := strings.HasSuffix(r.Path, "/history") || strings.HasSuffix(r.Path, "/changes")
+				showsName := !listsChanges && strings.Contains(response, property)
 				switch {
-				case !strings.Contains(response, marker):
+				case !showsName && !strings.Contains(response, marker):
 				case !announced:
 					t.Errorf("%s %s shows %s", name, a.Body, response)
 				case !strings.Contains(response, `"read-restrictions":{"required-row-filter":false}`):
