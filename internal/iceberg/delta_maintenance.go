@@ -2,7 +2,8 @@ package iceberg
 
 import "encoding/json"
 
-// OnlyMaintains reports whether a change of a table does nothing but compact, expire or analyze, according to its writer.
+// OnlyMaintains reports whether a change of a table does nothing but compact, expire or analyze.
+// It trusts the operation that the client has declared.
 func (d *Delta) OnlyMaintains() bool {
 	compactions := map[int64]bool{}
 	for _, raw := range d.Updates {

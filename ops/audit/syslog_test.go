@@ -26,7 +26,7 @@ import (
 // header matches the header that RFC 5424 puts before a message: facility 13 at severity 6.
 var header = regexp.MustCompile(`^<110>1 \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z [!-~]+ floeberg \d+ audit - (\{.*\})$`)
 
-// wantMessages checks that the messages are valid syslog messages whose records form a hash chain.
+// wantMessages checks that the messages are valid syslog messages whose records have consecutive numbers.
 func wantMessages(t *testing.T, messages []string) {
 	t.Helper()
 	for i, m := range messages {

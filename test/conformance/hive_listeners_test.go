@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// TestHiveWithListeners migrates tables from metastores with a plugin that checks requests.
+// TestHiveWithListeners migrates tables from metastores with a plugin that sees each request first.
 func TestHiveWithListeners(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2", "3", "4"} {

@@ -36,7 +36,7 @@ func listProfiles(_ context.Context, _ *serve.Call, _ route.NoBody) (*route.Repl
 
 func showProfile(_ context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[[]byte], error) {
 	number := func(parameter, usual string) int {
-		n, _ := strconv.Atoi(cmp.Or(c.Query.Get(parameter), usual)) // an invalid number counts as 0, as in net/http/pprof
+		n, _ := strconv.Atoi(cmp.Or(c.Query.Get(parameter), usual)) // an invalid number counts as 0
 		return n
 	}
 	switch c.Param("profile") {

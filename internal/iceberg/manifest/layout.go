@@ -126,8 +126,8 @@ func optionalField(name string, id int, avro string) string {
 	return fmt.Sprintf(`{"name":"%s","type":["null",%s],"default":null,"field-id":%d}`, name, avro, id)
 }
 
-// mapField returns the Avro field for a map that is keyed by column id. The keys have the field id key, and the values
-// key+1.
+// mapField returns the Avro field for a map that is keyed by column id. The parameter key is the field id of
+// the map's keys. Its values have the next id.
 func mapField(name string, id, key int, value string) string {
 	return optionalField(name, id, fmt.Sprintf(`{"type":"array","logicalType":"map","items":{"type":"record","name":"k%d_v%d","fields":[%s,%s]}}`,
 		key, key+1, requiredField("key", key, `"int"`), requiredField("value", key+1, value)))

@@ -71,7 +71,7 @@ func (s *Scan) indexAll(d *Deletes, manifests []*manifest.Manifest) error {
 
 func (s *Scan) index(d *Deletes, p *plan, i int) error {
 	m := p.m
-	// Don't apply the filter within a partition: to rewrite a file, engines read all of its rows.
+	// Filter delete files only by partition. An engine that rewrites a data file reads all its rows, and needs all its deletes.
 	if possible, err := p.enterPartition(i, true); !possible {
 		return err
 	}

@@ -170,7 +170,7 @@ type Table struct {
 	OrphansDue bool   `json:"OrphansDue"`
 	// OrphansIgnored lists the guards that were overridden by name in the run that recorded Orphans.
 	OrphansIgnored []string `json:"OrphansIgnored,omitempty"`
-	// ExpiredWait and OrphansWait say how long the files that are not yet due must wait, as in "until …".
+	// ExpiredWait and OrphansWait are parts of a message about files that may not be deleted yet, such as "until …".
 	ExpiredWait string `json:"ExpiredWait"`
 	OrphansWait string `json:"OrphansWait"`
 	// BackupsHold is true if only backups block the deletion of the next expired files.

@@ -32,7 +32,7 @@ type waveGate struct {
 	store http.Handler
 
 	mu      sync.Mutex
-	waves   []int // the sizes of the remaining waves; nil blocks no request
+	waves   []int // the sizes of the remaining waves; if nil, no request is blocked
 	held    []string
 	open    chan struct{}
 	surplus []string
