@@ -170,19 +170,25 @@ func ClassifyTransport(err error) error {
 
 // DescribeResponse puts a store's response on one short line.
 func DescribeResponse(status int, code, message string) string {
-	said := strings.TrimSpace(code)
+	said := firstLine(code)
 	if status != 0 {
 		said = strings.TrimSpace(fmt.Sprintf("%d %s", status, strings.TrimPrefix(said, fmt.Sprint(status))))
 	}
-	const shown = 300
-	message, _, _ = strings.Cut(strings.TrimSpace(strings.ToValidUTF8(message, "")), "\n")
-	if message = strings.TrimSpace(message); message != "" && message != code {
-		if len(message) > shown {
-			message = strings.ToValidUTF8(message[:shown], "") + "…"
-		}
-		said += ": " + message
+	if line := firstLine(message); line != "" && line != code {
+		said += ": " + line
 	}
 	return said
+}
+
+// firstLine returns the beginning of a text's first line, as valid UTF-8.
+func firstLine(text string) string {
+	const shown = 300
+	line, _, _ := strings.Cut(strings.TrimSpace(strings.ToValidUTF8(text, "")), "\n")
+	line = strings.TrimSpace(line)
+	if len(line) > shown {
+		return strings.ToValidUTF8(line[:shown], "") + "…"
+	}
+	return line
 }
 
 // MissingBucket replaces ErrNotFound in a call that creates or lists something: there a 404 means that the bucket, or
