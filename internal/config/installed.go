@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -37,10 +38,20 @@ func Installed(root string) (Sources, error) {
 	return Sources{Flags: map[string]string{FileFlag: file}, Environ: environ}, err
 }
 
+const (
+	quotedAssignment = `[ \t]*\w+[ \t]*=[ \t]*(?:"(?:[^"\\]|\\.)*"|'[^']*')`
+	restOfLine       = `(?:[^\\\n]|\\.?)*\n?`
+)
+
+var environmentEntry = regexp.MustCompile(`(?s)(?:` + quotedAssignment + `)?` + restOfLine)
+
+// SplitEnvironment splits an EnvironmentFile of systemd after each line break that is neither escaped nor within a quoted value.
+func SplitEnvironment(text string) []string { return environmentEntry.FindAllString(text, -1) }
+
 // parseEnvironment parses an EnvironmentFile of systemd. Its errors quote no value.
 func parseEnvironment(text string) (environ []string, err error) {
-	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
-		name, value, assigns := strings.Cut(line, "=")
+	for _, entry := range SplitEnvironment(text) {
+		name, value, assigns := strings.Cut(entry, "=")
 		name = strings.TrimSpace(name)
 		switch {
 		case !assigns, strings.HasPrefix(name, "#"), strings.HasPrefix(name, ";"):
@@ -59,9 +70,9 @@ func unquoteVariable(value string) string {
 	case enclosed && value[0] == '\'':
 		return value[1 : len(value)-1]
 	case enclosed && value[0] == '"':
-		return strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\$`, `$`, "\\`", "`").Replace(value[1 : len(value)-1])
+		return strings.NewReplacer("\\\n", "", `\\`, `\`, `\"`, `"`, `\$`, `$`, "\\`", "`").Replace(value[1 : len(value)-1])
 	}
-	return strings.NewReplacer(`\\`, `\`, `\`, "").Replace(value)
+	return strings.NewReplacer("\\\n", "", `\\`, `\`, `\`, "").Replace(value)
 }
 
 // File returns the configuration file that Load reads, or "" if there is none.

@@ -113,15 +113,11 @@ func withoutKeys(text string, remove func(key string) bool) string {
 
 // withoutVariables removes the variables of settings from an environment file.
 func withoutVariables(text string, remove func(key string) bool) (rest string) {
-	var removing, continued bool
-	for line := range strings.Lines(text) {
-		if !continued {
-			variable, _, _ := strings.Cut(line, "=")
-			name, ours := strings.CutPrefix(strings.TrimSpace(variable), config.EnvPrefix)
-			removing = ours && remove(strings.ToLower(name))
-		}
-		if continued = strings.HasSuffix(line, "\\\n"); !removing {
-			rest += line
+	for _, entry := range config.SplitEnvironment(text) {
+		variable, _, _ := strings.Cut(entry, "=")
+		name, ours := strings.CutPrefix(strings.TrimSpace(variable), config.EnvPrefix)
+		if !ours || !remove(strings.ToLower(name)) {
+			rest += entry
 		}
 	}
 	return rest
