@@ -176,7 +176,8 @@ func (l *loader) apply(cfg *Config, s Setting) {
 	if s.Secret {
 		l.refuse(problem(given.source, "%v", err), s)
 	} else {
-		l.refuse(problem(given.source, format, err, given.value), s)
+		reason := fmt.Sprintf(format, err, given.value)
+		l.refuse(problem(given.source, "%s", userWithPassword.ReplaceAllString(reason, "//"+Hidden+"@")), s)
 	}
 	if s.Default != "" {
 		_ = s.parse(cfg, s.Default) // defaults are valid

@@ -17,8 +17,11 @@ type RedactedSetting struct {
 // Hidden replaces the value of a secret.
 const Hidden = "(hidden)"
 
-// userInfo matches the user name and password in a URL.
-var userInfo = regexp.MustCompile(`//[^/@\s]*@`)
+// userInfo matches the user name and password in a URL. They end at the last @ before the path, as in net/url.
+var userInfo = regexp.MustCompile(`//[^/\s]*@`)
+
+// userWithPassword is like userInfo, but needs a password. So it does not match the container in an Azure location.
+var userWithPassword = regexp.MustCompile(`//[^/\s]*:[^/\s]*@`)
 
 // withoutSecrets returns the value of a setting as it may be displayed.
 func (c *Config) withoutSecrets(s Setting) string {
