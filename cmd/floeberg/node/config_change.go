@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,6 +56,9 @@ a file may have one item on each line. A change that would break clients needs a
 	return cmd
 }
 
+// settingSyntax matches a text that could be the name of a setting. Another text may be a secret, because base64 can end with "=".
+var settingSyntax = regexp.MustCompile(`^[a-z0-9._-]+$`)
+
 // parseAssignments returns the values by the names of their settings. Its errors quote no value.
 func parseAssignments(cmd *cobra.Command, args []string) (map[string]string, error) {
 	if len(args) == 0 {
@@ -65,6 +69,9 @@ func parseAssignments(cmd *cobra.Command, args []string) (map[string]string, err
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok {
 			return nil, fmt.Errorf("argument %d has no equals sign: write KEY=VALUE without spaces around it", i+1)
+		}
+		if !settingSyntax.MatchString(name) {
+			return nil, fmt.Errorf("argument %d does not begin with a setting: write KEY=VALUE without spaces, and the key in lowercase ASCII", i+1)
 		}
 		setting, err := config.ClusterSetting(name)
 		if err != nil {
