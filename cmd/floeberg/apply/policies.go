@@ -25,6 +25,8 @@ type policies struct {
 	// file is the file that contains the text, and linesBefore is the number of lines before the text.
 	file        string
 	linesBefore int
+	// hasEscapes is true if the file spells the text with escapes, so that their lines may differ.
+	hasEscapes bool
 }
 
 // readPolicies returns the policies of a section, or nil if it has none.
@@ -36,6 +38,7 @@ func readPolicies(cmd *cobra.Command, on place, section value) *policies {
 		path.refuse("policies and policy-file exclude each other: remove one")
 	case inline.raw != nil:
 		out = policies{text: inline.text(), file: f.name, linesBefore: inline.line() - 1}
+		out.hasEscapes = !strings.Contains(f.text[inline.offset:], out.text)
 		if strings.HasPrefix(strings.TrimLeft(f.text[inline.offset:], `'"`), "\n") { // TOML drops this line break
 			out.linesBefore++
 		}
@@ -63,7 +66,11 @@ func readPolicies(cmd *cobra.Command, on place, section value) *policies {
 }
 
 func (p *policies) errorAt(line *int, message string) error {
-	return fmt.Errorf("%s:%d: %s", p.file, p.linesBefore+max(*cmp.Or(line, new(1)), 1), message)
+	number := max(*cmp.Or(line, new(1)), 1)
+	if p.hasEscapes {
+		return fmt.Errorf("%s:%d: line %d of the policies: %s", p.file, p.linesBefore+1, number, message)
+	}
+	return fmt.Errorf("%s:%d: %s", p.file, p.linesBefore+number, message)
 }
 
 // canonical returns the policy text with normalized line endings and surrounding white space, and without a byte order
