@@ -82,13 +82,22 @@ func floatRank(f float64) int64 {
 // extremeIntegers returns the indexes of the lowest and the highest value.
 func extremeIntegers(v *values) (lower, upper int) {
 	least, most := int64(math.MaxInt64), int64(math.MinInt64)
-	for i, data := 0, v.data; len(data) > 0; i, data = i+1, data[v.width:] {
-		n := readInteger(data[:v.width])
+	visit := func(i int, n int64) {
 		if n <= least {
 			least, lower = n, i
 		}
 		if n >= most {
 			most, upper = n, i
+		}
+	}
+	// Each width has its own loop, in which the compiler knows the size of a value.
+	if data := v.data; v.width == 4 {
+		for i := range len(data) / 4 {
+			visit(i, readInteger(data[4*i:4*i+4]))
+		}
+	} else {
+		for i := range len(data) / 8 {
+			visit(i, readInteger(data[8*i:8*i+8]))
 		}
 	}
 	return lower, upper

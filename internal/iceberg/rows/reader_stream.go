@@ -24,6 +24,8 @@ type pageStream struct {
 	// window has the next bytes of the chunk. Those from offset up to end follow.
 	window      []byte
 	offset, end int64
+	// joined is the memory for a window that has bytes of two reads.
+	joined []byte
 }
 
 func newPageStream(src *source, meta *format.ColumnMetaData) (pageStream, error) {
@@ -54,13 +56,14 @@ func (s *pageStream) fill(size int) error {
 		return err
 	}
 	if s.offset += length; len(s.window) > 0 {
-		more = slices.Concat(s.window, more)
+		s.joined = append(append(s.joined[:0], s.window...), more...)
+		more = s.joined
 	}
 	s.window = more
 	return nil
 }
 
-// next returns the header and the stored body of the next page.
+// next returns the header and the stored body of the next page. The body is valid until the next call.
 func (s *pageStream) next() (*format.PageHeader, []byte, error) {
 	header, err := s.readHeader()
 	if err != nil {

@@ -26,8 +26,8 @@ type cursor struct {
 // set copies a vector, and moves to its first row.
 func (c *cursor) set(v *vector) {
 	c.reset(v.width)
-	c.rep, c.def, c.entry, c.value = append(c.rep, v.rep...), append(c.def, v.def...), 0, 0
-	c.addRange(&v.values, 0, v.count())
+	c.addRows(v)
+	c.entry, c.value = 0, 0
 }
 
 // nextRecord returns the row at which the cursors are, in the memory of dst. It moves the cursors to the next row.
@@ -86,10 +86,20 @@ func (b *recordBatch) add(r record) {
 // read replaces the content of v by the next column of all rows.
 func (b *recordBatch) read(v *vector, c *column) {
 	v.reset(c.width)
-	if c.maxRep == 0 && (c.width == 4 || c.width == 8) {
+	switch {
+	case c.maxRep > 0:
+		b.readEntries(v, c)
+	case c.width == 0:
+		b.readArrays(v, c.maxDef)
+	case c.width == 1 || c.width == 4 || c.width == 8:
 		b.readNumbers(v, c.maxDef)
-		return
+	default:
+		b.readEntries(v, c)
 	}
+}
+
+// readEntries reads a column of any kind into an empty vector.
+func (b *recordBatch) readEntries(v *vector, c *column) {
 	data, reps, defs := b.data, slices.Grow(v.rep, len(b.next)), slices.Grow(v.def, len(b.next))
 	values, offsets := v.data, v.offsets
 	for row, at := range b.next {
@@ -119,16 +129,41 @@ func (b *recordBatch) read(v *vector, c *column) {
 	v.rep, v.def, v.data, v.offsets = reps, defs, values, offsets
 }
 
-// readNumbers is read for the most common columns: those with one entry of 4 or 8 bytes in each row.
+// readArrays is readEntries for byte arrays outside of lists and maps.
+func (b *recordBatch) readArrays(v *vector, maxDef byte) {
+	data, next := b.data, b.next
+	defs, values, offsets := appendZeros(v.def, len(next)), v.data, v.offsets
+	for row, at := range next {
+		def := data[at]
+		at++
+		if def == maxDef {
+			size, n := uint64(data[at]), 1
+			if size >= 0x80 {
+				size, n = binary.Uvarint(data[at:])
+			}
+			start := at + n
+			at = start + int(size)
+			values = appendArray(values, data[start:at])
+			offsets = append(offsets, uint32(len(values)))
+		}
+		defs[row], next[row] = def, at
+	}
+	v.rep, v.def, v.data, v.offsets = appendZeros(v.rep, len(next)), defs, values, offsets
+}
+
+// readNumbers is readEntries for values of 1, 4 or 8 bytes outside of lists and maps.
 func (b *recordBatch) readNumbers(v *vector, maxDef byte) {
 	data, next, width, end := b.data, b.next, v.width, 0
 	defs, values := appendZeros(v.def, len(next)), appendZeros(v.data, len(next)*width)
 	for row, at := range next {
 		def := data[at]
 		if at++; def == maxDef {
-			if width == 4 {
+			switch width {
+			case 1:
+				values[end] = data[at]
+			case 4:
 				*(*[4]byte)(values[end : end+4]) = [4]byte(data[at : at+4])
-			} else {
+			default:
 				*(*[8]byte)(values[end : end+8]) = [8]byte(data[at : at+8])
 			}
 			at, end = at+width, end+width

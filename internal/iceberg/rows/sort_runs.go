@@ -1,13 +1,13 @@
 package rows
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"container/heap"
 	"errors"
 	"io"
 	"iter"
-	"slices"
 
 	"github.com/klauspost/compress/s2"
 )
@@ -38,13 +38,17 @@ func (f *runFile) add(records iter.Seq2[record, error], maxBytes int64) error {
 		options = append(options, s2.WriterUncompressed())
 	}
 	w := s2.NewWriter(f, options...)
+	buffered := bufio.NewWriterSize(w, 2*runBlockBytes) // Each write to w takes a lock, which is slow for single records.
 	for r, err := range records {
 		if err == nil {
-			_, err = w.Write(r)
+			_, err = buffered.Write(r)
 		}
 		if err != nil {
 			return err
 		}
+	}
+	if err := buffered.Flush(); err != nil {
+		return err
 	}
 	err := w.Close()
 	f.ends = append(f.ends, f.size)
@@ -84,17 +88,39 @@ type runReader struct {
 	from   *s2.Reader
 	record record
 	key    []byte
+	// unread is the part of buffer that follows record.
+	buffer, unread []byte
 }
 
+// advance moves to the next record. It returns io.EOF after the last one.
 func (r *runReader) advance() error {
-	header := slices.Grow(r.record[:0], recordHeader)[:recordHeader]
-	if _, err := io.ReadFull(r.from, header); err != nil {
+	if err := r.fill(recordHeader); err != nil {
 		return err
 	}
-	size := recordSize(header)
-	r.record = slices.Grow(header, size-recordHeader)[:size]
-	_, err := io.ReadFull(r.from, r.record[recordHeader:])
+	size := recordSize(r.unread)
+	if err := r.fill(size); err != nil {
+		return err
+	}
+	r.record, r.unread = r.unread[:size], r.unread[size:]
 	r.key = r.record.key()
+	return nil
+}
+
+// fill extends unread to at least size bytes.
+func (r *runReader) fill(size int) error {
+	const leastBufferBytes = 4 << 10
+	if len(r.unread) >= size {
+		return nil
+	}
+	if len(r.buffer) < size {
+		r.buffer = make([]byte, max(size, leastBufferBytes))
+	}
+	kept := copy(r.buffer, r.unread)
+	n, err := io.ReadAtLeast(r.from, r.buffer[kept:], size-kept)
+	r.unread = r.buffer[:kept+n]
+	if kept > 0 && errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
 	return err
 }
 

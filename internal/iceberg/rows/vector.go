@@ -101,6 +101,12 @@ func (v *values) addRange(src *values, begin, end int) {
 
 // addIndexed appends entries of a dictionary. It returns false if v would exceed maxVectorBytes.
 func (v *values) addIndexed(dictionary *values, indexes []int32) bool {
+	// A writer numbers values as they first occur, so distinct values have consecutive indexes.
+	if areConsecutive(indexes) {
+		first := int(indexes[0])
+		v.addRange(dictionary, first, first+len(indexes))
+		return len(v.data) <= maxVectorBytes
+	}
 	if v.width == 0 {
 		return v.addIndexedArrays(dictionary, indexes)
 	}
@@ -113,11 +119,11 @@ func (v *values) addIndexed(dictionary *values, indexes []int32) bool {
 	switch dst, entries := v.data[start:], dictionary.data; v.width {
 	case 4:
 		for k, i := range indexes {
-			*(*[4]byte)(dst[4*k:]) = [4]byte(entries[4*int(i):])
+			*(*[4]byte)(dst[4*k : 4*k+4]) = [4]byte(entries[4*int(i) : 4*int(i)+4])
 		}
 	case 8:
 		for k, i := range indexes {
-			*(*[8]byte)(dst[8*k:]) = [8]byte(entries[8*int(i):])
+			*(*[8]byte)(dst[8*k : 8*k+8]) = [8]byte(entries[8*int(i) : 8*int(i)+8])
 		}
 	default:
 		for k, i := range indexes {
@@ -125,6 +131,16 @@ func (v *values) addIndexed(dictionary *values, indexes []int32) bool {
 		}
 	}
 	return true
+}
+
+// areConsecutive reports whether there are indexes, and each is 1 above the previous one.
+func areConsecutive(indexes []int32) bool {
+	for k, i := range indexes {
+		if int(i)-k != int(indexes[0]) {
+			return false
+		}
+	}
+	return len(indexes) > 0
 }
 
 func (v *values) addIndexedArrays(dictionary *values, indexes []int32) bool {
@@ -138,18 +154,11 @@ func (v *values) addIndexedArrays(dictionary *values, indexes []int32) bool {
 	if end > maxVectorBytes {
 		return false
 	}
-	// A short value is copied with the bytes after it, which the next value overwrites.
-	const short = 16
-	data := slices.Grow(v.data, end-start+short)[:end+short]
-	for k, i := range indexes {
-		if value := dictionary.data[offsets[i]:offsets[i+1]]; len(value) <= short && cap(value) >= short {
-			*(*[short]byte)(data[start:]) = [short]byte(value[:short])
-		} else {
-			copy(data[start:], value)
-		}
-		start = int(ends[k])
+	data := slices.Grow(v.data, end-start)
+	for _, i := range indexes {
+		data = appendArray(data, dictionary.data[offsets[i]:offsets[i+1]])
 	}
-	v.data = data[:end]
+	v.data = data
 	return true
 }
 
@@ -182,6 +191,12 @@ func (v *vector) reset(width int) {
 }
 
 func (v *vector) size() int { return len(v.def) + v.plainSize() }
+
+// addRows appends all rows of src.
+func (v *vector) addRows(src *vector) {
+	v.rep, v.def = append(v.rep, src.rep...), append(v.def, src.def...)
+	v.addRange(&src.values, 0, src.count())
+}
 
 // removeRows removes each row whose element of deleted is true.
 func (v *vector) removeRows(deleted []bool, maxDef byte) {
@@ -226,6 +241,20 @@ func validLevels(levels []byte, count int, highest byte) bool {
 		valid += countLevel(levels, level)
 	}
 	return valid == count && len(levels) == count
+}
+
+// appendArray is like append, but may overwrite the spare capacity of dst. It copies a short value together with the bytes
+// after it, because copying a constant number of bytes needs no call.
+func appendArray(dst, value []byte) []byte {
+	const half, short = 16, 32
+	n := len(dst)
+	if len(value) > short || cap(value) < short || cap(dst)-n < short {
+		return append(dst, value...)
+	}
+	to := dst[n : n+short]
+	*(*[half]byte)(to) = [half]byte(value[:half])
+	*(*[half]byte)(to[half:]) = [half]byte(value[half:short])
+	return dst[:n+len(value)]
 }
 
 func appendZeros(dst []byte, n int) []byte {

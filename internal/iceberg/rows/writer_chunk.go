@@ -52,8 +52,7 @@ func (w *chunkWriter) add(v *vector, rows int) error {
 			return err
 		}
 	}
-	w.pending.rep, w.pending.def = append(w.pending.rep, v.rep...), append(w.pending.def, v.def...)
-	w.pending.addRange(&v.values, 0, v.count())
+	w.pending.addRows(v)
 	w.pendingRows += int64(rows)
 	w.decoded += int64(v.size())
 	return nil

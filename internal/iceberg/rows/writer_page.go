@@ -52,7 +52,7 @@ func (e *pageEncoder) addPlain(v *values, physical format.Type) {
 		body := slices.Grow(e.body, v.plainSize())
 		for i := range v.count() {
 			value := v.at(i)
-			body = append(binary.LittleEndian.AppendUint32(body, uint32(len(value))), value...)
+			body = appendArray(binary.LittleEndian.AppendUint32(body, uint32(len(value))), value)
 		}
 		e.body = body
 	default:
@@ -72,5 +72,5 @@ func (e *pageEncoder) end(header *format.PageHeader) ([]byte, error) {
 	header.UncompressedPageSize, header.CompressedPageSize = int32(len(e.body)), int32(len(e.scratch))
 	header.CRC = int32(crc32.ChecksumIEEE(e.scratch))
 	head, err := thrift.Marshal(&thrift.CompactProtocol{}, header)
-	return slices.Concat(head, e.scratch), err
+	return append(head, e.scratch...), err
 }
