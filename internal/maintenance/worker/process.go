@@ -103,8 +103,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int)
 	}
 	limit := int64(memoryMB) << 20
 	debug.SetMemoryLimit(limit / 4 * 3)
-	percent := leastGCPercent
-	debug.SetGCPercent(percent)
+	debug.SetGCPercent(25) // Most of the heap is pages without pointers, so a collection is cheap.
 	ended, replies := make(chan error, 2), make(chan *Reply)
 	go func() {
 		for decoder := json.NewDecoder(in); ; {
@@ -133,31 +132,8 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int)
 			if usedMemory() > limit {
 				return fmt.Errorf("%w than the %d MB of --worker-memory-mb%s", ErrOutOfMemory, memoryMB, advice)
 			}
-			if next := gcPercent(liveHeap(), limit); next != percent {
-				percent = next
-				debug.SetGCPercent(percent)
-			}
 		}
 	}
-}
-
-// leastGCPercent applies to a large heap. Most of that is pages without pointers, so a collection is cheap.
-const leastGCPercent = 25
-
-// gcPercent lets a small heap grow by up to 32 MiB between collections. Each collection has a fixed cost, and with
-// leastGCPercent a compaction would cause one for every few MiB that it reads.
-func gcPercent(live, limit int64) int {
-	const maxPercent = 200
-	growth := min(32<<20, limit/16)
-	percent := 100 * growth / max(live, 1)
-	return int(min(max(percent, leastGCPercent), maxPercent))
-}
-
-// liveHeap returns the bytes that the last garbage collection found in use.
-func liveHeap() int64 {
-	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(samples)
-	return int64(samples[0].Value.Uint64())
 }
 
 // usedMemory returns the bytes that the Go runtime holds.
