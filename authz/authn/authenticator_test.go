@@ -221,7 +221,8 @@ func TestCachedSessions(t *testing.T) {
 			}
 			got, err := cached.Authenticate(r.Context(), authn.Credentials{Key: key})
 			want, wantErr := uncached.Authenticate(r.Context(), authn.Credentials{Key: key})
-			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(authz.KeyRevision{}, "Rights")); diff != "" || (err == nil) != (wantErr == nil) || authn.Reason(err) != authn.Reason(wantErr) {
+			diff := cmp.Diff(want, got, cmpopts.IgnoreFields(authz.KeyRevision{}, "PermissionsVersion"))
+			if diff != "" || (err == nil) != (wantErr == nil) || authn.Reason(err) != authn.Reason(wantErr) {
 				r.Fatalf("%v, want %v (-without cache +with)\n%s", err, wantErr, diff)
 			}
 		}

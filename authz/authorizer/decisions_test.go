@@ -79,7 +79,7 @@ func TestCachedDecisions(t *testing.T) {
 			if err != nil {
 				r.Fatal(err)
 			}
-			if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(authz.KeyRevision{}, "Rights")); diff != "" {
+			if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(authz.KeyRevision{}, "PermissionsVersion")); diff != "" {
 				r.Fatalf("%+v (-without cache +with)\n%s", request, diff)
 			}
 		}
