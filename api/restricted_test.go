@@ -22,8 +22,15 @@ func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 	const property = "only-in-the-changes"
 	const marker = "only-in-the-metadata"
 	const commit = `{"requirements":[],"updates":[{"action":"set-properties","updates":{"` + property + `":"` + marker + `"}}]}`
+	newNode := func() *tenants {
+		s := newTenants(t)
+		s.ask("acme", "POST", "/v1/default/namespaces/acme/tables/t", commit).Want(t, s, 200)
+		s.PutPolicies("", lent)
+		return s
+	}
+	unchanged := newNode()
 	shown := 0
-	for _, r := range newTenants(t).routes {
+	for _, r := range unchanged.routes {
 		name := r.Method + " " + r.Path
 		if !strings.Contains(r.Path, "/tables") && !strings.Contains(r.Path, "/register") && !strings.Contains(r.Path, "/transactions") {
 			continue
@@ -36,9 +43,10 @@ func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 		}
 		for _, body := range sent {
 			for _, announced := range []bool{false, true} {
-				s := newTenants(t) // a new node each time, because many routes delete their object
-				s.ask("acme", "POST", "/v1/default/namespaces/acme/tables/t", commit).Want(t, s, 200)
-				s.PutPolicies("", lent)
+				s := unchanged
+				if r.Method != http.MethodGet && r.Method != http.MethodHead {
+					s = newNode() // the route may change or delete its object
+				}
 				fill := s.fill(place{"default", "acme"}, "beta")
 				a := apitest.Ask{Method: r.Method, Path: fill.Replace(r.Path), As: "beta", Body: fill.Replace(body), Header: http.Header{}}
 				if announced {
