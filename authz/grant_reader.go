@@ -100,7 +100,11 @@ func (g *GrantReader) decode(n state.GrantName, value state.Value, yield func(Gr
 	var rec state.Grants
 	g.Err = cmp.Or(g.Err, state.Decode(value, &rec))
 	for _, one := range rec.GetGrants() {
-		if !yield(Grant{Level: Level(one.GetLevel()), Holder: n.Holder, KeyName: rec.GetKeyName(), Tenant: one.GetTenant(), On: GrantedOn(n), KeyRevision: NewKeyRevision(g.View, n.Key(), value.Revision)}) {
+		grant := Grant{
+			Level: Level(one.GetLevel()), Holder: n.Holder, KeyName: rec.GetKeyName(), Tenant: one.GetTenant(), On: GrantedOn(n),
+			KeyRevision: NewKeyRevision(g.View, n.Key(), value.Revision),
+		}
+		if !yield(grant) {
 			return false
 		}
 	}

@@ -102,7 +102,8 @@ func (q *request) allow() (any, error) {
 		return nil, err
 	}
 	// Trino sends AccessCatalog before every other request, so only its denials are recorded.
-	if !ok || q.audited.Action != "" && operation != "AccessCatalog" {
+	isAudited := q.audited.Action != "" && operation != "AccessCatalog"
+	if !ok || isAudited {
 		var reason denial
 		errors.As(result, &reason)
 		if q.audited.Action == "" {

@@ -137,7 +137,8 @@ func (h *History) listBackups(ctx context.Context) error {
 		b.failure = fmt.Errorf("listing the backups, which may need the files of dropped tables: %w", err)
 		return b.failure
 	}
-	if b.oldest = oldest; oldest.IsZero() { // There is no backup. Don't cache that, or later purges would wait.
+	b.oldest = oldest
+	if oldest.IsZero() { // There is no backup. Don't cache that, or later purges would wait.
 		b.oldest, b.listedAt = now, time.Time{}
 	}
 	return unchanged

@@ -82,7 +82,9 @@ func (in *Installation) checkEarlierSource(related []storedCluster) error {
 	if reason == nil && production.ClusterID == in.Source {
 		return nil
 	}
-	reason = cmp.Or(reason, fmt.Errorf("cluster %s was in production", production.ClusterID))
+	if reason == nil {
+		reason = fmt.Errorf("cluster %s was in production", production.ClusterID)
+	}
 	return fmt.Errorf("this machine began to restore cluster %s, but %w; to keep the source, add --cluster-id %s; %s", in.Source, reason, in.Source, startOver)
 }
 

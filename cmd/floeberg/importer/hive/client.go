@@ -150,7 +150,8 @@ func (c *Client) callOn(ctx context.Context, conn *connection, r request) (thrif
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.idle = append(c.idle, conn)
-	if c.closed || err != nil && !IsRefusal(err) { // close all idle connections, because they go to the same server
+	isBroken := err != nil && !IsRefusal(err)
+	if c.closed || isBroken { // close all idle connections, because they go to the same server
 		c.closeIdle()
 	}
 	return result, err
