@@ -1,35 +1,51 @@
-package ui
+package ui_test
 
 import (
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/floeberg/floeberg/api/client"
 )
 
-// FuzzOpenedCookie checks that a table reads back from the cookie, and that further text can't exceed the limit or add partial names.
+// openTable opens the page of a table. It sends the cookie of recently opened tables, and returns the cookie's new value.
+func openTable(t *testing.T, a *api, opened string) string {
+	t.Helper()
+	const name = "floeberg_opened"
+	a.responses["GET /v1/default/namespaces/a/tables/t"] = `{"metadata":{"schemas":[{}],"partition-specs":[{}],"sort-orders":[{}]}}`
+	page := visit{path: "/ui/catalog/table?warehouse=default&in=a&in=t", key: key, cookies: []*http.Cookie{{Name: name, Value: opened}}}
+	for _, cookie := range page.send(t, a, withKeys).Result().Cookies() {
+		if cookie.Name == name {
+			return cookie.Value
+		}
+	}
+	t.Fatal("the page sets no cookie")
+	return ""
+}
+
+// FuzzOpenedCookie checks that the cookie keeps a table of any name, and only for the same user.
+// Further text in the cookie must not exceed the limit of four tables, or add partial names.
 func FuzzOpenedCookie(f *testing.F) {
 	f.Add("lake", "orders", "in=a&in=b?in=c?%zz")
 	f.Add("a?b", `&;" é`, strings.Repeat("in=a&in=b?", 6))
 	f.Fuzz(func(t *testing.T, warehouse, table, more string) {
-		r := &request{Request: &http.Request{URL: &url.URL{}, Header: http.Header{}}, permissions: []*permissions{{}}}
-		want := place{warehouse, client.Name{"sales", table}}
-		cookie := &http.Cookie{Name: openedCookie, Value: r.userDigest() + want.link("", want.name) + "?" + more}
-		if (&http.Cookie{Name: openedCookie, Value: more}).Valid() != nil {
-			return
+		entry := url.Values{"warehouse": {warehouse}, "in": {"sales", table}}.Encode()
+		if len(entry) > 900 || (&http.Cookie{Name: "n", Value: more}).Valid() != nil {
+			return // the cookie can't hold it
 		}
-		r.AddCookie(cookie)
-		got := r.openedTables()
-		hasPartialName := slices.ContainsFunc(got, func(p place) bool { return len(p.name) < 2 })
-		if len(got) == 0 || len(got) > maxOpened || !got[0].equal(want) || hasPartialName {
-			t.Fatalf("got %v from %s", got, cookie)
+		a := newAPI()
+		sent := openTable(t, a, "") + "?" + entry + "?" + more
+		entries := strings.Split(openTable(t, a, sent), "?")[1:]
+		if len(entries) < 2 || len(entries) > 4 || entries[1] != entry {
+			t.Fatalf("got %q from %q", entries, sent)
 		}
-		r.permissions[0].caller.ID = "another user"
-		if got := r.openedTables(); got != nil {
-			t.Fatalf("another user sees %v", got)
+		for _, kept := range entries {
+			if query, err := url.ParseQuery(kept); err != nil || len(query["in"]) < 2 {
+				t.Fatalf("%q is not the name of a table", kept)
+			}
+		}
+		a.responses[whoami] = strings.Replace(a.responses[whoami], "id-ann", "id-bob", 1)
+		if got := openTable(t, a, sent); strings.Count(got, "?") != 1 {
+			t.Fatalf("another user gets %q", got)
 		}
 	})
 }
