@@ -48,6 +48,9 @@ func TestBackupCommands(t *testing.T) {
 			if code != clitest.ExitDone || !strings.Contains(stdout, tc.want) {
 				t.Errorf("%v %v: exit code %d, %q %q", tc.args, where, code, stdout, stderr)
 			}
+			if strings.Contains(stdout, "abandoned") {
+				t.Errorf("%v %v: the current backup is shown as abandoned: %q", tc.args, where, stdout)
+			}
 		}
 	}
 
