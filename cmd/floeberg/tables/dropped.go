@@ -14,7 +14,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
@@ -115,8 +114,8 @@ type undropping struct {
 func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	_, err := client.Send(ctx, u.Client, management.OpUndrop, req)
 	// A node returns the same error for a purged object as for one that others have dropped, so that it reveals neither.
-	if client.IsForbidden(err) && strings.Contains(err.Error(), string(authz.ActionLoadDropped)) {
-		return fmt.Errorf("found no %s %s that you may undrop: if it was purged or has expired, it can't come back; otherwise ask an owner to undrop it (%w)",
+	if client.IsForbidden(err) {
+		return fmt.Errorf("can't undrop the %s %s: if it was purged or has expired, it is gone; otherwise ask an owner to undrop it (%w)",
 			req.Kind, client.Name(req.Path), err)
 	}
 	if err == nil && req.As != nil && req.Kind != string(client.KindNamespace) {
