@@ -11,7 +11,7 @@ import (
 // summary has the counts and the extremes of some entries of a column.
 type summary struct {
 	entries, nulls, nans int64
-	// lower and upper are in the form of values, if bounded is true. They are never NaN.
+	// lower and upper are encoded as in the type values. They are valid only if bounded is true, and are never NaN.
 	lower, upper []byte
 	bounded      bool
 	// javaLower and javaUpper are the extremes of UUIDs in Java's order.
@@ -110,7 +110,7 @@ func firstCharacters(text []byte, n int) []byte {
 	return text[:end]
 }
 
-// nextBytes changes a prefix to a value above all that begin with it. It returns nil if there is none.
+// nextBytes increments prefix in place, and returns a value greater than every value with that prefix. It returns nil if there is no such value.
 func nextBytes(prefix []byte) []byte {
 	for i := len(prefix) - 1; i >= 0; i-- {
 		if prefix[i]++; prefix[i] != 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// conversion appends a value of a file in the form of the table's column, which has a fixed width.
+// conversion converts a value from a file to the fixed-width form of the table's column, and appends it to dst.
 // It returns false if the value is out of range.
 type conversion func(dst, value []byte) ([]byte, bool)
 

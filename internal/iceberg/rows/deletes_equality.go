@@ -30,7 +30,7 @@ type Positions = roaring.Bitmap
 type Match struct {
 	// Deleted has their positions. It is nil if there are none.
 	Deleted *Positions
-	// Refused is the reason if they are unknown, because the file or one of its delete files can't be read.
+	// Refused is set if the deleted rows are unknown, because the data file or one of its delete files can't be read.
 	Refused error
 }
 
@@ -69,7 +69,7 @@ type matcher struct {
 	bytes, limit int64
 	keys         keyBuffer
 	buffers      readBuffers
-	// cached has the delete files of a KeyCache whose keys are all in sets.
+	// cached is used by KeyCache. It lists the delete files whose keys have all been loaded into m.sets.
 	cached map[*scan.File]bool
 }
 

@@ -50,7 +50,7 @@ func openColumns(src *source, t *iceberg.Table, mapping nameMapping, data *scan.
 // keyBuffer has the memory for the keys of a batch.
 type keyBuffer [][]byte
 
-// read returns the key of each row of the current batch. The key's columns begin at the reader's column first.
+// read returns the key of each row of the current batch. The argument first is the index in r of the first key column.
 func (b *keyBuffer) read(r *reader, first int, columns []*column) ([][]byte, error) {
 	for len(*b) < r.rows {
 		*b = append(*b, nil)

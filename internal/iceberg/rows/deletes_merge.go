@@ -63,13 +63,15 @@ func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []I
 	return files, nil
 }
 
-// isMerged reports whether a new delete file would be no better. The files that a data file shares can stay for the others.
+// isMerged reports whether the data file has exactly one delete file of its own, which holds all its deleted positions.
+// Delete files that it shares with other data files are ignored: they can stay for those files.
 func isMerged(task *scan.Task, deleted int64) bool {
 	own := slices.DeleteFunc(slices.Clone(task.Deletes), func(d *scan.File) bool { return d.ReferencedFile != task.File.Path })
 	return len(own) == 1 && own[0].Records == deleted
 }
 
-// newPositionLayout returns the form of position deletes. Clients find a file's deletes by the bounds of the path, so those are whole.
+// newPositionLayout returns the layout of position delete files.
+// The bounds of the path column are not truncated, because clients use them to find a data file's deletes.
 func newPositionLayout(t *iceberg.Table) (*layout, error) {
 	codec, err := newCodec(t.Properties())
 	if err != nil {

@@ -54,7 +54,7 @@ type positionDeletes struct {
 	store Store
 	// pending has the masks of the data files that were not taken yet, by their paths.
 	pending map[string]*rowMask
-	// unread has for the path of each delete file that was not read yet the masks of the data files to which it applies.
+	// unread maps the path of each unread delete file to the masks of the data files to which it applies.
 	unread map[string]map[string]*rowMask
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// DeletedPaths calls visit with the paths in a file of position deletes, once for each run of equal ones.
+// DeletedPaths calls visit for each data file path in a position delete file. It skips a path that equals the previous one.
 func DeletedPaths(ctx context.Context, store Store, deletes *scan.File, visit func(path []byte) error) error {
 	if err := checkFormat(deletes); err != nil {
 		return err
@@ -35,8 +35,8 @@ func DeletedPaths(ctx context.Context, store Store, deletes *scan.File, visit fu
 	})
 }
 
-// HasTrueStatistics reports whether the values of the key columns ids agree with the manifest's statistics for file i.
-// It reads the file, which is a data file or an equality delete file.
+// HasTrueStatistics reads a data file or an equality delete file, which is entry i of the manifest m.
+// It reports whether the values in the key columns agree with that entry's statistics. ids has the field ids of the key columns.
 func (in *Inspector) HasTrueStatistics(ctx context.Context, of *scan.File, ids []int64, m *manifest.Manifest, i int) (bool, error) {
 	columns, err := keyColumns(in.table, ids)
 	if err != nil {

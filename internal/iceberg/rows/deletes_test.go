@@ -161,7 +161,7 @@ func TestEqualityDeletes(t *testing.T) {
 	}
 }
 
-// A stream's deletes remove the same rows with any memory. A damaged delete file concerns only the older data files.
+// The equality deletes of a streaming job remove the same rows under any memory limit. A damaged delete file affects only the older data files.
 func TestEqualityDeletesInSeveralPasses(t *testing.T) {
 	t.Parallel()
 	f, draw := newFixture(t, required(1, "id", "long"), required(2, "other", "long")), rand.New(rand.NewPCG(1, 1))

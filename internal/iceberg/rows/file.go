@@ -18,7 +18,7 @@ type file struct {
 	mapped bool
 }
 
-// openFile reads and checks the footer of a file that must have a number of rows.
+// openFile reads and checks the footer of a file. records is the number of rows that the file must have.
 func openFile(src *source, records int64, mapping nameMapping) (f *file, err error) {
 	defer recoverDecoder(&err)
 	opened, err := parquet.OpenFile(src, src.size, parquet.SkipMagicBytes(true), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))

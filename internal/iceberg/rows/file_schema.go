@@ -117,7 +117,8 @@ func (n *node) field(id int) (*node, error) {
 	return n.byID[id], nil
 }
 
-// hasPath reports whether n has a field within some structs. Inspect and Rewrite refuse a struct with invalid ids.
+// hasPath reports whether n contains the nested field at path.
+// It ignores the error for a struct with invalid ids, because Inspect and Rewrite refuse such a struct.
 func (n *node) hasPath(path []*types.Field) bool {
 	for _, f := range path {
 		if n, _ = n.field(f.ID); n == nil {

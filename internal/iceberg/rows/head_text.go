@@ -29,7 +29,8 @@ func (c *leafCursor) continues(depth byte) bool {
 	return c.entry < len(c.vector.rep) && c.vector.rep[c.entry] >= depth
 }
 
-// levels are those that the next entries have reached above a field. depth counts the enclosing lists and maps.
+// levels holds the repetition and definition levels that the parents of a field have reached for the next entries.
+// depth counts the enclosing lists and maps.
 type levels struct{ rep, def, depth byte }
 
 func newAssembler(columns []*column) *assembler {

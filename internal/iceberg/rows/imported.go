@@ -22,8 +22,8 @@ func (f *file) checkImported(ctx context.Context, c *column, stats []scan.Stats,
 	return nil
 }
 
-// checkStats compares a column with its statistics. They differ if the name mapping now leads to another column. A corrected mapping
-// repairs that, but not after a rewrite.
+// checkStats compares a column's values with its statistics. They differ if the name mapping now selects another column of the file.
+// Correcting the mapping fixes that, but only until the file is rewritten.
 func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) error {
 	contradiction := unsafely("the file has no field ids, and column %s contradicts its statistics; check the table's %s", c.name, mappingProperty)
 	if !f.root.hasPath(c.path) {

@@ -64,7 +64,7 @@ func TestImportedFileMustMatchItsStatistics(t *testing.T) {
 	}
 }
 
-// An engine would store the values under one of the two ids for good.
+// If an engine rewrote the file, it would permanently store the values under one of the two ids.
 func TestNameWithTwoIDsIsUnsafe(t *testing.T) {
 	t.Parallel()
 	f := imported(t, "string", "a")

@@ -11,12 +11,12 @@ import (
 // applies them by the specification, so that client would read other rows afterwards.
 var ErrEqualityKey = errors.New("equality deletes use the column")
 
-// CheckKeys returns ErrEqualityKey for the keys that a client applies wrongly to any data file.
+// CheckKeys returns ErrEqualityKey if some client applies equality deletes on these key columns wrongly, regardless of the data file.
 func (in *Inspector) CheckKeys(keys []int64) error {
 	return in.checkKeys(keys, func([]*types.Field) bool { return true })
 }
 
-// checkKeys also finds the keys that a data file lacks.
+// checkKeys implements CheckKeys. It also refuses a key column that is missing from the data file, according to isStored.
 func (in *Inspector) checkKeys(keys []int64, isStored func(path []*types.Field) bool) error {
 	if in.AnyEqualityKey {
 		return nil

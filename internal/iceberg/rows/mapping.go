@@ -17,7 +17,7 @@ type mappedField struct {
 	ID     int32       `json:"field-id"`
 	Names  []string    `json:"names"`
 	Fields nameMapping `json:"fields"`
-	// reused is true for those of the names that another field had first.
+	// reused is true for each name in Names that originally belonged to another field.
 	reused map[string]bool
 }
 
@@ -39,8 +39,9 @@ func parseNameMapping(t *iceberg.Table) (m nameMapping, err error) {
 	return m, nil
 }
 
-// markReused compares the mapping with the fields of the next older schema. Clients move a name to the column that gets it, and then read the
-// values of older files as those of the wrong column.
+// markReused compares the mapping with the fields of the next older schema.
+// If a column takes over another column's name, clients move the name in the mapping too.
+// They then read the values in older files into the wrong column.
 func (m nameMapping) markReused(fields []types.Field) {
 	ids, inner := map[string]int{}, map[int][]types.Field{}
 	for _, f := range fields {

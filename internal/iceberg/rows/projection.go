@@ -17,7 +17,7 @@ type projection struct {
 	// leaf is the leaf to read. If the file lacks the column, it is another leaf of the innermost
 	// enclosing struct that the file has, or nil if that is the row itself.
 	leaf *node
-	// levels has the column's definition level for each one of the leaf.
+	// levels maps each definition level of the leaf to the definition level of the column.
 	levels []byte
 	// convert is nil if the leaf's values need no conversion.
 	convert conversion

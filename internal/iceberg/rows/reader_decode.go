@@ -12,8 +12,8 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
-// cutRuns returns the beginning of run-length encoded data that has count numbers of a bit width. The library decodes all runs that it
-// gets, and allocates the length that each one claims.
+// cutRuns truncates run-length encoded data after the runs that hold the first count numbers, each of width bits.
+// The library would otherwise decode all runs, and allocate the length that each one claims.
 func cutRuns(data []byte, width, count int) ([]byte, error) {
 	const maxPadding = 1 << 16 // Writers fill up their last run.
 	end := 0

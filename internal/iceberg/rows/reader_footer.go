@@ -53,7 +53,7 @@ func (c *footerCheck) within(v *values) bool {
 	return nans == v.count() || (c.lower == nil || !c.precedes(v.at(lower), c.lower)) && (c.upper == nil || !c.exceeds(v.at(upper), c.upper))
 }
 
-// precedes takes the two zeros for equal, because writers differ in the sign of such a bound.
+// precedes reports whether a is less than b. It treats -0.0 and 0.0 as equal, because writers differ in the sign of a zero bound.
 func (c *footerCheck) precedes(a, b []byte) bool {
 	if c.order == floatOrder {
 		return readFloat(a) < readFloat(b)
@@ -61,7 +61,8 @@ func (c *footerCheck) precedes(a, b []byte) bool {
 	return c.order.compare(a, b) < 0
 }
 
-// exceeds allows an upper bound that was cut, but not rounded up.
+// exceeds reports whether value is above the upper bound.
+// A value that starts with the bound passes, because a writer may truncate the bound without rounding it up.
 func (c *footerCheck) exceeds(value, upper []byte) bool {
 	return c.precedes(upper, value) && !bytes.HasPrefix(value, upper)
 }

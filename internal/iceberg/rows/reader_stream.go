@@ -21,7 +21,7 @@ const (
 type pageStream struct {
 	source *source
 	codec  format.CompressionCodec
-	// window has the next bytes of the chunk. Those from offset up to end follow.
+	// window buffers the next bytes of the chunk. The rest of the chunk is in the file, from offset up to end.
 	window      []byte
 	offset, end int64
 	// joined is the memory for a window that has bytes of two reads.

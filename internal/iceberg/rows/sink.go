@@ -17,7 +17,7 @@ type sink interface {
 	abort()
 }
 
-// batchLimits returns the rows and the bytes up to which a batch fits the pages, row groups and files.
+// batchLimits returns the maximum rows and bytes of a batch, so that it fits into the layout's pages, row groups and files.
 func (l *layout) batchLimits() (rows, bytes int64) {
 	return min(batchRows, l.pageRows, l.rowGroupRows), min(batchBytes, l.rowGroupBytes/4, l.fileBytes/4)
 }

@@ -36,7 +36,7 @@ func (d *rowDigest) add(v *vector, c *column, rows int) {
 	}
 }
 
-// mixEntry extends the hash of a row. The levels choose the odd factor, so no value can stand for a null.
+// mixEntry adds an entry to the hash of a row. The odd multiplier depends on the levels, so that no value hashes like a null.
 func mixEntry(hash, key uint64, rep, def byte) uint64 {
 	high, low := bits.Mul64(hash^key^0xA0761D6478BD642F, 0x9E3779B97F4A7C15+uint64(rep)<<9+uint64(def)<<1)
 	return high ^ low

@@ -124,7 +124,7 @@ func (r *runReader) fill(size int) error {
 	return err
 }
 
-// runHeap has the run with the least record first. Of equal records, that of the earlier run is less.
+// runHeap is a min-heap of runs, ordered by their current records. If two records are equal, the earlier run comes first.
 type runHeap []*runReader
 
 // Len implements heap.Interface.

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 )
 
-// tempFile is in memory. If it has other bytes, it returns them instead of the written ones.
+// tempFile is a temporary file in memory. If the field other is set, reads return it instead of the written bytes.
 type tempFile struct {
 	written, other []byte
 	writeErr       error
@@ -256,7 +256,7 @@ func TestSortChecksRows(t *testing.T) {
 		_, err := f.rewrite()
 		return (*temps)[0].written, err
 	}
-	// Long random words keep the file from being compressed, and so its size the same.
+	// Long random words make the file incompressible, so that its size stays the same.
 	words := noise(2, 5000)
 	a, b := words[0][1], words[1][1]
 	one, two := row{4: int32(1)}, row{4: int32(2)}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// randomValue returns a value of a width. Without a width, its size is at a limit of appendArray or of a varint.
+// randomValue returns width random bytes. If width is 0, it picks a size that is an edge case for appendArray or for a varint.
 func randomValue(random *rand.Rand, width int) []byte {
 	if width == 0 {
 		sizes := []int{0, 1, 7, 8, 15, 16, 17, 31, 32, 33, 127, 128, 16383, 16384}

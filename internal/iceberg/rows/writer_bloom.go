@@ -22,7 +22,8 @@ const maxBloomBytes = 64 << 20
 type bloomMode struct {
 	// blocks is the size of a new filter: a power of two, as Arrow requires, or 0 if the column has no filters.
 	blocks int
-	// shrinkTo is the share of false positives up to which a complete filter is halved. It is 0 if the table names the number of values.
+	// shrinkTo is a false positive rate. A complete filter is halved as long as it stays within this rate.
+	// It is 0 if a table property sets the expected number of values.
 	shrinkTo float64
 }
 
@@ -82,7 +83,8 @@ func addToBloom(filter bloom.SplitBlockFilter, kind types.Kind, v *values) {
 	}
 }
 
-// appendEscaped appends DuckDB's text for some bytes. DuckDB 1.5 probes with this text, and would skip their row group.
+// appendEscaped appends DuckDB's text form of a binary value.
+// DuckDB 1.5 probes the filter with this text, and would skip the value's row group if the filter lacked it.
 func appendEscaped(dst, value []byte) []byte {
 	const digits = "0123456789ABCDEF"
 	for _, b := range value {

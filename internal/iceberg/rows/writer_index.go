@@ -28,7 +28,7 @@ func (x *pageIndex) add(c *column, page *summary, size int, rows int64) {
 	i.MinValues, i.MaxValues = append(i.MinValues, lower), append(i.MaxValues, upper)
 }
 
-// finish gets the offset of the first data page in the file.
+// finish makes the page offsets absolute, and sets the boundary order. offset is the position of the first data page in the file.
 func (x *pageIndex) finish(o order, offset int64) {
 	for i := range x.offsets.PageLocations {
 		x.offsets.PageLocations[i].Offset += offset

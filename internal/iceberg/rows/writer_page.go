@@ -13,7 +13,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
-// pageEncoder encodes one page of version 1 at a time. end returns the errors of the other methods.
+// pageEncoder encodes version 1 pages, one at a time. If a method fails, the method end returns the error.
 type pageEncoder struct {
 	codec         compress.Codec
 	body, scratch []byte

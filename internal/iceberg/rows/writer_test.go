@@ -66,7 +66,7 @@ func TestColumnIndex(t *testing.T) {
 	}
 }
 
-// The index counts rows, not the elements of lists, and leads past dictionaries and Bloom filters.
+// The index counts rows, not the elements of lists. Its offsets skip dictionaries and Bloom filters.
 func TestOffsetIndex(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, required(1, "id", "long"), required(2, "l", "list", required(3, "element", "string")))
