@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// coprocess is a child process that responds to each line of JSON with a list of strings, or with one string for an error.
+// coprocess is a child process that reads one JSON request per line. Its response is a list of strings, or a single string
+// if the request failed.
 type coprocess struct {
 	name      string
 	requests  *json.Encoder

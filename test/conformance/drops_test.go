@@ -166,7 +166,7 @@ func TestSparkTakesFiles(t *testing.T) {
 			t.Run(ns+"/"+how, func(t *testing.T) {
 				spark := startPython(t, "Spark", tools.python, "spark/reader.py", string(session))
 				spark.ask(t, "CREATE NAMESPACE IF NOT EXISTS spark_catalog."+ns)
-				// In a statement, ~ stands for the namespace and a prefix of this case's tables.
+				// do replaces each ~ in a statement with the namespace and the prefix of this subtest's table names.
 				prefix := how + "_"
 				do := func(sql string) []string {
 					t.Helper()

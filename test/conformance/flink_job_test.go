@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// flink is a running flink/Flink.java, with the model of its events.
+// flink is a process that runs flink/Flink.java. It also records the events that the test has sent, to predict the tables' rows.
 type flink struct {
 	*coprocess
 	cluster *cluster.Cluster

@@ -56,7 +56,7 @@ func TestFlink(t *testing.T) {
 		}
 	}
 
-	// A compaction comes between Flink's load of a table and its commit.
+	// Run a compaction after Flink has loaded a table, and before Flink commits to it.
 	write(3)
 	for _, table := range written {
 		proxy.beforeCommit(table, func() {

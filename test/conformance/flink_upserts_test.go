@@ -14,8 +14,8 @@ import (
 
 const (
 	checkpointsPerMinute = 30
-	// backlog limits a table's files and snapshots: at least once a minute, their counts must drop to at most the amount
-	// that this many checkpoints produce.
+	// backlog limits a table's numbers of files and snapshots, in units of checkpoints. At least once a minute, the table
+	// must have no more files and snapshots than this many checkpoints produce.
 	backlog = 20
 	// killPause is the time before a leader is killed, and before it is restarted. It lets another node take over the
 	// leader's tasks between two kills.

@@ -74,8 +74,8 @@ func (s *hiveSite) oldCatalog(name, class string) map[string]string {
 	return conf
 }
 
-// startClients runs hive/clients.py. Spark and PyIceberg have the catalog "old" with the store's keys,
-// and the catalog "floeberg" with only an address and a key.
+// startClients runs hive/clients.py, which configures two catalogs in Spark and PyIceberg. The catalog "old" is the
+// metastore, and uses the object store's keys. The catalog "floeberg" gets only an address and an API key.
 func (s *hiveSite) startClients(t *testing.T, version string) {
 	t.Helper()
 	spark, url := newSparkTools(t), s.cluster.URLs()[0]

@@ -124,7 +124,7 @@ func (s *hiveSite) checkSparkIsFenced(t *testing.T) {
 		s.refused(t, s.dropError, "sql", "DROP TABLE old.sales.cached PURGE")
 	}
 	s.refused(t, movedAway, "sql", "INSERT INTO old.sales.quiet VALUES (2)")
-	// Spark reports no error for a table in its cache that it can't load any more. It drops nothing.
+	// Spark still has this table in its cache, but can no longer load it. The statement then drops nothing, and reports no error.
 	s.do(t, "fails", "sql", "DROP TABLE old.sales.quiet PURGE")
 	if s.dropError != "" {
 		s.refused(t, "", "sql", "DROP TABLE old.sales.quiet")

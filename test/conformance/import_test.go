@@ -32,7 +32,8 @@ import (
 // importTables is the number of tables that TestImport imports, unless IMPORT_TABLES is set.
 const importTables = 50
 
-// newGate starts a proxy that stops responding after the given number of table loads, and then closes the channel.
+// newGate starts a proxy that counts table loads. When the count reaches loads, the proxy closes the returned channel and
+// stops responding to table requests.
 func newGate(t *testing.T, target string, loads int) (address string, closed chan struct{}) {
 	t.Helper()
 	to, err := url.Parse(target)

@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// appendInterval leaves CPU time to the nodes.
+// appendInterval is the interval at which a job starts appends. It leaves CPU time for the nodes.
 const appendInterval = 250 * time.Millisecond
 
 // appendJobs are engines that append one row after another, each to its own table.
@@ -75,7 +75,7 @@ func (a *appendJobs) during(fault string, tolerated func(error) bool, causeAndRe
 	}
 }
 
-// awaitAppends waits until each job has finished its current append, and one more for each node.
+// awaitAppends waits until each job has completed four more appends: the current one, and one for each of the three nodes.
 func (a *appendJobs) awaitAppends() {
 	a.t.Helper()
 	goals := map[*appendJob]int64{}

@@ -109,7 +109,7 @@ func (s *installation) restartNode(m *machine.Machine) {
 	s.awaitNodes()
 }
 
-// startTrino runs Trino's distribution as a shared Trino, and creates its table.
+// startTrino starts Trino's distribution with floeberg as its access control (OPA), and creates the table that Trino writes to.
 func (s *installation) startTrino() trinoClient {
 	s.t.Helper()
 	const port = 8080

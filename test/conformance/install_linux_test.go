@@ -106,7 +106,7 @@ func (s *installation) install(flags ...string) (join string) {
 		Prints: "…ENDPOINT 'https://" + catalogName + "'…\n",
 	})
 
-	// The workstation has PyIceberg already, and no SSH client.
+	// Adapt the manual's commands: the workstation already has PyIceberg installed, and it has no SSH client.
 	own := strings.NewReplacer("python3 -m venv", "test -d", "scp root@10.0.0.1:", "cp "+first.Path(""), "fb_…", s.key)
 	for _, b := range manual.Blocks(s.t, "install.md", "## Write and read a row") {
 		b.Text = own.Replace(b.Text)

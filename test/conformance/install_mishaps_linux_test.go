@@ -57,7 +57,7 @@ kill -9 $!`)
 	run(second, join)
 	run(third, join)
 
-	// The node starts without the store's key, until it has the cluster settings again.
+	// After this wipe, the node starts without the object store's key. It gets the key back with the cluster settings.
 	first.Run("systemctl set-environment AWS_EC2_METADATA_DISABLED=true; systemctl stop floeberg; rm -rf /var/lib/floeberg/*")
 	s.expectRefusal(first, initialize, "keys of a cluster")
 	eventually(first, "systemctl start floeberg; "+admin+"cluster status | grep 'failure tolerance *1'")

@@ -22,8 +22,8 @@ except Exception as refusal:
     print(type(refusal).__name__)
 EOF`
 
-// TestInstallOutage stops the services of the machine with the virtual IP during a request, and then serves stale reads
-// from one machine of three.
+// TestInstallOutage stops the services on the machine that holds the virtual IP while a request is in flight. It then checks
+// that a single remaining machine of the three can serve stale reads.
 func TestInstallOutage(t *testing.T) {
 	t.Parallel()
 	s := newInstallation(t)

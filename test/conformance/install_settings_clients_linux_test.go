@@ -38,7 +38,7 @@ func (s *installation) expectFailure(command string, texts ...string) {
 	}
 }
 
-// expectBreaking checks that a change of the settings needs a confirmation.
+// expectBreaking checks that a command that changes settings is refused without --yes, and that its output names the cause.
 func (s *installation) expectBreaking(command, cause string) {
 	s.t.Helper()
 	s.expectFailure(command, "Nothing was changed", cause, "--yes")

@@ -33,7 +33,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// The hosts of an installation. The hosts that are listed before the workstation run the cluster's machines.
+// Host numbers in an installation's network. The cluster's machines use the numbers below workstation.
 const (
 	workstation = 7
 	storeHost   = 8
@@ -167,7 +167,7 @@ func (s *installation) lose(hosts ...int) {
 
 func (s *installation) hosts() []int { return slices.Sorted(maps.Keys(s.machines)) }
 
-// step returns the first block of a page that contains a text.
+// step searches a page of the manual, and returns the first code block that contains text.
 func (s *installation) step(page, text string) manual.Block {
 	s.t.Helper()
 	blocks := manual.Blocks(s.t, page, "")

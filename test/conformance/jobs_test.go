@@ -105,7 +105,8 @@ func (j *jobs) spark(t *testing.T, spark sparkTools, delegation string) {
 	j.run(t, spark.python, "spark/without_credentials.py", map[string]any{"session": spark.session(t, conf), "catalog": "floeberg"})
 }
 
-// trino runs Trino. Two more catalogs show that Trino accepts the manual's settings for tokens. It returns Trino's address.
+// trino starts Trino, runs its job, and returns Trino's address. It configures two extra catalogs, to check that Trino
+// accepts the manual's settings for tokens.
 func (j *jobs) trino(t *testing.T, tools trinoTools, python string) string {
 	t.Helper()
 	printed := snippet(t, "Trino", j.proxy.URL, cluster.Key)

@@ -20,8 +20,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestKafkaConnect runs sinks of one topic while the leader is killed and their tables are maintained. A sink behind HAProxy
-// must go on. A sink that knows only the leader must fail, and go on after a restart. Each table must get each event once.
+// TestKafkaConnect runs several sinks that read one topic, while the leader is killed and maintenance runs on their tables.
+// A sink that connects through HAProxy must keep running. A sink that connects directly to the leader must fail, and resume
+// after a restart. Each table must get each event exactly once.
 func TestKafkaConnect(t *testing.T) {
 	c := cluster.Start(t, onMinIO(t, 3))
 	url := balance(t, c).URL

@@ -12,9 +12,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestMaintenance has Spark, PyIceberg and DuckDB write random tables, and the catalog expire, merge and compact them. The
-// engines must then read the same rows and row ids as before in each snapshot that was not expired. maintenance/rule.py
-// checks filters.
+// TestMaintenance writes random tables with Spark, PyIceberg and DuckDB. The catalog then expires snapshots, merges
+// manifests and compacts files. In each remaining snapshot, the engines must read the same rows and row ids as before.
+// maintenance/rule.py checks the reads that have a filter.
 //
 // MAINTENANCE_TABLES=100 makes more tables. MAINTENANCE_SEED selects the seed of the first table.
 func TestMaintenance(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestPlanning tests server-side scan planning, with a different node for each request. Spark must get the same rows as
-// with its own planner, for random statements on random tables. The plans must also have the files that Iceberg's Java
-// library and PyIceberg find by themselves.
+// TestPlanning tests server-side scan planning, with a different node for each request. It runs random statements on random
+// tables, and Spark must get the same rows as with its own planner. Each plan must also list the same files as the
+// client-side planners of Iceberg's Java library and PyIceberg.
 //
 // PLANNING_STATEMENTS=2000 runs only the statements, and more of them. PLANNING_SEED selects the seed of the first table.
 func TestPlanning(t *testing.T) {

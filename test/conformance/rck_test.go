@@ -23,9 +23,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// TestRCK runs Iceberg's REST Compatibility Kit against a follower. All tests must pass, except one with the default
-// settings: nodes then serve a table from the replicated state even if its metadata file is lost, and that test expects
-// an error.
+// TestRCK runs Iceberg's REST Compatibility Kit against a follower. With --verify-metadata, all of the kit's tests must
+// pass. With the default settings, one test fails: it expects an error for a table whose metadata file is lost, but nodes
+// serve that table from the replicated state.
 func TestRCK(t *testing.T) {
 	t.Parallel()
 	for _, run := range []struct {

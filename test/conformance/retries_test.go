@@ -105,7 +105,8 @@ func (j *retryingJob) revokeKey() error {
 	return err
 }
 
-// appendOnce appends a row, and injects one fault into each commit attempt. The table must have the row once, even after an error.
+// appendOnce appends a row, and injects the given faults, one per commit attempt. Afterwards the table must contain the row
+// exactly once, even if the append returned an error.
 func (j *retryingJob) appendOnce(row string, faults ...requestFault) error {
 	j.t.Helper()
 	for _, fault := range faults {

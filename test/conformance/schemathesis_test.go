@@ -42,7 +42,7 @@ func TestSchemathesis(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The last two phases take values from the node's responses, which have random ids, so a seed does not repeat them.
+	// The phases "fuzzing" and "stateful" are not reproducible from the seed, because they reuse random ids from the node's responses.
 	phases := long.Size("examples,coverage", "examples,coverage,fuzzing,stateful")
 	run := func(selection string) {
 		cmd := exec.CommandContext(ctx, python, "-m", "schemathesis.cli", "--config-file", config, "run", c.Nodes[0].URL+"/openapi.json",

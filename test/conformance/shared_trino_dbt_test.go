@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestDbt follows docs/clients.md, and builds the project in dbt three times. The analyst ann queries all the time, and
-// also while dbt is paused before each change, so that she queries each temporary object.
+// TestDbt follows docs/clients.md, and builds the dbt project three times. The analyst ann runs queries throughout. The test
+// also pauses dbt before each change and lets ann query then, so that she reaches every temporary table and view.
 func TestDbt(t *testing.T) {
 	t.Parallel()
 	dbt := dbtCommand(t)
@@ -95,8 +95,8 @@ func dbtCommand(t *testing.T) string {
 
 const dbtBuilds = 3
 
-// dbtRows returns the rows that the builds from first to last add to the source, or the same rows as the analyst sees
-// them.
+// dbtRows returns the rows that are added to the source table for the builds numbered first to last. If restricted is set,
+// it applies the analyst's row filter and mask to them.
 func dbtRows(first, last int, restricted bool) string {
 	var rows []string
 	for build := first; build <= last; build++ {

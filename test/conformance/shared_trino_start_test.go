@@ -104,7 +104,8 @@ func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *tr
 	return s
 }
 
-// chainFileRules follows the steps for other catalogs, and lets the group etl read crm.
+// chainFileRules applies the steps that "floeberg trino config --other-catalogs rules" prints. The resulting file-based
+// rules let the group etl read the catalog crm.
 func (s *trinoSite) chainFileRules() {
 	s.t.Helper()
 	var steps []trino.Step

@@ -30,7 +30,7 @@ func TestDbtViews(t *testing.T) {
 	t.Parallel()
 	dbt := dbtCommand(t)
 	s := newTrinoSiteOnS3(t, nil)
-	// The connector pins the point in time when it first connects.
+	// Add the catalog "past". It shows the warehouse as it was when Trino's connector first connected.
 	s.shell("sed 's/warehouse=default/&@0s/' etc/catalog/lake.properties > etc/catalog/past.properties")
 	c := s.startTrino(javaFlags()...)
 	c.want("root", "CREATE SCHEMA raw", trinoAccepts)
@@ -103,7 +103,8 @@ func trinoExplainsDeniedViews(s *trinoSite) {
 	}
 }
 
-// trinoViewOfChanges tries a view over table_changes, which only an admin can create. Its authorization request names no table.
+// trinoViewOfChanges checks that the analyst can't read a view over the function table_changes. Only an admin can create
+// such a view. Trino's authorization request for the function names no table.
 func trinoViewOfChanges(c trinoClient) {
 	snapshot := func() string {
 		return c.first(`SELECT max_by(snapshot_id, committed_at) FROM raw."people$snapshots"`)

@@ -124,8 +124,8 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 		"spark.default.parallelism":    "2",
 		"spark.sql.shuffle.partitions": "2",
 
-		// The tables are tiny, so these features only cost time. Adaptive execution stays on: without it, a rewrite
-		// divides the rows among files by the random names of their old files, and two runs differ.
+		// The tables are tiny, so these features only cost time. Adaptive execution stays on, to keep runs reproducible.
+		// Without it, the random names of the old files would determine how a rewrite distributes rows among the new files.
 		"spark.sql.codegen.wholeStage":         "false",
 		"spark.sql.codegen.factoryMode":        "NO_CODEGEN",
 		"spark.sql.artifact.isolation.enabled": "false",

@@ -23,16 +23,17 @@ import (
 // credential is the id and secret of every cluster's admin key.
 var credential = authn.KeyID(cluster.Key) + ":" + cluster.Key
 
-// providedSeconds exceeds the time for which a provider's short-lived token is accepted, including the allowed clock skew.
+// providedSeconds is how long PyIceberg works with the identity provider's tokens. It is longer than a token's lifetime plus
+// the allowed clock skew.
 const providedSeconds = 38
 
 // issuedSeconds is the lifetime of the cluster's tokens below. No clock skew is allowed for them, and Java's client
 // renews a token only in the last tenth of its lifetime, so that tenth must be longer than any pause of the JVM.
 const issuedSeconds = 60
 
-// TestTokensOfAnIdentityProvider runs PyIceberg and Spark against three nodes, a different node for each request, with
-// tokens that expire after a few seconds, while the provider rotates its signing key. Spark also has a client with the
-// credential of a key.
+// TestTokensOfAnIdentityProvider runs PyIceberg and Spark against three nodes, with a different node for each request. The
+// provider's tokens expire after a few seconds, and the provider rotates its signing key meanwhile. Spark also runs a client
+// that authenticates with the id and secret of an API key.
 func TestTokensOfAnIdentityProvider(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)

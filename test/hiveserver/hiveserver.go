@@ -22,12 +22,12 @@ import (
 //go:embed Metastore.java
 var source []byte
 
-// Warehouse has the folders of new databases.
+// Warehouse is the location below which the metastore places new databases.
 const Warehouse = "s3a://lake/hive"
 
 // Options describe a metastore.
 type Options struct {
-	// Jars is a folder with the metastore: that of hive3.xml or hive4.xml, or PySpark's for Hive 2.
+	// Jars is the directory with the metastore's jars. For Hive 3 and 4, hive3.xml and hive4.xml list them. For Hive 2, use PySpark's jars.
 	Jars string
 	// JavaFlags are more flags for the JVM.
 	JavaFlags []string
@@ -79,7 +79,8 @@ func Start(t testing.TB, o Options) *Server {
 	return &Server{URL: "thrift://" + address, service: service}
 }
 
-// Deleted returns the sorted folders that the metastore would have deleted in the store. It has no access there.
+// Deleted returns the directories that the metastore tried to delete, sorted. Nothing is really deleted, because the
+// metastore has no access to the object store.
 func (s *Server) Deleted(t testing.TB) []string {
 	t.Helper()
 	response, err := http.Get("http://" + s.service.Address())

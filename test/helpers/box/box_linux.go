@@ -35,7 +35,8 @@ type Box struct {
 	machines []*Machine
 }
 
-// New creates a box that is removed when the test ends. With FLOEBERG_TEST_HOLD=1, the test first waits for the developer.
+// New creates a box that is removed when the test ends. With FLOEBERG_TEST_HOLD=1, the box is kept for debugging until the
+// developer releases it; see hold.
 func New(t testing.TB) *Box {
 	t.Helper()
 	if os.Geteuid() != 0 {

@@ -32,7 +32,7 @@ func (b *Box) newMachine(name string, number int) *Machine {
 	return m
 }
 
-// pidFile has the id, in the box, of a process in the machine's namespaces.
+// pidFile returns the path of a file with the PID of a process in the machine's namespaces. The PID is valid in the box's PID namespace.
 func (m *Machine) pidFile() string { return m.box.path("machines", m.Name+".pid") }
 
 func (m *Machine) enterFromBox() []string {

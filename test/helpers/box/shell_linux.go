@@ -62,7 +62,7 @@ func (s Shell) Command(script string) *exec.Cmd {
 	return cmd
 }
 
-// Try runs a script, and returns both of its outputs without the space around them.
+// Try runs a script, and returns its combined stdout and stderr without leading and trailing whitespace.
 func (s Shell) Try(script string) (string, error) {
 	// With a pipe, the call would also wait for the commands in the background.
 	file, err := os.CreateTemp(s.box.path("tmp"), "output")
@@ -125,7 +125,7 @@ func (s Shell) Write(path, text string) {
 	}
 }
 
-// writeEntry writes the executable with which a developer uses the shell by hand.
+// writeEntry writes a script that lets a developer enter this shell interactively.
 func (s Shell) writeEntry() {
 	s.box.t.Helper()
 	s.box.writeExecutable(s.box.path("enter", s.name), quote(s.commandLine()...)+` "${*:-bash}"`)

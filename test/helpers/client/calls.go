@@ -12,8 +12,7 @@ import (
 // Object is a JSON object.
 type Object = map[string]any
 
-// Escape encodes one path segment as clients do. A plus sign is encoded too: older clients mean a
-// space by it.
+// Escape encodes one path segment as clients do. It also encodes a plus sign, because older clients use an unencoded plus sign for a space.
 func Escape(segment string) string {
 	return strings.ReplaceAll(url.PathEscape(segment), "+", "%2B")
 }

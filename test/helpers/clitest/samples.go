@@ -78,8 +78,8 @@ func (n *Node) CreateAgedTable(t *testing.T) (list string) {
 	return filepath.Join(folder, "metadata", "snap-1.avro")
 }
 
-// CreateDamagedTables creates three tables in the namespace "wrecks". It edits the metadata file of "changed", deletes
-// that of "lost", and leaves "sound" intact.
+// CreateDamagedTables creates three tables in the namespace "wrecks". The table "changed" has an edited metadata file, the
+// table "lost" has no metadata file, and the table "sound" is intact.
 func (n *Node) CreateDamagedTables(t *testing.T) {
 	t.Helper()
 	n.Post(t, "/v1/default/namespaces", `{"namespace":["wrecks"]}`)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// EditFile passes the content of a file to the function to, and writes the result back.
+// EditFile replaces the content of a file with to(content).
 func EditFile(t *testing.T, path string, to func(string) string) {
 	t.Helper()
 	text, err := os.ReadFile(path)

@@ -20,8 +20,8 @@ type Clock struct {
 	offset int64 // the address of the offset in the memory of the process
 }
 
-// code replaces clock_gettime. It keeps the C calling convention and reads the offset in seconds
-// from the bytes behind it.
+// code is the machine code that replaces clock_gettime. It follows the C calling convention. It reads the clock offset, in
+// seconds, from the bytes that follow it in memory.
 var code = []byte{
 	0xb8, 0xe4, 0x00, 0x00, 0x00, // mov  eax, 228 (clock_gettime)
 	0x0f, 0x05, // syscall
@@ -36,7 +36,7 @@ var code = []byte{
 // jump is the size of the instruction that jumps from the old code to the new.
 const jump = 5
 
-// Take replaces the wall clock of a process. It shows the machine's time until Set is called.
+// Take replaces the wall clock of a process. The new clock shows the machine's time until Set is called.
 func Take(pid int) (*Clock, error) {
 	c, err := take(pid)
 	if err != nil {

@@ -73,7 +73,7 @@ func (c *conn) readSegment(p []byte) (int, error) {
 	return n, nil
 }
 
-// awaitChange waits until the connection changes, and at most until a time that is not zero.
+// awaitChange waits until the connection changes or the deadline passes. The zero time means no deadline.
 func (c *conn) awaitChange(until time.Time) {
 	if !until.IsZero() {
 		defer c.network.after(time.Until(until), c.changed.Broadcast).Stop()

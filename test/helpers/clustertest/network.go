@@ -34,7 +34,7 @@ type Network struct {
 	delay time.Duration
 }
 
-// route is the way from the side that dials, or sends a packet, to the other side.
+// route is a directed pair of addresses: from is the side that dials or sends a packet, and to is its destination.
 type route struct{ from, to string }
 
 func newNetwork() *Network {
@@ -52,9 +52,9 @@ func (n *Network) newAddress() string {
 	return fmt.Sprintf("127.0.0.1:%d", firstPort+n.addresses-1)
 }
 
-// Cut keeps one address from reaching another, like a firewall that drops without an error. Its packets
-// are lost, its dials wait, and the connections that it has opened carry nothing in either direction.
-// The other address still reaches this one.
+// Cut blocks traffic from one address to another, like a firewall that silently drops packets. The source's packets are
+// lost, its dials hang, and the connections that it has already opened carry no data in either direction. The destination
+// can still reach the source.
 func (n *Network) Cut(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -134,7 +134,7 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: addr(to), Err: err}
 }
 
-// awaitRoute waits for the latency, and then until a route is not cut.
+// awaitRoute sleeps for the network's latency. If the route is cut, it then waits until the route is healed.
 func (n *Network) awaitRoute(ctx context.Context, r route) error {
 	time.Sleep(latency)
 	for ctx.Err() == nil {

@@ -12,7 +12,8 @@ import (
 	"text/tabwriter"
 )
 
-// All is set if tests run their whole tables. Otherwise they run a fixed part with each file and each kind.
+// All is the flag -all-losses, which makes tests run every case. By default, they run a fixed sample that covers each file
+// and each kind of damage.
 var All = flag.Bool("all-losses", false, "run the whole table of losses")
 
 // Table collects the outcomes of cases, to print them. The zero value is an empty table. It is safe for concurrent use.
@@ -69,8 +70,9 @@ func (t *Table) String() string {
 // numbers matches the parts of a file's name that differ from run to run.
 var numbers = regexp.MustCompile(`[0-9][0-9-]*`)
 
-// Names returns a name for each loss, for a subtest. It is the same in each run, and has no slash:
-// "state:state-N:N.sst#2,empty" is about the second of these files.
+// Names returns a subtest name for each loss. The names are the same in each run: numbers become "N", and slashes become
+// colons. If several paths then have the same name, the later ones get a suffix such as "#2", as in
+// "state:state-N:N.sst#2,empty".
 func Names(losses []Loss) []string {
 	names := make([]string, len(losses))
 	paths := make(map[string][]string)
@@ -87,7 +89,7 @@ func Names(losses []Loss) []string {
 	return names
 }
 
-// Sample returns a fixed part of some losses, with each path and each kind.
+// Sample returns a deterministic subset of the losses that covers each path and each kind of damage.
 func Sample(losses []Loss) (sample []Loss) {
 	used := make(map[Kind]int)
 	for len(losses) > 0 {
@@ -95,7 +97,7 @@ func Sample(losses []Loss) (sample []Loss) {
 		for n < len(losses) && losses[n].Path == losses[0].Path {
 			n++
 		}
-		// A path has its rarest kind, and all kinds that no other path has had yet.
+		// For this path, pick the kind that the sample has least often so far, and every kind that the sample still lacks.
 		rarest := slices.MinFunc(losses[:n], func(a, b Loss) int { return used[a.Kind] - used[b.Kind] })
 		for _, l := range losses[:n] {
 			if l == rarest || used[l.Kind] == 0 {

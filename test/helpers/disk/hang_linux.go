@@ -26,8 +26,8 @@ func (f Faults) hangs(file string) bool {
 	return false
 }
 
-// hang waits while the file hangs. It returns an error if the caller was killed meanwhile.
-// The end of ctx does not show that: any signal ends it, and Go programs send themselves many.
+// hang blocks while the Hangs fault applies to the file. It returns an error if the calling process was killed meanwhile. A
+// cancelled ctx alone does not indicate a kill: any signal cancels it, and Go processes often send signals to themselves.
 func (s *state) hang(ctx context.Context, file string) syscall.Errno {
 	for first := true; ; first = false {
 		s.mu.Lock()
@@ -46,7 +46,7 @@ func (s *state) hang(ctx context.Context, file string) syscall.Errno {
 	}
 }
 
-// killed reports whether SIGKILL is pending for the thread. It also is when another thread has ended the process.
+// killed reports whether SIGKILL is pending for the thread. This is also true if another thread has made the process exit.
 func killed(thread uint32) bool {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", thread))
 	if err != nil {

@@ -12,9 +12,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Tamper writes a row into the state of a closed machine. If updateChecksum is set, the
-// recorded checksum includes the row, as if the node had diverged. Otherwise the row is
-// damage.
+// Tamper writes a row into the database of a closed state machine. If updateChecksum is set, it adds the row to the recorded
+// checksum, which simulates a node that has diverged. Otherwise the checksum no longer matches, which simulates corruption.
 func Tamper(t testing.TB, dir string, key, value []byte, updateChecksum bool) {
 	t.Helper()
 	current, err := os.ReadFile(filepath.Join(dir, "CURRENT"))

@@ -22,7 +22,7 @@ func Lines(t testing.TB, check health.Check) []string {
 	return lines
 }
 
-// Public returns the messages for callers without a key as one text.
+// Public concatenates the problems' public messages, which unauthenticated callers see.
 func Public(problems []health.Problem) string {
 	var text strings.Builder
 	for _, p := range problems {

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// names are few, so that workers conflict. A name whose state is unknown is replaced: a history
-// with many unknown outcomes is slow to check.
+// names is the set of names that workers create and drop. It is small, so that workers conflict. If a name's state becomes
+// unknown, a new name replaces it, because a history with many unknown outcomes is slow to check.
 type names struct {
 	mu         sync.Mutex
 	generation []int

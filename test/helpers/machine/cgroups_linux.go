@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// hierarchies has the possible mount points of the hierarchies that systemd uses, by their names in /proc/self/cgroup.
+// hierarchies maps each cgroup hierarchy that systemd uses to its possible mount points. The keys are the names in /proc/self/cgroup.
 var hierarchies = map[string][]string{
 	"":             {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"},
 	"name=systemd": {"/sys/fs/cgroup/systemd"},

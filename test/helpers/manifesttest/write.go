@@ -12,7 +12,7 @@ type File struct {
 	Path    string
 	Length  int64
 	Deletes bool
-	// Existing counts the files besides the one that was added.
+	// Existing is the number of files that the manifest lists in addition to its one added file.
 	Existing int64
 	// Emptied is true for a manifest whose files were all removed.
 	Emptied bool

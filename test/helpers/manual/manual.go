@@ -37,8 +37,8 @@ func Page(t testing.TB, name string) string {
 
 var fenced = regexp.MustCompile("(?ms)(.*?)^```(\\w*)\n(.*?)^```$")
 
-// Blocks returns the examples of a page, from a heading such as "## Restore" to the next one of the second level.
-// An empty heading selects the whole page.
+// Blocks returns the examples in one section of a page. The section begins at the given heading, such as "## Restore", and
+// ends at the next level-2 heading. An empty heading selects the whole page.
 func Blocks(t testing.TB, page, heading string) (blocks []Block) {
 	t.Helper()
 	text := Page(t, page)
@@ -62,8 +62,8 @@ func Blocks(t testing.TB, page, heading string) (blocks []Block) {
 	return blocks
 }
 
-// Missing returns the first line of Prints that the output lacks, or "" if it has all of them in their order.
-// The width of spaces is ignored, and "…" stands for any part of a line.
+// Missing returns the first line of Prints that is missing from the output. It returns "" if the output has all lines in the
+// same order. Differences in the number of spaces are ignored, and "…" matches any part of a line.
 func (b Block) Missing(output string) string {
 	for want := range strings.Lines(b.Prints) {
 		pattern := regexp.QuoteMeta(strings.Join(strings.Fields(want), " "))

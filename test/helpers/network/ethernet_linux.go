@@ -3,8 +3,8 @@ package network
 // station is the hardware address of an interface.
 type station [6]byte
 
-// switchFrame forwards an Ethernet frame as a switch does: to the host that has sent from the frame's destination
-// before, or else to all other hosts.
+// switchFrame forwards an Ethernet frame as a learning switch does. If a host has used the destination's MAC address before,
+// only that host gets the frame. Otherwise all hosts but the sender get it.
 func (n *Network) switchFrame(from int, frame []byte) {
 	const size = len(station{})
 	if len(frame) < 2*size {

@@ -63,7 +63,7 @@ func (h *Host) close() error {
 	return errors.Join(errs...)
 }
 
-// inside runs f in a namespace, on a thread that ends afterwards and so never has to switch back.
+// inside runs f in a network namespace. It uses a thread that exits afterwards, so the thread never has to return to its original namespace.
 func inside(space *os.File, f func() error) error {
 	done := make(chan error)
 	go func() {

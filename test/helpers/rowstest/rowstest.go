@@ -24,8 +24,8 @@ type Row struct {
 	Data *string `parquet:"data,optional,id(2)"`
 }
 
-// Overwrite writes one Parquet file, and returns the body of a commit that makes it the only file of a table, in the partition 120. The
-// file is in a directory, or for "" in the table's location.
+// Overwrite writes the rows to one Parquet file in directory, or in the table's location if directory is "". It returns the
+// body of a commit that makes this file the table's only data file, with the partition value 120.
 func Overwrite[T any](t testing.TB, table *client.Table, directory string, rows ...T) client.Object {
 	t.Helper()
 	check := func(err error) {

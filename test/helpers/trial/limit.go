@@ -24,7 +24,7 @@ func LimitGaps(b *testing.B, scenario func(testing.TB) load.Gaps) {
 	Limit(b, "worst-gap", gaps.Worst(), worstGap)
 }
 
-// Limit reports a time as a result of a benchmark, which fails if the time is above the limit.
+// Limit reports a duration as a benchmark metric, and fails the benchmark if the duration exceeds the limit.
 func Limit(b *testing.B, name string, took, limit time.Duration) {
 	b.Helper()
 	b.ReportMetric(float64(took.Milliseconds()), name+"-ms")

@@ -44,8 +44,8 @@ func Start(t testing.TB, o cluster.Options) (*cluster.Cluster, *Trial) {
 	return c, tr
 }
 
-// New creates the tables of a load through a client. It starts no workers. A benchmark does not share the machine, so its
-// load is paced only if the options say so.
+// New creates the tables for a load, using the given client. It starts no workers. In a test, the load is paced by default.
+// A benchmark has the machine to itself, so its load is paced only if o.Pause is set.
 func New(t testing.TB, c *cluster.Cluster, through *client.Client, o load.Options) *Trial {
 	t.Helper()
 	if _, benchmark := t.(*testing.B); !benchmark && o.Pause == 0 {

@@ -44,7 +44,7 @@ func Start(t testing.TB, containers ...string) *Server {
 	folder := t.TempDir()
 	key := sha256.Sum256([]byte(rand.Text()))
 	s := &Server{
-		// A random account name shows that this server responds, and not another one that took the port first.
+		// The account name is random, so that the health check fails if another server has taken the port first.
 		Account:    "a" + hex.EncodeToString(key[:8]),
 		AccountKey: base64.StdEncoding.EncodeToString(key[:]),
 	}

@@ -28,7 +28,7 @@ const Version = "v0.0.0-20260303133905-11d2eeb52b42"
 const (
 	// Audience is the client that asks for tokens, and their audience.
 	Audience = "lake"
-	// Console is a client that any page of this machine may use, with the secret.
+	// Console is the id of an OAuth client that accepts any redirect URL on this machine. ConsoleSecret is its secret.
 	Console       = "console"
 	ConsoleSecret = "console-secret"
 	// Person logs in with Password, and Group is the group in its tokens.
@@ -40,7 +40,7 @@ const (
 	// hash is the bcrypt hash of the password.
 	hash = "$2b$10$hFmQzyFe771WikVGiQ5vy.6U/O6vWcebQ.eKm.EF5SsmDeGc3wPSe"
 
-	// keyLifetime is how long the server signs with a key. It checks this twice a minute.
+	// keyLifetime is how long the server uses a signing key. The server checks for an expired key only twice a minute.
 	// Tokens stay valid for an hour.
 	keyLifetime = "1s"
 )

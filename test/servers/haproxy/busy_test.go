@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// TestBusyNode sends bodies to a node that reads them late. A large one closes the TCP window, which tcp-ut treats as silence.
+// TestBusyNode sends request bodies to a node that is slow to read them. A large body fills the node's TCP receive window,
+// and HAProxy's tcp-ut timeout would mistake that for a dead machine.
 func TestBusyNode(t *testing.T) {
 	t.Parallel()
 	const busyFor = 5 * time.Second // the fault itself: longer than tcp-ut

@@ -42,7 +42,7 @@ func check(t testing.TB, errs ...error) {
 	}
 }
 
-// enableStaleReads waits until HAProxy has no ready node, and returns the result of the switch.
+// enableStaleReads tries to switch stale reads on until HAProxy has no ready node left. It returns the error of the last attempt.
 func enableStaleReads(t *testing.T, p *haproxy.Proxy) (err error) {
 	t.Helper()
 	await.True(t, "HAProxy to lose its nodes", func() bool {
@@ -105,7 +105,7 @@ func TestStaleReads(t *testing.T) {
 	wantRefused(load)
 }
 
-// A node refuses stale reads in /ready once a restored cluster has replaced its own.
+// After a restored cluster has replaced a node's cluster, the node's /ready endpoint also fails the check for stale reads.
 func TestStaleReadsEndWhenTheNodeRefuses(t *testing.T) {
 	t.Parallel()
 	var replaced atomic.Bool

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// Lock is an exclusive lock of a table. The table's oldest one is acquired, and the others wait.
+// Lock is an exclusive lock on a table. The oldest lock on each table counts as acquired, and the newer ones wait.
 type Lock struct {
 	ID                           int64
 	Database, Table, User, Agent string

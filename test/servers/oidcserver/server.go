@@ -64,8 +64,7 @@ func (s *Server) Login(t testing.TB) string {
 		Timeout:       20 * time.Second,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	// led sends a request, with a form unless it is nil, and returns the target of the
-	// redirect.
+	// led sends a GET request, or a POST request if form is not nil. It returns the URL that the response redirects to.
 	led := func(to string, form url.Values) *url.URL {
 		t.Helper()
 		method, body := http.MethodGet, io.Reader(nil)

@@ -54,7 +54,7 @@ func Start(t testing.TB) *Server {
 			t.Fatal(err)
 		}
 	}
-	// A random path shows that this server responds, and not another one that took the port first.
+	// The path is random, so that the health check fails if another server has taken the port first.
 	health := "/health-" + rand.Text()
 	s.Service = process.Serve(t, "the S3 server", func(port int) *exec.Cmd {
 		cmd := exec.Command(binary,

@@ -92,7 +92,8 @@ func createTables(namespace, nameFormat string, n int) client.Request {
 	return post("/v1/default/transactions/commit", object{"table-changes": changes})
 }
 
-// addSnapshots adds n snapshots in one commit, with further updates. With files, each snapshot has one data file of its own.
+// addSnapshots adds n snapshots to a table in one commit, which also contains the given updates. If withFiles is set, each
+// snapshot gets its own data file.
 func (s *site) addSnapshots(namespace, name string, n int, withFiles bool, updates ...object) error {
 	res, err := s.admin.Do(s.b.Context(), client.Get(s.admin.TablePath(namespace, name)+"?snapshots=refs"))
 	if err != nil {

@@ -45,8 +45,9 @@ func (s *site) scheduleAll(tables int) {
 	}
 }
 
-// measureSchedule commits to new tables while the schedule is paused, and times the backlog. Each run has a snapshot to expire.
-// A table's first run also reads all snapshots and searches for orphan files.
+// measureSchedule commits to new tables while the maintenance schedule is paused, and then measures how long the schedule
+// needs to clear the backlog. Each maintenance run has a snapshot to expire. A table's first run also reads all snapshots
+// and searches for orphan files.
 func (s *site) measureSchedule() {
 	set := func(settings object) { check(s.b, s.send(patch(management+"/maintenance", settings))) }
 	drained := func(status scheduleStatus) bool { return status.Backlog+status.Running == 0 }

@@ -55,7 +55,7 @@ func (h *tlsHost) Dial(ctx context.Context, network, address string) (net.Conn, 
 	return h.dialer.DialContext(ctx, network, address)
 }
 
-// open starts the site in a directory, or a new one if the directory does not exist.
+// open starts the site that is stored in dir. If dir does not exist, it creates a new site there.
 func open(b *testing.B, dir string, args ...string) *site {
 	var newBuckets []string
 	if _, err := os.Stat(dir); err != nil {

@@ -57,12 +57,12 @@ func (t *table) String() string { return fmt.Sprintf("#%d(%s %s)", t.number, t.s
 
 func (t *table) mapped() bool { return t.Metadata.Properties[nameMapping] != "" }
 
-// exempt reports whether others may need the files of a table, as far as the catalog knows.
+// exempt reports whether the catalog must assume that another table or catalog may need this table's files.
 func (t *table) exempt() bool { return t.mapped() || t.registered && !t.adopted }
 
 func (t *table) directories() []string { return append([]string{t.Metadata.Location}, t.added...) }
 
-// world is the model of one round. It knows the manifests from writing them, and never reads the catalog's claims.
+// world is the model of one round. It records the content of each manifest when it writes the manifest, and never reads the catalog's claims.
 type world struct {
 	*node
 	random     *rand.Rand
@@ -70,7 +70,7 @@ type world struct {
 	tables     []*table
 	// contents has the entries of each manifest list and manifest.
 	contents map[string][]string
-	// data has all data files in the order of their creation, and raw those that no table wrote.
+	// data lists all data files in the order of their creation. raw lists the data files that no table wrote.
 	data, raw         []string
 	exists, staged    map[string]bool
 	masked, forbidden map[string]bool // by table name
@@ -161,8 +161,8 @@ func (w *world) checkKept() {
 	before := w.exists
 	w.exists = found
 	for _, t := range w.tables {
-		// A purge deletes the metadata file last, and then looks once for leftovers. It can't recognize another table's
-		// files if that table is staged, or if the purged table was registered.
+		// A purge deletes the metadata file last, and then searches once for leftover files. It mistakes another table's
+		// files for leftovers in two cases: if the other table is only staged, or if the purged table was registered.
 		if before[t.MetadataLocation] {
 			t.claims = slices.ContainsFunc(keys(found), func(file string) bool {
 				return t.written[file] || (t.registered || w.staged[file]) && within(t.Metadata.Location, file)
@@ -208,9 +208,9 @@ func (w *world) checkPurged() {
 		listed := t.generated && !slices.ContainsFunc(neighbors, func(o *table) bool { return overlaps(o.directories(), t.Metadata.Location) })
 		needed := w.needs(&t.Table)
 		for _, file := range keys(t.written) {
-			// Only a directory listing finds orphans: the files of failed writes, and files that snapshot expiry skipped
-			// because another table used them. With a name mapping, a purge deletes no file while a neighboring table is
-			// external.
+			// A purge finds orphan files only if it lists the directory. Orphans are the files of failed writes, and files
+			// that snapshot expiry skipped because another table used them. If the table has a name mapping, a purge deletes
+			// no file while a neighboring table is external.
 			orphan := !t.used[file] || slices.ContainsFunc(neighbors, func(o *table) bool { return o.used[file] || t.mapped() })
 			known := slices.Contains(needed, file) || !t.registered && (listed || !orphan)
 			if known && w.exists[file] && !isUsed(file) && (!keptOne || path.Ext(file) == ".parquet") {
@@ -245,7 +245,8 @@ func (w *world) evaluate(as string, directories []string, replaced ...*table) (v
 		}
 		v.may = v.may || t.claims && t.touches(directories...) || overlaps(t.added, directories...)
 		for _, file := range w.needs(&t.Table) {
-			// The catalog learns of files from add_files only by a later search, or if their directory is added.
+			// The catalog does not know at once about files that add_files has added. It finds them in a later search, or
+			// when their directory becomes one of the table's directories.
 			known := t.written[file] || w.keepsFiles(t) && overlaps(t.directories(), file)
 			if known && w.exists[file] && overlaps(directories, parent(file)) {
 				v.must = fmt.Sprintf("%v is restricted, and has %s", t, file)

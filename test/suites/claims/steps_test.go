@@ -226,7 +226,8 @@ func (w *world) newestDrop(name string) string {
 	return ""
 }
 
-// drop sends a drop without a purge. Trino's key sends that only for unregister_table.
+// drop drops a table without requesting a purge. If the request comes with Trino's key, it stands for unregister_table,
+// because Trino requests a purge in all other drops.
 func (w *world) drop(as string, t *table, purgeOnDrop bool) bool {
 	w.must(admin, "PATCH", warehousePath, object{"properties": object{"floeberg.purge-on-drop": fmt.Sprint(purgeOnDrop)}})
 	w.must(as, "DELETE", tablesPath+"/"+t.name, nil)
@@ -248,7 +249,7 @@ func (w *world) dropWithPurge(t *table) bool {
 	return true
 }
 
-// purgeNow purges a live table, or one that can be undropped. An external one needs force.
+// purgeNow purges a live table, or a dropped table that can still be undropped. It sets Force if the table is external.
 func (w *world) purgeNow(t *table) bool {
 	if t.status == live && w.newestDrop(t.name) != "" {
 		w.drop(etl, t, false) // The name also matches an earlier drop, so get a drop id to purge by.
@@ -259,8 +260,8 @@ func (w *world) purgeNow(t *table) bool {
 	return true
 }
 
-// interruptPurge lets another table add one of the purged table's files between two batches of a purge. The node may
-// restart then.
+// interruptPurge pauses a table's purge between two batches, and lets another table add one of that table's files. It
+// sometimes also restarts the node during the pause.
 func (w *world) interruptPurge(t *table) bool {
 	resume := make(chan struct{})
 	defer close(resume)

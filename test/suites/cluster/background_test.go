@@ -40,8 +40,7 @@ func repeat(t testing.TB, work func()) (stop func()) {
 	}
 }
 
-// keepCommitting commits to a table until stop is called, which returns how long each commit took.
-// Every commit must succeed.
+// keepCommitting commits to a table repeatedly until stop is called. stop returns the duration of each commit. Every commit must succeed.
 func keepCommitting(t testing.TB, c *client.Client, ns, name string) (stop func() []time.Duration) {
 	var took []time.Duration
 	end := repeat(t, func() {

@@ -37,9 +37,8 @@ func backups(t *testing.T, addr string, args ...string) []listed {
 	return list
 }
 
-// TestSnapshotsToAFolder writes encrypted snapshots to a folder: the first on schedule, another
-// on demand. A node, and a command without a cluster, can verify each of them, until a byte is
-// flipped.
+// TestSnapshotsToAFolder writes two encrypted snapshots to a directory: one on schedule, and one on demand. Each must pass
+// verification, both by a node and by the command alone without a cluster. After a byte is flipped, verification must fail.
 func TestSnapshotsToAFolder(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -190,7 +189,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 	if err := leader.Kill9(); err != nil {
 		t.Fatal(err)
 	}
-	// The dead leader may have finished further backups, but none with a change after its death.
+	// The killed leader may have finished more backups. Make a new change, which only a backup by the next leader can contain.
 	must.Table(t, c, ns)
 	metrics, err := s.Nodes[s.MustLeader(t)].Metrics(t.Context())
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// A node of release 0.4 would ignore that its cluster is a drill.
+// A restore with --drill is refused until the upgrade is final, because a node of release 0.4 would treat the drill as a normal cluster.
 func TestDrillNeedsFinalUpgrade(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

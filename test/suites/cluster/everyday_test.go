@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// TestEverydayWork follows docs/tables.md, through HAProxy with the lines of docs/security.md.
+// TestEverydayWork follows docs/tables.md. Its requests go through an HAProxy that has the configuration lines from docs/security.md.
 func TestEverydayWork(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1, Args: []string{"--http-trusted-proxies", "127.0.0.1"}})
@@ -31,7 +31,7 @@ func TestEverydayWork(t *testing.T) {
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "sales", "orders"))
 
 	t.Run("commands", func(t *testing.T) {
-		// The page asks for the address and the key in words.
+		// The page has no code block that sets the address and the key, only prose, so prepend such a block.
 		blocks := append([]manual.Block{{Text: "export FLOEBERG_KEY=…"}}, manual.Blocks(t, "tables.md", "")...)
 		for i, printed := range follow(t, address, blocks) {
 			if blocks[i].Prints != "" { // the page leaves out output with ids and times

@@ -27,8 +27,8 @@ import (
 
 var folderSeeds = flag.Int("folder-seeds", 0, "number of random sequences in TestRandomFolders (default 1, and 3 in make long)")
 
-// lake is a namespace on MinIO, and a record of the files that its tables have written. Its folders
-// are relative to a root of its own.
+// lake is a namespace on MinIO, together with a record of the files that its tables have written. Each lake has its own
+// root, and directory names are relative to that root.
 type lake struct {
 	t     *testing.T
 	c     *client.Client
@@ -62,8 +62,8 @@ func (l *lake) s3(id, secret, token string) *minio.Client {
 	return c
 }
 
-// change sends a change and returns false if it is refused. Otherwise the table writes a file into each folder that its
-// metadata names, with the store's own keys.
+// change sends a change to a table, and reports whether it was accepted. If so, it writes a file into each directory that
+// the table's metadata names, using the store's root credentials.
 func (l *lake) change(name string, r client.Request) bool {
 	l.t.Helper()
 	res, err := l.c.Do(patient(l.t), r)

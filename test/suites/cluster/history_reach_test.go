@@ -133,8 +133,9 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	}
 }
 
-// BenchmarkHistoryBesideTheRelease sends the same commits alternately to a node of the last release and to one of this
-// version. It reports the bytes of history and the time of a commit, with their ratios to those of the release.
+// BenchmarkHistoryBesideTheRelease sends the same commits alternately to two nodes: one runs the last release, and the other
+// runs this version. It reports the size of the history and the commit latency, both as absolute values and relative to the
+// release.
 func BenchmarkHistoryBesideTheRelease(b *testing.B) {
 	for _, c := range []struct {
 		name     string

@@ -90,8 +90,8 @@ func undoDamage(t testing.TB, count int) time.Duration {
 	return took
 }
 
-// BenchmarkLimitFeed measures the time from the sending of a commit to the leader until a follower's change feed delivers
-// it to a waiting consumer.
+// BenchmarkLimitFeed measures the latency of the change feed. The time starts when a client sends a commit to the leader,
+// and ends when a consumer that waits on a follower receives the event.
 func BenchmarkLimitFeed(b *testing.B) {
 	c := start(b, cluster.Options{})
 	reader, writer := c.At(c.Follower(b)), c.At(c.MustLeader(b))

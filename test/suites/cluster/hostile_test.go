@@ -28,7 +28,7 @@ type raw struct {
 	what, text string
 	// statuses are the expected status codes, in order. None means that the connection ends without a response.
 	statuses []int
-	// plain is true if the response comes before the path is parsed and has no error body.
+	// plain is true if the server rejects the request before it parses the path. Such a response has no Iceberg error body.
 	plain bool
 	// cut closes the sending side after the text.
 	cut bool

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestReturnToTheFirstRelease upgrades one node and goes back. After a crash, the first release would miss the entries in
-// the journal, so it must refuse the directory. After a clean stop it can use it.
+// TestReturnToTheFirstRelease upgrades one node and then downgrades it. After a crash, the first release must refuse the
+// data directory, because it would miss the entries in the journal. After a clean stop, it must accept the directory.
 func TestReturnToTheFirstRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

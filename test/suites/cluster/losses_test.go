@@ -22,8 +22,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLosses tests the loss of each file outside the log and the state (test/suites/losses covers those two). A cluster
-// crashes, one node loses a file, and all start again. The loss has no effect, or it is reported with a repair that works.
+// TestLosses tests the loss of each file that belongs to neither the Raft log nor the state; test/suites/losses covers those
+// two. In each case the cluster crashes, one node loses a file, and all nodes restart. Either the loss has no effect, or the
+// node reports it and suggests a repair, which must work.
 func TestLosses(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -120,9 +121,9 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 	return c
 }
 
-// awaitAuditHead waits until the cluster has recorded the position of the records in c.audited. The loss of later records
-// may go unnoticed. A node that stops tries to report its position for only a second, so the first report may come only
-// after its restart.
+// awaitAuditHead waits until the victim's audit head, as the cluster has recorded it, covers all records in c.audited. The
+// loss of records after the head may go unnoticed. A stopping node tries to report its head for only a second, so the first
+// report may not arrive until the node has restarted.
 func (c *crashedCluster) awaitAuditHead(t *testing.T) {
 	var last uint64
 	for _, line := range c.audited {
@@ -268,8 +269,8 @@ func (c *crashedCluster) checkServes(t *testing.T, i int) {
 	must.Namespace(t, c.At(i))
 }
 
-// repairKeyring waits until the victim gossips with the key of the others. It reports whether that needed the repair that
-// the node's log advises. It reads the log from the offset logged.
+// repairKeyring waits until the victim uses the same gossip key as the other nodes. If the victim's log advises a repair
+// after the byte offset logged, it performs that repair and returns true.
 func (c *crashedCluster) repairKeyring(t *testing.T, logged int) (repaired bool) {
 	n := c.Nodes[victim]
 	await.Success(t, "all nodes to have the same gossip key", func() error {

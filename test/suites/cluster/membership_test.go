@@ -324,8 +324,7 @@ func TestRunningNodeJoins(t *testing.T) {
 	mustRun(t, idle, "namespace", "list")
 }
 
-// TestForeignNodeIsNotLetIn starts a node that belongs to one cluster with the addresses of
-// another.
+// TestForeignNodeIsNotLetIn checks that a node that already belongs to one cluster can't join another cluster.
 func TestForeignNodeIsNotLetIn(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Nodes: 1})

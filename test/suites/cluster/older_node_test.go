@@ -17,7 +17,8 @@ import (
 func TestOlderNodesIgnoreNoInput(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
-	// Each case has a command, its new input, and the first command version whose release supports that input.
+	// Each case has a command line, a request field that older releases don't know, and the command version of the first
+	// release that supports this field.
 	commands := []struct {
 		line, input string
 		since       uint32

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/suites/scale"
 )
 
-// TestPagesWhileTablesComeAndGo reads 10,000 tables in pages of 1,000, each from another node,
-// while others are created and dropped. Each remaining table must appear exactly once.
+// TestPagesWhileTablesComeAndGo lists 10,000 tables in pages of 1,000, and fetches each page from a different node.
+// Meanwhile, other tables are created and dropped. Each table that exists throughout must appear exactly once.
 func TestPagesWhileTablesComeAndGo(t *testing.T) {
 	t.Parallel()
 	listAmongChanges(t, long.Size(12, 60), 200)

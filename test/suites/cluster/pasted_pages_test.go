@@ -29,13 +29,13 @@ const ssoHeading, retentionHeading = "## Set up SSO with OIDC", "## Keep 400 day
 // pastedPage is a page of the manual, with the inputs that its reader would supply.
 type pastedPage struct {
 	name string
-	// heading selects one section, and exceptHeading omits one that another test runs.
+	// heading selects the only section to run. exceptHeading names a section to skip, because another test runs it.
 	heading, exceptHeading string
 	// setup is a script that runs before the blocks.
 	setup string
-	// words has pairs of a text on the page and its replacement.
+	// words lists replacements for the page's text, as pairs of old and new strings.
 	words []string
-	// except identifies, by a substring each, the blocks to skip because another test runs them.
+	// except lists substrings. A block that contains one of them is skipped, because another test runs it.
 	except []string
 }
 
@@ -172,7 +172,8 @@ func TestFoldersPage(t *testing.T) {
 	pastedPage{name: "storage.md", except: []string{"floeberg warehouse "}, words: []string{"s3://lake/wh", warehouse}}.paste(t, nodes.Nodes[0].URL)
 }
 
-// TestBenchmarksPage runs short forms of the page's commands. The node also takes the place of the other catalog.
+// TestBenchmarksPage runs shortened versions of the commands in docs/benchmarks.md. The same node stands in for the other
+// catalog that the page measures.
 func TestBenchmarksPage(t *testing.T) {
 	t.Parallel()
 	address := startWithOrders(t, cluster.Options{}).URL

@@ -182,7 +182,7 @@ func (l *purgeLake) must(err error) {
 	}
 }
 
-// create makes a table with one snapshot, and returns its manifest list with that file's content.
+// create creates a table with one snapshot. It returns the location and the content of the snapshot's manifest list.
 func (l *purgeLake) create(c *client.Client, name string) (list string, body []byte) {
 	l.t.Helper()
 	if l.ns == "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// This version finishes the failed, running and waiting purges of each release.
+// This version must finish the purges that an earlier release left failed, running or waiting.
 func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 	t.Parallel()
 	for _, release := range cluster.Releases {

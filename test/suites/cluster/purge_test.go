@@ -64,8 +64,8 @@ func TestPurgeOfManyFiles(t *testing.T) {
 	}
 }
 
-// A purge continues after each node that works on it is killed. The store serves each worker the manifests of only one
-// more batch, so that no worker can finish before it is killed.
+// A purge must continue although the node that runs it is killed, several times in a row. To keep a node from finishing
+// before it is killed, the store serves it the manifests of only one more batch.
 func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	t.Parallel()
 	lake := newPurgeLake(t)

@@ -32,7 +32,8 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	c := s.Client()
 	var first listed
 	asJSON(t, &first, strings.Join(s.URLs(), ","), "backup", "create")
-	// markPoint creates two namespaces, and returns their names, and a time and an index between the two creations.
+	// markPoint creates two namespaces and returns their names. It also returns a restore point between the two creations,
+	// both as a time and as a log index.
 	markPoint := func(c *client.Client) (wanted, later, at, index string) {
 		t.Helper()
 		wanted = must.Namespace(t, c)

@@ -17,8 +17,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestRestoreAcrossReleases restores a snapshot and the archive of each release into a new cluster, and that cluster's
-// snapshot into another one. A cluster of the release refuses that snapshot if its command version is newer.
+// TestRestoreAcrossReleases restores each release's snapshot and log archive into a new cluster. It then restores a snapshot
+// of the new cluster into yet another cluster. The old release must refuse this second snapshot if the snapshot has a newer
+// command version.
 func TestRestoreAcrossReleases(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

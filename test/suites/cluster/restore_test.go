@@ -41,9 +41,10 @@ func passedPointInTime(t *testing.T, c *client.Client, ns string) time.Time {
 	return at
 }
 
-// TestLoseAllMachines backs up a cluster, loses all its machines and restores it into new ones. It restores a point in
-// time between two snapshots, with a table that was dropped later; the exact index of the newer snapshot from the older
-// one, where the checksums must match; and everything in the archive. It also checks that invalid restores are refused.
+// TestLoseAllMachines backs up a cluster, loses all its machines, and restores it on new machines in three ways. The first
+// restore goes to a point in time between two snapshots, and must bring back a table that was dropped later. The second
+// starts from the older snapshot and goes to the index of the newer one; the checksums must match. The third replays the
+// whole archive. The test also checks that invalid restores are refused.
 func TestLoseAllMachines(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLogStaysBelowItsLimit commits several times the limit of the Raft log in large entries. The
-// other limit, the number of entries, is never reached.
+// TestLogStaysBelowItsLimit commits large entries whose total size is several times the Raft log's size limit. They are too
+// few to reach the limit on the number of entries.
 func TestLogStaysBelowItsLimit(t *testing.T) {
 	t.Parallel()
 	const limit = 64

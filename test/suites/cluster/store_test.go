@@ -71,7 +71,8 @@ func TestLoadsNeedNoStore(t *testing.T) {
 	name, _ := must.Table(t, at, ns)
 	must.Append(t, at, ns, name)
 	must.Load(t, at, ns, name)
-	// Each node checks the store once after its start. The check ends with the only deletion here.
+	// Wait for the store check that each node runs once after it starts. The check's last step is a deletion, and nothing
+	// else in this test deletes a file.
 	for _, n := range c.Nodes {
 		await.True(t, n.ID+" to check the store", func() bool { return scrape(t, n).Sum(storeCalls, `operation="delete"`) > 0 })
 	}

@@ -23,7 +23,7 @@ type waiter struct {
 	start     chan struct{}
 }
 
-// wait blocks until a server may take the step that bench.Options.Progress announces.
+// wait blocks until it is the calling server's turn to run a step. The step's name comes from bench.Options.Progress.
 func (p *pacer) wait(step string) {
 	name, _, _ := strings.Cut(step, ",")
 	w := waiter{slices.Index(bench.Operations(), name), make(chan struct{})}
@@ -37,7 +37,8 @@ func (p *pacer) wait(step string) {
 	<-w.start
 }
 
-// leave ends a server's step. The last one starts the earliest operation, because a server may skip some.
+// leave records that a server has finished its step. If no other server is running a step, it starts the earliest operation
+// that any server is waiting for. Servers can wait for different operations, because a server may skip some.
 func (p *pacer) leave() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

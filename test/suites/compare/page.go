@@ -68,7 +68,7 @@ func (r *results) text(server, format string, metric func(one run) (float64, boo
 	return impossible
 }
 
-// metricOf selects a metric of one operation with a number of connections.
+// metricOf returns a function that extracts one metric from a run, for the given operation and number of connections.
 func metricOf(operation string, connections int, of func(bench.Result) float64) func(run) (float64, bool) {
 	return func(one run) (float64, bool) {
 		i := slices.IndexFunc(one.Results, func(res bench.Result) bool { return res.Operation == operation && res.Connections == connections })

@@ -64,8 +64,8 @@ func (s *server) memory() (sum int, err error) {
 	return sum, nil
 }
 
-// startAll starts all servers, each with a warehouse in the store, or in a local directory if that is nil. The caller
-// must call stop in any case.
+// startAll starts all servers. Their warehouses are in store, or in local directories if store is nil. The caller must call
+// stop, even after an error.
 func startAll(ctx context.Context, what setup, store *distantStore) (all []*server, stop func(), err error) {
 	var stops []func() error
 	stop = func() {

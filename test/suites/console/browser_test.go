@@ -234,8 +234,8 @@ func (b *browser) fill(selector, value string) {
 	b.await(selector, fmt.Sprintf(`find(%q).value = %q`, selector, value), nil)
 }
 
-// aim scrolls to an element and returns its middle. The page may refresh itself before the click comes, so a
-// click on another element is cancelled.
+// aim is a script that scrolls to an element and returns the coordinates of its center. It also cancels any click that hits
+// another element, because the page may refresh itself before the click arrives.
 const aim = `const e = find(%q);
 	e.scrollIntoView({block: "nearest", inline: "nearest"});
 	const box = e.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;

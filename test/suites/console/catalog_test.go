@@ -181,7 +181,8 @@ func (b *browser) searchBeyondNames(all *client.Client) {
 	}
 }
 
-// changeViewAndNamespace expects the browser on the page of the namespace "sales".
+// changeViewAndNamespace edits and renames a view, and then edits and drops a namespace. The browser must be on the page of
+// the namespace "sales".
 func (b *browser) changeViewAndNamespace(all *client.Client) {
 	b.t.Helper()
 	b.follow("Views (1)")

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// undropAndUndo expects the browser on the page of the namespace "sales". It undrops a table, undoes a commit, and then
-// undoes a namespace.
+// undropAndUndo undrops a table, undoes a commit, and then undoes the changes to a namespace. The browser must be on the
+// page of the namespace "sales".
 func (b *browser) undropAndUndo(all *client.Client) {
 	b.t.Helper()
 	commit := func(value string) {

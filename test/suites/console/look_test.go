@@ -29,15 +29,16 @@ const runAxe = `const twice = [...document.querySelectorAll('[id]')].filter((e) 
 	return axe.run({preload: false, resultTypes: ['violations'], %s}).then(({violations}) =>
 		[...twice, ...violations.map((v) => v.id + ': ' + v.nodes[0].html + ' ' + v.nodes[0].failureSummary)])`
 
-// axeOptions select the rules for a screen and a theme. Only the colours depend on the theme, and only the layout on the screen.
+// axeOptions selects the axe rules for each screen size and theme. The first combination runs all rules. The others need
+// only a few, because the theme affects only the colours, and the screen size affects only the layout.
 var axeOptions = map[string]string{
 	"desktop light": `iframes: false`, // all default rules
 	"desktop dark":  `runOnly: ['color-contrast', 'link-in-text-block']`,
 	"phone dark":    `runOnly: ['scrollable-region-focusable', 'button-name', 'link-name']`,
 }
 
-// measure returns the bytes of a page and its files without compression, and the milliseconds until the node had begun to
-// respond, the browser had painted, and the response was complete.
+// measure is a script that returns the uncompressed size of a page and its assets in bytes. It also returns three times in
+// milliseconds: when the response began, when the browser painted the page, and when the response was complete.
 const measure = `return (async () => {
 	const files = [...document.querySelectorAll('link, script, img')].map((e) => e.href ?? e.src);
 	const sizes = [...new Set(files)].map(async (file) => (await (await fetch(file)).blob()).size);
@@ -50,7 +51,8 @@ const measure = `return (async () => {
 // hidden returns the buttons in tables that people see only after scrolling sideways.
 const hidden = `return [...document.querySelectorAll('td :is(a.button, button)')].filter((e) => e.getBoundingClientRect().right > innerWidth).map((e) => e.outerHTML)`
 
-// cutWords returns the words in lists, the header and the tree that are cut at the end of a line, although they are no longer than usual names.
+// cutWords is a script that returns the words that are split across two lines in tables, the header and the tree. It ignores
+// words that are longer than a usual name.
 const cutWords = `const cut = [], texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = document.createRange();
 	while (texts.nextNode()) {
 		const text = texts.currentNode;

@@ -139,7 +139,8 @@ func TestConsoleForOperators(t *testing.T) {
 	}
 }
 
-// measureAndSwitchMaintenance expects the browser on the list of warehouses.
+// measureAndSwitchMaintenance measures a warehouse's storage usage, and changes its maintenance setting. The browser must be
+// on the list of warehouses.
 func (b *browser) measureAndSwitchMaintenance() {
 	b.follow("Storage of all warehouses")
 	b.read("No figure for 1 of 1 tables")

@@ -86,7 +86,7 @@ func addMeasuredTables(t *testing.T, all *client.Client) {
 	post("/grants", management.ChangeGrant{Level: "read", Holder: "group:analysts"})
 	post("/restrictions", management.ChangeRestriction{Type: management.TypeFilter, Path: []string{"sales"}, Column: "id", In: []string{"1"}, For: []string{"group:analysts"}})
 	must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, "sales", "draft"))
-	// The snapshot below has no files, so the measurement comes first.
+	// Measure the usage now, because the snapshot that is added below has no real files to measure.
 	post("/measure", management.MeasureUsage{})
 	await.True(t, "the measurement", func() bool {
 		var u management.Usage

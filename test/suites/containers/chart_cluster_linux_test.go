@@ -19,7 +19,7 @@ const (
 	chartTable  = "$PYTHON test/suites/containers/testdata/chart_table.py "
 )
 
-// chartCluster is Kubernetes with a store and the image, as the manual expects them.
+// chartCluster is a Kubernetes cluster with the prerequisites that the manual expects: an object store and floeberg's image.
 type chartCluster struct {
 	t           *testing.T
 	box         *box.Box
@@ -95,8 +95,8 @@ func (c *chartCluster) section(heading string) []manual.Block {
 	return manual.Blocks(c.t, chartPage, "## "+heading)
 }
 
-// paste runs a block and checks its output, or adds the block to values.yaml. The names are pairs of an example value and
-// its replacement.
+// paste runs a shell block and checks its output. It appends a YAML block to values.yaml instead. names lists replacements
+// for the block's example values, as pairs of old and new strings.
 func (c *chartCluster) paste(block manual.Block, names ...string) {
 	c.t.Helper()
 	c.pasted[block.Text] = true

@@ -57,7 +57,7 @@ func (c *chartCluster) install() {
 	c.run("kubectl label namespace lake pod-security.kubernetes.io/enforce=restricted")
 }
 
-// connect pastes the section "Connect", and then other blocks with the forwarded port.
+// connect runs the section "Connect", which forwards a port. It then runs the given blocks against that port.
 func (c *chartCluster) connect(then ...manual.Block) {
 	blocks := c.section("Connect")
 	c.paste(blocks[0], "&\n", "&\necho $! >forward.pid\n")
@@ -159,7 +159,7 @@ func (c *chartCluster) loseQuorum() {
 	c.activate()
 }
 
-// restoreAfter restores the catalog after a function has emptied it.
+// restoreAfter creates a backup, calls empty to wipe the catalog, and then restores the backup.
 func (c *chartCluster) restoreAfter(empty func()) {
 	block := c.section("Restore a backup")[1]
 	c.pasted[block.Text] = true

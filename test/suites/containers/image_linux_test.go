@@ -92,7 +92,8 @@ func buildImage06(t *testing.T, d *box.Docker, engine string) {
 	d.Run("BUILDAH_FORMAT=docker " + engine + " build --tag floeberg:0.6 old")
 }
 
-// TestImageAsFixture runs the README's clients on the fixture, and on each of the manual's variants.
+// TestImageAsFixture runs the image as the test fixture that docs/containers.md describes, in each of its variants, and runs
+// the README's clients against it.
 func TestImageAsFixture(t *testing.T) {
 	d := newWorkstation(t)
 	d.Run("make image")

@@ -19,8 +19,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestLabelsSurviveTheUpgrade labels tables and a view with the last release that stores field ids. The labels stay on their
-// columns in a mixed cluster, after the upgrade, and in a cluster that is restored from that release's backup.
+// TestLabelsSurviveTheUpgrade labels tables and a view with release 0.6, the last release that stores column labels by field
+// id. The labels must stay on their columns in a mixed cluster, after the upgrade, and in a cluster that is restored from
+// that release's backup.
 func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	parallel(t)
 	release, err := cluster.FindRelease("0.6")
@@ -58,7 +59,7 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	old.through(restored.Client()).checkRebuilds(restored)
 }
 
-// labelled is the namespace ns. Its tables and views have the label tier, and the label pii on the column email.
+// labelled represents the namespace ns. Each of its tables and views has the label "tier", and their column email has the label "pii".
 type labelled struct {
 	t     *testing.T
 	admin *client.Client

@@ -14,9 +14,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestManualUpgradeBesideARelease has one node with --upgrade manual, and a leader of the second release, which knows
-// nothing of that setting. The leader does not raise the command version above that of the first release, even while that
-// node is down.
+// TestManualUpgradeBesideARelease runs one node with --upgrade manual, while the leader runs the second release, which does
+// not know that setting. The leader must still keep the first release's command version, even while the node with the
+// setting is down.
 func TestManualUpgradeBesideARelease(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{Binary: cluster.FirstRelease.MustBinary(t)})

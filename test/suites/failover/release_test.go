@@ -182,7 +182,7 @@ func TestReadsBesideTheFirstRelease(t *testing.T) {
 			return err
 		})
 	})
-	// The first workers will all wait for the paused node.
+	// Start more workers that avoid the upgraded node, because the existing workers will all block on that node once it is paused.
 	tr.Go(c.But(upgraded), trial.Workers/2)
 	tr.AwaitProgress()
 	tr.Inject(n.Pause)

@@ -135,7 +135,8 @@ func uses(ctx context.Context, c *cluster.Cluster, i int, version float64) error
 	return nil
 }
 
-// awaitNoFalseAlarm waits until the status of a node has no problem more severe than "info" that an upgrade could cause.
+// awaitNoFalseAlarm waits until a node's status reports no problem above the severity "info". It ignores the problems that
+// an upgrade can't cause: missing backups, and the symptoms of a busy machine.
 func awaitNoFalseAlarm(t testing.TB, c *cluster.Cluster, node int) {
 	t.Helper()
 	await.Success(t, "a status without a false alarm", func() error {

@@ -50,7 +50,7 @@ const (
 	earlierFaults cause = "earlier faults"
 )
 
-// faultCauses are the causes that have ended when all nodes are ready.
+// faultCauses lists the causes that end as soon as all nodes are ready again.
 var faultCauses = []cause{anyFault, fullDisk, hangingDisk, failingDisk}
 
 // causes maps each alert to the condition that justifies it.
@@ -115,8 +115,9 @@ func (p periods) end(at time.Time, causes ...cause) {
 	}
 }
 
-// explains reports whether a cause explains an alert that fired after it was pending for a while. The cause must have been
-// present, without a break, for half of the pending time. The other half is for the delays of the nodes and of Prometheus.
+// explains reports whether cause c justifies an alert that fired at the given time, after it had been pending for wait. The
+// cause must have been present without a break for at least half of the pending time. The other half allows for delays in
+// the nodes and in Prometheus.
 func (p periods) explains(c cause, fired time.Time, wait time.Duration) bool {
 	return slices.ContainsFunc(p[c], func(present period) bool {
 		before := time.Duration(0)
@@ -252,7 +253,7 @@ func (w *watch) evaluate(t *testing.T) {
 			continue
 		}
 		for i, at := range a.Times {
-			// An alert that has resolved must be pending again before it fires.
+			// A gap longer than wait marks a new firing, because a resolved alert must be pending for that long before it fires again.
 			if begins := i == 0 || at.Sub(a.Times[i-1]) > wait; begins && !w.explains(c, at, wait) {
 				t.Errorf("an alert fired at %s, although %s had not lasted for half of %s: %v", at.Format(clockTime), c, wait, a.Labels)
 			}

@@ -37,14 +37,15 @@ const clockTime = "15:04:05.000"
 // repeats is how many faults a round has in addition to one of each kind.
 const repeats = 4
 
-// chaosMemoryMB is the smallest --memory-mb. An hour fills the caches of that size, so further growth would be a leak.
+// chaosMemoryMB is the smallest allowed value of --memory-mb. With this value the caches are full after an hour, so any
+// later memory growth indicates a leak.
 const chaosMemoryMB = 128
 
-// TestChaos injects every kind of fault in a random order, some before the cluster has recovered from the last one, while
-// a node joins and leaves, leadership is transferred and snapshots are written. Then it removes all faults and checks the
-// cluster like the other tests. That is one round, and all rounds use the same cluster. A seed gives the same faults in
-// the same order, but not the same timing. Prometheus watches the nodes, and an alert may only fire if its cause has
-// lasted long enough, and must resolve once the cause is gone.
+// TestChaos runs several rounds on one cluster. A round injects every kind of fault in a random order, sometimes before the
+// cluster has recovered from the previous fault. Meanwhile a node joins and leaves, leadership is transferred, and snapshots
+// are written. The round then removes all faults, and checks the cluster as the other tests do. A seed reproduces the faults
+// and their order, but not their timing. Prometheus monitors the nodes: an alert may fire only if its cause has lasted long
+// enough, and must resolve once the cause is gone.
 func TestChaos(t *testing.T) {
 	parallel(t)
 	seed := *chaosSeed
@@ -237,8 +238,8 @@ func (c *chaos) spoil(f disk.Faults, causes ...cause) func(context.Context, int)
 	}
 }
 
-// hangDisk lets a disk hang for about as long as a node needs to notice it, so that the disk may recover at any step of
-// the node's withdrawal.
+// hangDisk makes a disk hang for about as long as a node needs to notice the hang. The disk may therefore recover at any
+// point while the node is taking itself out of service.
 func (c *chaos) hangDisk(_ context.Context, i int) error {
 	c.alerts.begin(time.Now(), hangingDisk, failingDisk)
 	c.nodes.disks[i].Set(disk.Faults{Hangs: true})

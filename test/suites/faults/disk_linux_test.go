@@ -105,7 +105,7 @@ func mountDisks(t testing.TB, dir string) []*disk.Disk {
 	return disks
 }
 
-// noticed returns a condition: the node has exited, or is not ready and gives the reason.
+// noticed returns a check that passes once the node has exited, or reports that it is not ready because of its log.
 func noticed(n *cluster.Node) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if !n.Running() {
@@ -119,8 +119,8 @@ func noticed(n *cluster.Node) func(context.Context) error {
 	}
 }
 
-// recovered returns a condition: the node accepts changes again. It refuses them while it can't
-// write its audit log, which it retries every two seconds.
+// recovered returns a check that passes once the node accepts changes again. A node refuses changes while it can't write its
+// audit log, and retries that write every two seconds.
 func recovered(n *cluster.Node) func(context.Context) error {
 	return func(ctx context.Context) error {
 		status, body, err := n.Get(ctx, "/ready")

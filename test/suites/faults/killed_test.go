@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// killSeed makes killAnybody kill every node, and leave the cluster without a quorum.
+// killSeed is a seed with which killAnybody kills each node at least once, and at some point leaves the cluster without a quorum.
 const killSeed = 1
 
 // endings are the ways to end nodes, other than killing the leader.
@@ -108,8 +108,8 @@ func killAll(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	restart(t, c, every(c)...)
 }
 
-// killAnybody kills and starts nodes without waiting for the cluster: also nodes that are still starting, and also if no
-// quorum is left.
+// killAnybody kills and starts random nodes without waiting for the cluster to recover. It may kill a node that is still
+// starting, and it continues even if the quorum is lost.
 func killAnybody(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	defer tr.Load.Burst()()
 	tr.AwaitProgress()

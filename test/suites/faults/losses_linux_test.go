@@ -67,7 +67,7 @@ type hangingFiles struct {
 	*cluster.Cluster
 	disk  *disk.Disk
 	leads bool
-	// others says whether the last node is current, behind or down when a file begins to hang.
+	// others is the state of the last node when a file begins to hang: "current", "behind" or "down".
 	others string
 	// writesWithin is how long a node under load may take to write to each of its active files.
 	writesWithin time.Duration

@@ -31,8 +31,8 @@ var (
 // than the node waits for a leader.
 const lackedOnReturn = 700
 
-// shortLogs make the nodes truncate their logs early, so that a node that was down gets a snapshot. At this log level,
-// the node logs the snapshot.
+// shortLogs are flags that make the nodes truncate their Raft logs early, so that a node that was down needs a snapshot.
+// They also set the debug level, at which the node writes a log line about that snapshot.
 var shortLogs = []string{
 	"--raft-trailing-logs", "64", "--raft-snapshot-threshold", "128", "--raft-snapshot-interval", "1s", "--log-level", "debug",
 }
@@ -206,7 +206,7 @@ func slowReturn(t testing.TB, stopWithin time.Duration) load.Gaps {
 			}
 			return errors.New("no progress")
 		}))
-		// It may have caught up since.
+		// Accept status 200 too, because the node may have caught up in the meantime.
 		if status, body, err := n.Get(t.Context(), "/ready"); status != http.StatusOK && !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("a node that catches up must refuse connections, got %d %s %v", status, body, err)
 		}

@@ -8,9 +8,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// TestSlowReturn restarts a node over a bad network, so that catching up takes longer than it would wait for a leader.
-// While it makes progress, it refuses connections and the others report its index. It can be stopped meanwhile, and if
-// the others are lost, it serves its own state.
+// TestSlowReturn restarts a node on a bad network, so that catching up takes longer than the node's timeout for finding a
+// leader. While the node makes progress, it must refuse connections, and the other nodes must report its index. It must be
+// possible to stop the node meanwhile. If the other nodes are lost, the node must serve its own state.
 func TestSlowReturn(t *testing.T) {
 	parallel(t)
 	slowReturn(t, await.Timeout)

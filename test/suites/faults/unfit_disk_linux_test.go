@@ -68,7 +68,7 @@ func BenchmarkLimitUnfitDisk(b *testing.B) {
 type reactions struct{ Unready, Warning, Response time.Duration }
 
 func (u unfitDisk) run(t testing.TB) (took reactions) {
-	// A new cluster has too little data to flush its state. A node exits if its disk gets full during a flush.
+	// Start a new cluster, which has too little data to flush its state. A node would exit if its disk became full during a flush.
 	dir := t.TempDir()
 	disks := mountDisks(t, dir)
 	c := cluster.Start(t, cluster.Options{Dir: dir})
@@ -142,9 +142,9 @@ func warned(ctx context.Context, c *client.Client, id, text string) error {
 	return nil
 }
 
-// askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest time until a response. It
-// returns an error if a response is neither a success nor a refusal with Retry-After. If the disk hangs, a write may have
-// an unknown outcome until the first one is refused: a leader can propose it before it notices its disk.
+// askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest response time. It returns an
+// error if a response is neither a success nor a refusal with Retry-After. If hangs is set, writes may also have an unknown
+// outcome until the node first refuses a write, because a leader can propose writes before it notices that its disk hangs.
 func askUntilDone(ctx context.Context, c *client.Client, l *load.Load, hangs bool) (slowest time.Duration, err error) {
 	table := c.TablePath(l.Namespace(), l.Tables()[0])
 	refusesWrites := false

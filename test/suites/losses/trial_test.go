@@ -65,8 +65,8 @@ func newTrial(t *testing.T, from *recording, victim int, loss damage.Loss) *tria
 	}
 }
 
-// run starts the nodes and returns the outcome. It waits for a full recovery, except in the case that it passes to
-// runWithoutObserver.
+// run starts the nodes, waits for a full recovery, and returns the outcome. If the victim is an old copy and the other
+// running node is behind, run delegates to runWithoutObserver instead.
 func (tr *trial) run(o others) string {
 	if tr.isOldCopy() {
 		tr.shown[tr.victim] = tr.from.shownByCopy[tr.victim]
@@ -100,8 +100,8 @@ func (tr *trial) run(o others) string {
 	return tr.outcome
 }
 
-// rebuildFromVictim finds damage that is still in the victim's files: the victim must be able to lead, and to replicate
-// all data to a node with an empty directory.
+// rebuildFromVictim checks that no hidden damage is left in the victim's files. It makes the victim the leader, which must
+// then replicate all data to a node with an empty directory.
 func (tr *trial) rebuildFromVictim() {
 	tr.await("the victim to lead", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLocations creates tables with a location: inside the warehouse it is accepted, outside or
-// overlapping another table it is refused.
+// TestLocations creates tables with an explicit location. A location inside the warehouse is accepted. A location is refused
+// if it is outside the warehouse, or overlaps another table's location.
 func TestLocations(t *testing.T) {
 	t.Parallel()
 	s := shared(t)

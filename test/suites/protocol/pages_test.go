@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestPages reads all tables page by page through different nodes while tables are created and
-// dropped. Each remaining table must appear exactly once.
+// TestPages lists all tables page by page through different nodes, while other tables are created and dropped. Each table
+// that exists throughout must appear exactly once.
 func TestPages(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

@@ -62,7 +62,7 @@ func TestRegisterWhatIsSomethingElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, file := range map[string]string{"/register-view": made.MetadataLocation, "/register": view.MetadataLocation} {
-		// The file is not read while another resource has the name.
+		// If the name is taken, the node reports the conflict without reading the metadata file.
 		must.Refuse(t, c, http.StatusConflict, "AlreadyExistsException", client.Request{
 			Method: http.MethodPost, Path: c.NamespacePath(ns) + path, Body: client.Object{"name": "x", "metadata-location": file},
 		})

@@ -21,7 +21,7 @@ import (
 // needed holds the chart values that have no default.
 var needed = []string{"image=registry.example.com/floeberg:1", "settings.warehouse=file:///var/lib/floeberg/warehouse"}
 
-// helmBinary returns the path of helm. The chart is tested with the release, because building helm takes minutes.
+// helmBinary returns the path of helm. Building helm takes minutes, which is why the chart's tests are in the release suite.
 func helmBinary(t *testing.T) string {
 	t.Helper()
 	return run(t, moduleRoot(t), "test/tools/helm.sh")

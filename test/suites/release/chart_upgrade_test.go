@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestChartUpgrade upgrades an installation of the first chart, with the real controller of StatefulSets. Each
-// step has a new tag for the image, which shows the pods that were replaced.
+// TestChartUpgrade upgrades an installation of the first chart, using the real StatefulSet controller. Each step sets a new
+// image tag, so that the test can see which pods were replaced.
 func TestChartUpgrade(t *testing.T) {
 	binary, root, old := helmBinary(t), moduleRoot(t), t.TempDir()
 	run(t, root, "git", "archive", "--output", filepath.Join(old, "source.tar"), cluster.SecondRelease.Commit, "deploy")
@@ -66,7 +66,7 @@ func TestChartUpgrade(t *testing.T) {
 		t.Errorf("with the values of the first chart, the pods have the user and groups %q", ids)
 	}
 
-	// Follow the manual for the case that pod 0 needs the change.
+	// Follow the manual's procedure for a pod 0 that can't become ready without the new values.
 	k.setReady(false, 0)
 	refused(0)
 	k.kubectl("patch", "statefulset", chartRelease, "--patch", `{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}`)

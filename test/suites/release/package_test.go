@@ -154,7 +154,7 @@ func TestPackagesWithDNF(t *testing.T) {
 	if _, err := exec.LookPath("dnf"); err != nil {
 		run(t, root, "test/tools/apt.sh", "dnf")
 	}
-	// The system is Debian, so an empty package must tell rpm which binaries it has.
+	// The system is Debian, so rpm does not know about its binaries. Install an empty package that declares them.
 	s.write("/base.yaml", "{name: base, version: 1.0.0, arch: all, provides: [/bin/sh, /usr/sbin/useradd]}")
 	run(t, s.root, run(t, root, "test/tools/nfpm.sh"), "package", "--config", "base.yaml", "--target", "base.rpm")
 	run(t, s.root, "rpm", "--root", s.root, "--install", "base.rpm")
@@ -224,7 +224,7 @@ func (s *system) checkPermissions() {
 	s.run("ls", "/usr/share/floeberg/floeberg.rules.yml", "/usr/share/floeberg/floeberg.json", "/usr/lib/systemd/system/floeberg-proxy.path")
 }
 
-// serve starts a node as the unit does, with the settings that the manual names, until it is ready.
+// serve starts a node as the systemd unit does, with the settings that the manual names. It stops the node once it is ready.
 func (s *system) serve() {
 	s.t.Helper()
 	address := port.Address(s.t)

@@ -157,7 +157,7 @@ func (o *operator) ssh(i int, script string) string {
 	return fmt.Sprintf("ssh -o ConnectTimeout=2 root@%s bash -eu <<'END'\n%s\nEND", o.network.Host(i).Address(), script)
 }
 
-// try runs a script on the operator's machine, in the shell that ran the ones before.
+// try runs a script on the operator's machine. The script inherits the variables that earlier scripts have exported.
 func (o *operator) try(script string) ([]byte, error) {
 	var out strings.Builder
 	cmd := exec.Command("chroot", o.root, "env", "-i", "HOME=/root", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "bash", "-euc",
@@ -221,7 +221,8 @@ func (o *operator) awaitHealth() {
 	})
 }
 
-// addStore starts an S3 store and adds its settings to "environment", with the names that the manual gives.
+// addStore starts an S3 store, and appends its settings to the file "environment". The variable names for the keys come from
+// the manual's example.
 func (o *operator) addStore(example string) {
 	o.t.Helper()
 	host := o.network.Host(len(o.machines) + 1)

@@ -80,7 +80,7 @@ dpkg --remove floeberg
 	}
 }
 
-// nodeVariables returns the settings of a node for a store of startStore.
+// nodeVariables returns the environment variables that a node needs to use a store that startStore has started.
 func nodeVariables(s *s3server.Server, host string) []string {
 	return []string{
 		"FLOEBERG_S3_ENDPOINT=http://" + host + ":9000", "FLOEBERG_S3_REGION=" + s.Region, "FLOEBERG_S3_PATH_STYLE=true",

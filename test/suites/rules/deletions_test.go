@@ -9,9 +9,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// deletions counts the calls in each file that delete from a store, or hand files to the code that does.
+// deletions maps each source file to its number of calls that delete files from a store, either directly or by passing them
+// to code that deletes.
 var deletions = map[string]int{
-	// Committed files, after deletion.Check. TestEachHoldStopsEachDeletion has each way.
+	// These delete committed files, after deletion.Check has allowed it. TestEachHoldStopsEachDeletion covers each of these code paths.
 	"internal/maintenance/delete.go":          1,
 	"internal/maintenance/purge.go":           1,
 	"internal/maintenance/run_calls.go":       1,
@@ -47,12 +48,12 @@ func isDeletion(node ast.Node) bool {
 	return false
 }
 
-// TestOnlyKnownCodeDeletesFiles fails for a new way to delete files, which may bypass the gate.
+// TestOnlyKnownCodeDeletesFiles fails if the source has a new call that deletes files, because that call might bypass deletion.Check.
 func TestOnlyKnownCodeDeletesFiles(t *testing.T) {
 	t.Parallel()
 	found := map[string]int{}
 	sources(t, func(file, source string) {
-		// Clients have no store: their Delete is an HTTP request. That of fsm is Pebble's.
+		// Clients have no store, so a Delete there is an HTTP request. In fsm, Delete is a method of Pebble.
 		if belowAny(file, []string{"internal/storage", "cmd", "api/client", "fsm"}) {
 			return
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// anyBelow stands for all top-level packages below.
+// anyBelow stands for all packages that come later in topPackages.
 const anyBelow = "*"
 
 // topPackage is a directory at the top of the module or of internal, with all packages below it.
@@ -84,8 +84,8 @@ func TestImportOrder(t *testing.T) {
 	}
 }
 
-// banned lists the forbidden imports that topPackages does not show: the packages in a directory must
-// not import others themselves.
+// banned lists the forbidden imports that topPackages can't express. Each entry forbids the packages in a directory to
+// import the listed packages directly.
 var banned = []struct {
 	folder  string
 	except  []string

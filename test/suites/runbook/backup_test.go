@@ -33,7 +33,8 @@ func (m *machines) backUp() {
 	await.Success(m.t, "a backup", func() error { return says(m.shell(nil, "floeberg backup create")) })
 }
 
-// loseAllAndRestore loses the cluster after a backup and an archived commit, and follows the restore. One old machine is used again.
+// loseAllAndRestore creates a backup, waits until a later commit is archived, and kills all nodes. It then follows the
+// manual's restore procedure on two new machines and one old machine.
 func (m *machines) loseAllAndRestore() {
 	m.t.Helper()
 	m.backUp()

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clock"
 )
 
-// TestRunbookTimeIsAhead sets all clocks back by two hours, which stands for their correction.
+// TestRunbookTimeIsAhead sets all clocks back by two hours. This simulates the correction of clocks that were ahead.
 func TestRunbookTimeIsAhead(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3).boot()

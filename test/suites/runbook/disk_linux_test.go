@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// TestRunbookFullDisk fills a node's volume with the old data of a reset. No file may get lost.
+// TestRunbookFullDisk fills a node's volume with the old data that a reset leaves behind. The manual's repair must not lose any file.
 func TestRunbookFullDisk(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3)
@@ -27,7 +27,7 @@ func TestRunbookFullDisk(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(old, "raft.db"), make([]byte, 48<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
 			t.Fatalf("filling the disk: %v", err)
 		}
-		// The log has room for some entries in its files.
+		// Commit repeatedly, because the Raft log's existing files still have room for some entries.
 		await.True(t, "the node to need space", func() bool {
 			m.commit(m.Nodes[:2]...)
 			return full.Ready(t.Context()) != nil

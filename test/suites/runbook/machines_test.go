@@ -33,7 +33,7 @@ type machines struct {
 	dir string
 	// called holds the nodes that the administrator's FLOEBERG_ADDR lists.
 	called []*cluster.Node
-	// words has pairs of a text in the manual and its replacement.
+	// words lists replacements for the manual's text, as pairs of old and new strings.
 	words []string
 	// again makes the operator paste each block twice.
 	again bool
@@ -49,7 +49,7 @@ func prepare(t *testing.T, nodes int) *machines {
 	if os.Getuid() != 0 {
 		t.Fatal("the nodes run as another user, which needs root")
 	}
-	// The nodes' user can't enter t.TempDir, and perhaps not the checkout.
+	// Use a directory that the nodes' user can enter. That user has no access to t.TempDir, and may have none to the checkout.
 	dir, err := os.MkdirTemp("", "floeberg-runbook-")
 	check(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestRunbookMostMachinesAreLost loses one machine, and a second machine's disk lacks the last commit.
+// TestRunbookMostMachinesAreLost recovers a cluster in which one machine is lost, and a second machine is down and lacks the last commit.
 func TestRunbookMostMachinesAreLost(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3).boot()

@@ -26,7 +26,7 @@ func (m *machines) open(page, heading string) *steps {
 	return &steps{m, manual.Blocks(m.t, page, "## "+heading)}
 }
 
-// next returns the next block. The page must name its user.
+// next returns the next block. It fails the test unless the page says to run that block as the given user.
 func (s *steps) next(user string) manual.Block {
 	s.t.Helper()
 	if len(s.blocks) == 0 {
@@ -92,7 +92,7 @@ func (m *machines) paste(on *cluster.Node, b manual.Block) string {
 	check(m.t, err)
 	m.t.Logf("%s%s", b.Text, printed)
 	if m.again {
-		// A terminal goes on after a refusal. The repetition may be refused, but must do no harm.
+		// Run the block again without stopping at errors, as a terminal does. Its commands may be refused this time, but must do no harm.
 		out, err := m.shell(on, b.Text)
 		m.t.Logf("again: %v\n%s", err, out)
 	}
@@ -113,7 +113,7 @@ func (m *machines) try(on *cluster.Node, b manual.Block) (string, error) {
 	return printed, nil
 }
 
-// awaitWarning waits until the status of a node has a text by which the manual finds an emergency.
+// awaitWarning waits until a node's status contains text. It also checks that docs/operations.md lists that text as a symptom.
 func (m *machines) awaitWarning(n *cluster.Node, text string) {
 	m.t.Helper()
 	if !strings.Contains(manual.Page(m.t, "operations.md"), `"`+text+`"`) {

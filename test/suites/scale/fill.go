@@ -32,9 +32,9 @@ type Filler struct {
 	head      []byte // the head of the template document
 }
 
-// NewFiller fills a namespace of the default warehouse. It takes the cluster addresses of all
-// nodes, which must not require certificates; the leader accepts transactions. The document of
-// one new table is the template for all.
+// NewFiller returns a Filler for a namespace of the default warehouse. addresses must list the cluster addresses of all
+// nodes, because only the leader accepts transactions. The nodes must not require certificates. document is the metadata of
+// a newly created table, and serves as the template for all tables.
 func NewFiller(addresses []string, namespace, location string, document []byte) (*Filler, error) {
 	pattern, err := iceberg.ParseTable(document)
 	if err != nil {

@@ -24,8 +24,7 @@ func fillWith(t *testing.T, s *cluster.Cluster, count int) client.Object {
 	return pattern
 }
 
-// filler creates a table and returns its document, and a function that creates the copies from one number up to,
-// but not including, another.
+// filler creates a template table. It returns a function that creates the copies numbered first to last-1, and the template's metadata.
 func filler(t *testing.T, s *cluster.Cluster) (fill func(first, last int), pattern client.Object) {
 	t.Helper()
 	c := s.Client()

@@ -31,9 +31,9 @@ const (
 	batches = 5
 )
 
-// TestGrowth sends the same requests to a node with few tables and with very many, all in one namespace, each after a
-// restart. The work for a request must not grow with the tables. The test counts the work, because times depend on the
-// machine. The log has the times.
+// TestGrowth sends the same requests to a node twice: first with few tables, and then with very many. All tables are in one
+// namespace, and the node restarts before each pass. The work per request must not grow with the number of tables. The test
+// counts allocations and block reads, because timings depend on the machine. It only logs the timings.
 func TestGrowth(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")

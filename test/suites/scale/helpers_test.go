@@ -177,8 +177,8 @@ type stats struct {
 	commits, missed    int
 	p50, p95, p99, max time.Duration
 	over               time.Duration
-	// These fields are resident memory in bytes. own is the process's own memory at the beginning, and mapped is that of
-	// its mapped files. The Max fields are peaks.
+	// These fields are resident memory in bytes. own is the anonymous memory (RssAnon) at the start of the span, and mapped
+	// is the file-backed memory (RssFile) at that time. The Max fields are peaks.
 	own, mapped, ownMax, mappedMax, residentMax float64
 }
 

@@ -59,10 +59,10 @@ func timed(t *testing.T, into any, addr string, args ...string) time.Duration {
 	return time.Since(begun).Round(time.Millisecond)
 }
 
-// TestRestore restores a snapshot of very many tables into three empty nodes and adds a node
-// with an empty disk while commits go on. Then it loses all nodes and restores the last commit
-// twice: from the last snapshot, and from the one before and the archived log. Checksums must
-// be equal, and no commit may fail. The log has the times.
+// TestRestore restores a snapshot of very many tables into three empty nodes, and adds a node with an empty disk while
+// commits continue. It then loses all nodes, and restores the last commit twice: once from the last snapshot, and once from
+// the previous snapshot plus the archived log. The checksums must be equal, and no commit may fail. The test logs the
+// timings.
 func TestRestore(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")

@@ -118,7 +118,8 @@ func (p *process) read(ctx context.Context, c cluster.Consistency) (point, error
 	return seen, nil
 }
 
-// plan returns the next change of a table in a state, and its transaction.
+// plan builds the next change to a table, based on the state v. It returns the timeline, the model's change, and the
+// transaction that makes it.
 func (p *process) plan(v *state.View, table int, key string) (*timeline, *change, *command.Transaction, error) {
 	seen, err := p.model.observe(p.id, v)
 	if err != nil || seen.timeline == nil {
@@ -143,7 +144,8 @@ type repeat struct {
 	table int
 	key   string
 
-	// The remaining fields belong to a transaction. first is its first result, or the zero value if that is unknown.
+	// The remaining fields are set if the request is a raw transaction. first is the result of the first attempt, or the
+	// zero value if that result is unknown.
 	timeline *timeline
 	change   *change
 	tx       *command.Transaction

@@ -80,7 +80,8 @@ func (r *run) repairClusterTime(leader *cluster.Node) string {
 	return ""
 }
 
-// dropNamespace leaves a dropped namespace, which waits for its purge as a table does. Each request may fail.
+// dropNamespace creates and drops a namespace. The dropped namespace then waits for its purge, as a dropped table does. Any
+// of the requests may fail.
 func (r *run) dropNamespace() {
 	n := r.pick(isReady)
 	if n == nil {
@@ -120,7 +121,8 @@ func (p *process) newCatalog(l *ledger.Ledger) *catalog.Catalog {
 	return c
 }
 
-// trimmer wraps a node so that the catalog's trimming can't write to the log. Nothing in a schedule is old enough to be deleted.
+// trimmer wraps a node for the catalog's trimming, and reports each attempt to write to the log as a violation. Nothing in a
+// schedule is old enough to be trimmed.
 type trimmer struct {
 	*cluster.Node
 	journal *journal

@@ -86,7 +86,8 @@ func (r *run) rollBack() {
 	}
 }
 
-// rollBackUnseen tries to cause a legitimate loss: the remaining node never saw the reverted node progress beyond its old copy.
+// rollBackUnseen tries to cause a data loss that no node can prevent. It reverts a node to an old copy. The only other
+// running node can't detect that, because it never saw the reverted node progress beyond the copy.
 func (r *run) rollBackUnseen() {
 	if nodes := r.shuffled(isRunning); len(nodes) == 3 && r.mayLose(nodes[0]) {
 		r.copyFolder(nodes[0])
@@ -113,8 +114,8 @@ func (r *run) rollBackSeen() {
 	r.forgetChanges(nodes[0], nodes[1], nodes[2], true)
 }
 
-// forgetChanges reverts the first of the given nodes to its old copy, so that it loses changes that only it and the
-// observer had. It then restarts that node and the lagging node, while the observer remains down.
+// forgetChanges stops the three nodes in turn, and reverts the node "forgets" to its old copy. That node thereby loses
+// changes that only it and the observer had. The observer stays down, while the other two nodes restart.
 func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.end(behind)
 	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)
@@ -149,8 +150,8 @@ func (r *run) lose(n *node, loss damage.Loss, mayFork bool) {
 	})
 }
 
-// othersHaveAll reports whether all other nodes have everything that a stopped node has acknowledged. None of them then
-// votes for a node that lacks a part of it.
+// othersHaveAll reports whether all other nodes have every entry that the stopped node has acknowledged. If so, none of them
+// will vote for a node that lacks one of these entries.
 func (r *run) othersHaveAll(stopped *node) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
 	defer cancel()

@@ -27,7 +27,7 @@ type change struct {
 	responseUntilMs uint64
 	// repeatsExpired is set if an ancestor has the same key, and its idempotency record may be gone.
 	repeatsExpired bool
-	// refusedIn is the cluster that said that the change will never apply. The model's lock guards it.
+	// refusedIn is the timeline of the cluster that has definitively refused this change. The model's lock guards the field.
 	refusedIn *timeline
 }
 
@@ -39,7 +39,7 @@ func (c *change) includes(other *change) bool {
 	return other == nil || c == other
 }
 
-// withKey returns the change or its last ancestor that was made for an Idempotency-Key; nil if there is none.
+// withKey searches c and its ancestors, and returns the newest change with the given Idempotency-Key. It returns nil if there is none.
 func (c *change) withKey(key string) *change {
 	for c != nil && c.key != key {
 		c = c.parent
@@ -81,8 +81,9 @@ type timeline struct {
 	// known has every change that was acknowledged or returned by a read.
 	known point
 	sums  map[uint64]checksum // by index
-	// mayFork is set while a node that was reverted to an old copy can form a quorum with nodes that also lack the entries
-	// which it lost. No node can notice that, so the loss is legitimate. forked is set once such a loss has happened.
+	// mayFork is set while acknowledged entries can be lost without a bug: a node was reverted to an old copy, and can form
+	// a quorum with nodes that never had those entries. No node in that quorum can notice the loss. forked is set once such
+	// a loss has happened.
 	mayFork, forked bool
 }
 

@@ -37,7 +37,8 @@ type node struct {
 	damaged bool
 	// forgetful is true if the node has lost files or was emptied, and has not caught up since.
 	forgetful bool
-	// reverted is set while the node may be an old copy, because the images of the machines were taken at different times.
+	// reverted is set after all machines were reverted to images from different times. The node's data may then be older
+	// than its peers remember.
 	reverted bool
 	// hasOnlyCopy is set while the node has applied entries that all other nodes have forgotten or missed.
 	hasOnlyCopy bool
@@ -67,8 +68,8 @@ func isRemoved(n *node) bool {
 	return errors.Is(err, cluster.ErrRemoved)
 }
 
-// abstains reports whether a running node is unready because another node has revealed that its data is an old copy.
-// This can happen even after it has caught up with a leader that it should not have elected.
+// abstains reports whether a running node is unready because a peer has told it that its data directory is an old copy. This
+// can happen even after the node has helped to elect a leader by mistake, and has caught up with that leader.
 func abstains(n *node) bool {
 	return (n.damaged || n.reverted) && strings.Contains(n.process.node.Status().NotReady, "old copy")
 }
@@ -157,8 +158,8 @@ func (r *run) matching(holds func(*node) bool) []*node {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(n *node) bool { return !holds(n) })
 }
 
-// shuffled returns the matching nodes in a random order. The order depends on the roles, because the first leader
-// differs between the runs of a seed.
+// shuffled returns the matching nodes in a random order. It starts from an order with the leader first, so that a seed picks
+// the same roles in each run, although a different node may win the first election.
 func (r *run) shuffled(holds func(*node) bool) []*node {
 	nodes := r.matching(holds)
 	if at := slices.IndexFunc(nodes, isLeader); at >= 0 {
@@ -264,7 +265,8 @@ func (r *run) refuses(n *node, err error) {
 	n.refusal = err
 	r.journal.step("refusal", "%s: %v", n, err)
 	isObserver := r.model.mayFork() && strings.Contains(err.Error(), cluster.ErrLostChanges.Error())
-	// An unnoticed old copy can vote twice in a term. Both histories then have the same terms, and only their states differ.
+	// A node that was reverted to an old copy without being noticed can vote twice in one term. The two resulting histories
+	// have the same terms, so only a comparison of the states reveals the fork.
 	hasOtherHistory := r.model.isForked() && strings.Contains(err.Error(), cluster.ErrDiverged.Error())
 	if !n.damaged && !isObserver && !hasOtherHistory {
 		r.journal.violation("false alarm: %s has lost nothing", n)

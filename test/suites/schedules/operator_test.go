@@ -232,7 +232,8 @@ func (r *run) hasMajority(n *node, belongs func(*node) bool) bool {
 	return len(able) > len(voters)/2
 }
 
-// otherHistories returns the nodes whose changes n lacks after a legitimate loss, according to n's warnings.
+// otherHistories returns the ids of the nodes that have acknowledged changes which n lacks, according to n's warnings. The
+// result is empty unless the model allows such a loss.
 func (r *run) otherHistories(n *node) map[string]bool {
 	apart := map[string]bool{}
 	if !r.model.mayFork() {
@@ -379,8 +380,8 @@ type backedUp struct {
 	has point
 }
 
-// backUp adds a snapshot to the store of the schedule. A restore must choose the last one, although the store may have
-// later entries of an abandoned history.
+// backUp writes a snapshot to the schedule's backup store. A restore must choose the most recently written snapshot, even if
+// the store has higher log indexes from an abandoned history.
 func (r *run) backUp() {
 	n := r.pick(func(n *node) bool { return isReady(n) && r.isSound(n) && !n.badDisk })
 	if n == nil || !r.isCalm() || request(n.process.node.CatchUp) != nil {

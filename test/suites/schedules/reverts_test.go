@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/damage"
 )
 
-// images are copies of all directories, like snapshots of virtual machines, with the model's knowledge at that time.
+// images holds a copy of each node's data directory, like snapshots of virtual machines. It also holds the model's state
+// from the time of the copies.
 type images struct {
 	timeline *timeline
 	// kept is the state that was acknowledged or read before the first image was taken, so no revert may lose it.
@@ -116,8 +117,8 @@ func (r *run) revertAll() {
 	}
 }
 
-// revertApart reverts the machines to images that were taken seconds apart. The earlier ones are old copies, so changes
-// after the first image may be lost, and the cluster may need a recovery.
+// revertApart reverts the machines to images that were taken seconds apart. The nodes with the earlier images then count as
+// old copies. Changes made after the first image may therefore be lost, and the cluster may need a recovery.
 func (r *run) revertApart() {
 	if !r.isCalm() {
 		return

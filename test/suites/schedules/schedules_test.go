@@ -92,7 +92,7 @@ type run struct {
 	restoring bool
 	// place is the backup store; nil before the first backup.
 	place *restore.Place
-	// mayHaveLost is set from the first step that may lose acknowledged changes without a new cluster id.
+	// mayHaveLost is set once a step has run that may lose acknowledged changes while the cluster keeps its id.
 	mayHaveLost bool
 	backup      *backedUp
 	images      *images

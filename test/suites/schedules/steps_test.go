@@ -153,7 +153,8 @@ func (r *run) isCalm() bool {
 	return r.model.currentTimeline() != nil && !r.split && !r.model.mayFork()
 }
 
-// changeMember asks any node for a change. A short deadline leaves the change under way during the next step.
+// changeMember sends a membership change to a random node. It sometimes uses a short deadline, so that the change is still
+// in progress during the next step.
 func (r *run) changeMember(kind string, change func(*cluster.Membership, context.Context, string) error) {
 	target, asked := r.pick(isUsed), r.pick(isRunning)
 	if asked == nil || !r.isCalm() {

@@ -23,8 +23,8 @@ const (
 	memoryMB = 256
 	// periodMinutes is the time that a line of the output covers.
 	periodMinutes = 10
-	// levelPeriods is the minimum number of periods for a run whose resource usage must level off. In a shorter run, the
-	// caches are still filling.
+	// levelPeriods is the number of periods that a run needs before the test requires its resource usage to level off. In a
+	// shorter run, the caches are still filling.
 	levelPeriods = 6
 )
 
@@ -114,8 +114,8 @@ func watch(t *testing.T, c *cluster.Cluster, d time.Duration) []usage {
 	return peaks
 }
 
-// checkLevel compares the last third of a run with the time before it. It takes the highest values of all nodes,
-// because another node may lead by then.
+// checkLevel checks that resource usage has levelled off: it compares the last third of a run with the first two thirds. It
+// uses the highest values across all nodes, because the leader may change during the run.
 func checkLevel(t *testing.T, periods [][]usage) {
 	highest := func(periods [][]usage) (most usage) {
 		for _, u := range slices.Concat(periods...) {

@@ -18,7 +18,7 @@ type testFile struct {
 	path       string
 	constraint constraint.Expr // nil without a //go:build line
 	tests      []string        // the functions that go test -run selects
-	// hasLongForm reports whether the file calls test/helpers/long for work that only a part of make long does.
+	// hasLongForm reports whether the file uses test/helpers/long to do extra work under "make long".
 	hasLongForm bool
 }
 

@@ -42,8 +42,8 @@ func printTagged(files []testFile, args []string, stdout io.Writer) error {
 	return err
 }
 
-// selectTests returns the tests that a tag adds. All packages share one -run flag, so it fails if a selected name also
-// matches another test that is compiled with buildTags.
+// selectTests returns the tests that a build tag adds. It returns an error if one of them has the same name as another test
+// that is compiled with buildTags. That test would run too, because all packages share one -run flag.
 func selectTests(files []testFile, tag string, buildTags []string) (selection, error) {
 	var selected selection
 	for _, f := range files {
