@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// Activity is the part of a snapshot that shows how much work it has made for maintenance.
+// Activity holds the fields of a snapshot that show how much maintenance work the snapshot has caused.
 type Activity struct {
 	// ParentID is negative if the snapshot has no parent.
 	ID, ParentID, SequenceNumber, TimestampMs int64
@@ -18,7 +18,8 @@ type Activity struct {
 	removesRows, ofFlink bool
 }
 
-// IsUpdate reports whether a commit of maintenance could have made the snapshot's job fail. Appends and Flink's upserts are rebased.
+// IsUpdate reports whether the job that wrote the snapshot could have failed because of a concurrent maintenance commit.
+// It is false for appends and Flink's upserts, because the catalog rebases those.
 func (a Activity) IsUpdate() bool { return a.removesRows && !a.ofFlink && !a.Maintenance }
 
 // ReadActivity reads a stored snapshot. It checks nothing, which makes it several times as fast as decoding.

@@ -12,7 +12,7 @@ import (
 // does not show whether its rows depend on rows that the client has read.
 const propRebaseAppends = "floeberg.rebase-appends"
 
-// RebasesAppends reports whether the table allows that appends that came too late follow the current snapshot.
+// RebasesAppends reports whether the table allows the catalog to rebase a late append onto the current snapshot.
 func (t *Table) RebasesAppends() bool { return t.properties[propRebaseAppends] == "true" }
 
 // KeepsRows reports whether the snapshot says that it has all rows of its parent.
@@ -149,8 +149,7 @@ func (a *Append) rebased(t *Table, parentID int64, parent []byte, manifestList s
 	return append(dst, '}')
 }
 
-// summaryTotals has the members of a summary that count a table's content, and those by which a
-// snapshot increases and decreases them.
+// summaryTotals maps each total in a snapshot summary to the two keys that count the snapshot's additions and removals.
 var summaryTotals = map[string][2]string{
 	"total-records": {"added-records", "deleted-records"}, "total-data-files": {"added-data-files", "deleted-data-files"},
 	"total-files-size": {"added-files-size", "removed-files-size"}, "total-delete-files": {"added-delete-files", "removed-delete-files"},
@@ -158,8 +157,8 @@ var summaryTotals = map[string][2]string{
 	"total-equality-deletes": {"added-equality-deletes", "removed-equality-deletes"},
 }
 
-// rebasedSummary returns a summary with the totals after the parent's. It has no total that it or the
-// parent lacks, and no number of manifests that were kept.
+// rebasedSummary returns the summary raw with its totals recomputed from those of the new parent.
+// It omits a total that either summary lacks, and the count manifests-kept.
 func rebasedSummary(raw []byte, parent *jsonread.Reader) []byte {
 	r := &jsonread.Reader{}
 	own, before := r.ToStringMap("summary", raw), map[string]string{}

@@ -17,8 +17,8 @@ const DeletesWork = "deletes"
 // maxAppends bounds the snapshots of a commit that is rebased, because each one needs a new manifest list.
 const maxAppends = 100
 
-// SplitAppends returns a commit as appends to one branch, each of which follows the one before. A transaction with several
-// inserts has that form. It also accepts one overwrite or delete, which only its manifests can show to add nothing but files.
+// SplitAppends splits a commit into a chain of appends to one branch, as a transaction with several inserts has.
+// It also accepts a single overwrite or delete, because only its manifests can show whether it merely adds files.
 // It returns nil for any other commit.
 func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	if a, ok := NewAppend(reqs, ups); ok {

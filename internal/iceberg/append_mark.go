@@ -21,7 +21,7 @@ func isKafkaOffsets(key string) bool {
 	return strings.HasPrefix(key, "kafka.connect.") && strings.Contains(key, ".offsets.")
 }
 
-// markWords are in the names of the marks of other writers than those that marksOf knows.
+// markWords identify the marks of writers that marksOf does not know: a summary key that contains one of these words is a mark.
 var markWords = []string{"batch", "checkpoint", "commit", "epoch", "idempoten", "offset", "transaction", "txn"}
 
 // marksOf returns the marks of a snapshot. The mark of a stream names the stream and not its position, because a commit
@@ -38,11 +38,11 @@ func marksOf(snapshot []byte) (marks []mark) {
 			marks = append(marks, mark{key, value + " " + summary["flink.operator-id"]})
 		case key == "flink.max-committed-checkpoint-id" && summary[flinkJobKey] != "",
 			key == "spark.sql.streaming.epochId" && summary[sparkQueryKey] != "":
-			// Unrelated streams count from the same number.
+			// These counters are not marks, because unrelated streams start counting at the same number.
 		case isKafkaOffsets(key):
 			marks = append(marks, mark{kind: key}) // the key names the connector
 		case strings.HasPrefix(key, "partitions."):
-			// The key has the names of columns.
+			// These keys are not marks. They contain column names, which could match markWords.
 		case slices.ContainsFunc(markWords, func(word string) bool { return strings.Contains(strings.ToLower(key), word) }):
 			marks = append(marks, mark{key, value})
 		}
@@ -50,8 +50,8 @@ func marksOf(snapshot []byte) (marks []mark) {
 	return marks
 }
 
-// mayRepeat reports whether a snapshot between the append's parent and the branch's current one has a mark of the append,
-// or may have had one before it was removed.
+// mayRepeat reports whether the append may repeat a snapshot that was committed to its branch after its parent.
+// That is the case if such a snapshot shares a mark with the append, or was removed and so can't be checked.
 func (a *Append) mayRepeat(t *Table) bool {
 	own := marksOf(a.json)
 	if len(own) == 0 {
@@ -74,7 +74,7 @@ func (a *Append) mayRepeat(t *Table) bool {
 	return false
 }
 
-// AddsOnlyNewFiles reports whether a snapshot is one of a stream or of maintenance. These add only files that they have written.
+// AddsOnlyNewFiles reports whether a streaming writer or maintenance wrote the snapshot. Both add only files that they have written themselves.
 func (t *Table) AddsOnlyNewFiles(snapshotID int64) bool {
 	for key := range t.SnapshotSummary(snapshotID) {
 		if key == flinkJobKey || key == sparkQueryKey || key == MaintenanceKey || isKafkaOffsets(key) {

@@ -114,8 +114,8 @@ func (b *builder) setRef(ref namedRef) error {
 	return nil
 }
 
-// afterSnapshotLog moves the time of a new entry behind the last one of the snapshot log. DuckDB sorts the log by time, and reads the
-// last snapshot instead of the current one. Its sort is not stable, so equal times are no better.
+// afterSnapshotLog adjusts the time of a new snapshot log entry, so that it is later than the last entry.
+// DuckDB sorts the log by time, and reads the last snapshot instead of the current one. Its sort is not stable, so equal times must be avoided too.
 func (b *builder) afterSnapshotLog(ms int64) int64 {
 	const maxLeadMs = 100 // DuckDB ignores an entry until its time has come.
 	for last := range b.lists[SnapshotLog].newestFirst() {
@@ -197,8 +197,8 @@ func (b *builder) dropStatistics(l List, gone map[int64]struct{}) error {
 	return err
 }
 
-// replaceStatistics replaces the first statistics of the given snapshots and removes the
-// others: the format allows one file for each snapshot, but older documents may list more.
+// replaceStatistics replaces the first entry for any of the given snapshots with first, and removes their other entries.
+// The format allows one statistics file for each snapshot, but older documents may list more.
 func (b *builder) replaceStatistics(l List, of map[int64]struct{}, first []byte) (found bool, failed error) {
 	b.lists[l].edit(func(it item) []byte {
 		id, err := storedLong(it.raw, "snapshot-id")

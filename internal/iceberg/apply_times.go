@@ -2,7 +2,8 @@ package iceberg
 
 import "github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 
-// MoveTimesBack returns an update that gives the present time to all snapshots and log entries of a table whose last update is in the future.
+// MoveTimesBack returns an update for a table whose last update time is in the future.
+// It moves all future timestamps of snapshots and log entries back to the present.
 // Iceberg's Java client can't commit to such a table, and DuckDB does not see its newest snapshots.
 func MoveTimesBack() Update { return Update{table: (*builder).moveTimesBack} }
 

@@ -11,8 +11,7 @@ import (
 
 var benchSizes = []int{1, 100, 1_000, 10_000}
 
-// benchTable makes a table as long-lived ones are: 50 columns, summaries of 15
-// entries, a full metadata log.
+// benchTable creates a typical long-lived table: 50 columns, summaries of 15 entries, and a full metadata log.
 func benchTable(tb testing.TB, snapshots int) *iceberg.Table {
 	tb.Helper()
 	var doc strings.Builder
@@ -83,8 +82,8 @@ func benchEach(b *testing.B, run func(*testing.B, int, *iceberg.Table)) {
 	}
 }
 
-// BenchmarkCommit is a whole commit on a table from the store: put together,
-// parse the request, check, apply, write the head and the complete document.
+// BenchmarkCommit measures a whole commit.
+// It assembles the table from its stored parts, parses the request, checks and applies it, and encodes the head and the complete document.
 func BenchmarkCommit(b *testing.B) {
 	benchEach(b, func(b *testing.B, n int, table *iceberg.Table) {
 		head, parts := table.Head(), table.Parts()
@@ -106,7 +105,7 @@ func BenchmarkCommit(b *testing.B) {
 	})
 }
 
-// BenchmarkApply is the part of a commit that follows once the base is there.
+// BenchmarkApply measures a commit on a table that is already in memory.
 func BenchmarkApply(b *testing.B) {
 	benchEach(b, func(b *testing.B, n int, table *iceberg.Table) {
 		updates := appendUpdates(n+1, 1_700_000_000_001)

@@ -5,14 +5,14 @@ import "bytes"
 // The estimates of memory are made before a text is parsed, so that a node can refuse it in time.
 // TestCostsCoverTheHeap compares them with the heap.
 const (
-	// BodyCopies is how many times a node holds the text of a commit: as body, compacted, decoded, in the
-	// document and in the transaction. Half of it is for the log and the state, which also get the commits of other nodes.
+	// BodyCopies is how many times a node holds the text of a commit: as body, compacted, decoded, in the document and in the transaction.
+	// Half of the copies are for the Raft log and the state, which also receive the commits of other nodes.
 	BodyCopies = 16
 	// FileCopies is the same for a metadata file, which passes through the log in small parts.
 	FileCopies = 3
 	// valueBytes is the memory for one value or member while it is parsed, checked and applied.
 	valueBytes = 200
-	// keptValueBytes is the memory for one that a table keeps.
+	// keptValueBytes is the memory for a value or member that a table keeps after parsing.
 	keptValueBytes = 80
 	// pathCopies is how often a schema holds the name of a field for each field within it.
 	pathCopies = 4
@@ -31,7 +31,8 @@ func FileCost(text []byte) int64 {
 // shape has the properties of a JSON text, besides its length, that decide the memory for decoding it.
 type shape struct {
 	values int64
-	// paths is the longest string of each object times the objects within it: a field's path has the names of all fields above it.
+	// paths estimates the total length of all field paths, each of which repeats the names of the enclosing fields.
+	// For each object, it adds the length of the object's longest string times the number of objects nested in it.
 	paths int64
 }
 

@@ -77,7 +77,7 @@ func (d *Delta) identity(uuidBefore, uuid string, versionBefore, version int) {
 	}
 }
 
-// onlyIn returns the elements of a list whose text the other one lacks.
+// onlyIn returns the elements of list that are not in other. It compares the texts that raw returns.
 func onlyIn[E any](list, other []E, raw func(E) []byte) []E {
 	has := make(map[string]bool, len(other))
 	for _, e := range other {
@@ -119,7 +119,7 @@ func (d *Delta) definitions(before, after *head) {
 	}
 }
 
-// columnChanges names the columns that were added, dropped or changed. The text has them in brackets.
+// columnChanges names the columns that were added, dropped or changed. It returns them as a Detail, and as a text in parentheses.
 func columnChanges(before, after *types.Schema) (Detail, string) {
 	detail := Detail{Type: DetailSchema}
 	if before == nil {
@@ -228,7 +228,7 @@ func (d *Delta) properties(before, after map[string]string) {
 	}
 }
 
-// snapshotsOnlyIn returns the snapshots that another version lacks. One that has only forgotten its parent is the same.
+// snapshotsOnlyIn returns the snapshots of t that other lacks. A snapshot that has only lost its parent id counts as unchanged.
 func snapshotsOnlyIn(t, other *Table) []item {
 	return onlyIn(slices.Collect(t.lists[Snapshots].all()), slices.Collect(other.lists[Snapshots].all()), func(it item) []byte {
 		return fmt.Append(nil, it.ordinal, it.id)
@@ -334,7 +334,8 @@ func (d *Delta) statistics(before, after *Table, l List, name string) {
 	}
 }
 
-// AppendDelta describes one of several appends that led to a version together. The last one has the snapshots that expired.
+// AppendDelta describes one of several appends that were committed together as one version.
+// If last is set, the Delta also lists the snapshots that expired.
 func AppendDelta(before, after *Table, snapshotID int64, branch string, last bool) Delta {
 	var d Delta
 	if raw, ok := after.snapshotJSON(snapshotID); ok {

@@ -1,7 +1,7 @@
 package iceberg
 
-// onlyRewrites reports whether one snapshot follows another, and no snapshot on the way changes rows. It is false if the
-// table lacks one of those.
+// onlyRewrites reports whether the snapshot with the id "to" descends from the snapshot "from" without any change of rows.
+// It returns false if the table lacks a snapshot in between.
 func (t *Table) onlyRewrites(from, to int64) bool {
 	seen := map[int64]bool{}
 	for to != from && !seen[to] {

@@ -16,8 +16,8 @@ const (
 	propEncryptionKey = "encryption.key-id"
 )
 
-// isReplacement reports whether a commit replaces a table that has no data. Java's clients then
-// require that no column was added meanwhile, but not that the schema is the same.
+// isReplacement reports whether a commit replaces a table that has no data.
+// In such a commit, Java clients require that no column was added meanwhile, but they don't require an unchanged schema id.
 func isReplacement(base *Table, reqs []Requirement) bool {
 	has := func(kind string) bool {
 		return slices.ContainsFunc(reqs, func(r Requirement) bool { return r.kind == kind })
@@ -42,8 +42,8 @@ func (b *builder) checkEvolution() error {
 	return b.checkColumns()
 }
 
-// checkPartitionNames refuses to give a column the name of a field of an earlier partition spec that is of another column. Java's
-// clients could no longer load the table.
+// checkPartitionNames refuses a column name that an earlier partition spec uses for a field with a different source column.
+// Java clients could no longer load such a table.
 func (b *builder) checkPartitionNames() error {
 	after, err := b.currentSchema().Index()
 	if err != nil {
@@ -67,7 +67,7 @@ func (b *builder) checkPartitionNames() error {
 	return nil
 }
 
-// checkColumns compares the columns of the new current schema with those that had their ids before.
+// checkColumns compares each column of the new current schema with the column that had the same id before.
 func (b *builder) checkColumns() error {
 	after, err := b.currentSchema().Index()
 	if err != nil {
@@ -96,8 +96,8 @@ func (b *builder) checkColumns() error {
 	return nil
 }
 
-// checkReturned checks a field that the current schema lacks. If its id was given before, only the
-// same column may return: old files have its values.
+// checkReturned checks a field that the base's current schema lacks.
+// If its id was assigned before, the field must be the same column as then, because old files store that column's values under the id.
 func (b *builder) checkReturned(f *types.IndexedField) error {
 	if f.ID > b.base.lastColumnID {
 		return nil

@@ -7,9 +7,10 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// A parent that has expired stops Flink's upserts in format version 3: before Iceberg 1.12 commits a deletion vector without a
-// starting snapshot, it requires that the oldest ancestor has no parent. So such tables forget the ids of expired parents.
-// Other tables keep them, because readers use them to notice that history is missing, and to go on after the last expired snapshot.
+// In format version 3, a reference to an expired parent blocks Flink's upserts.
+// When Iceberg 1.12 commits a deletion vector without a starting snapshot, it first requires that the oldest ancestor has no parent.
+// So the ids of expired parents are removed from such tables.
+// Other tables keep the ids, because readers use them to notice that history is missing, and to resume after the last expired snapshot.
 
 const (
 	propUpsert = "write.upsert.enabled"
@@ -72,7 +73,7 @@ func (b *builder) mayBlockUpserts() bool {
 	if b.expires || b.formatVersion != b.base.formatVersion || b.properties[propUpsert] != b.base.properties[propUpsert] {
 		return true
 	}
-	// The first upsert may come after an expiry. The first snapshot of the list has a parent only then.
+	// The first upsert may come after an expiry. The first snapshot in the list has a parent id only if that parent has expired.
 	for first := range b.lists[Snapshots].all() {
 		if _, expired := parentOf(first.raw); !expired {
 			return false

@@ -8,10 +8,11 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// PropIgnoreSummaryKeys is the table property with the beginnings of those keys of summaries that hold no snapshot, separated by commas.
+// PropIgnoreSummaryKeys is a table property with a comma-separated list of prefixes.
+// A summary key with one of these prefixes does not keep a snapshot from expiring.
 const PropIgnoreSummaryKeys = "floeberg.maintenance.ignore-summary-keys"
 
-// plainKeys begin the keys of a summary that only describe a commit, or that come together with the key of a stream.
+// plainKeys are the prefixes of summary keys that only describe a commit, or that always appear together with a stream's key.
 var plainKeys = []string{
 	"operation", "added-", "deleted-", "removed-", "total-", "manifests-", "entries-processed", "changed-partition-count", "partitions.",
 	"partition-summaries-included", "replace-partitions", "wap.id", "published-wap-id", "source-snapshot-id", "engine-name", "engine-version",
@@ -19,7 +20,8 @@ var plainKeys = []string{
 	"spark.merge-into.", "spark.update.", "spark.delete.", "flink.operator-id", "flink.max-committed-checkpoint-id", "spark.sql.streaming.epochId", "kafka.connect.",
 }
 
-// positionWords are in the keys with which streams name their position. "commit" is none of them, because of remarks such as git-commit.
+// positionWords are words in the summary keys under which streams store their position.
+// "commit" is not listed, because it also appears in informational keys such as git-commit.
 var positionWords = []string{
 	"batch", "bookmark", "checkpoint", "committed", "cursor", "epoch", "frontier", "idempoten", "lsn", "offset", "position", "progress", "transaction", "txn", "watermark",
 }
@@ -34,13 +36,13 @@ func namesPosition(key string) bool {
 	return isStreamKey(key) || slices.ContainsFunc(positionWords, func(word string) bool { return strings.Contains(lower, word) })
 }
 
-// keepPositions keeps the snapshots in which writers may have their positions. A writer that misses its own writes its rows again.
-// Only the keys count: each new id of a job would leave an old one behind, which would stop expiry for good.
+// keepPositions retains the snapshots whose summaries may store a writer's position. A writer that can't find its position writes its rows again.
+// It compares only summary keys, not values. Otherwise, each new job id would leave an old id behind, which would block expiry forever.
 //
 //   - The last snapshot with each unknown key stays.
-//   - A branch stays back to such a snapshot if only compactions follow it, because writers search the ancestors.
-//   - A branch stays back to the last snapshot with the key of a stream or of a position, whatever follows. Other keys hold no
-//     branch, because one commit with a remark would stop expiry for good.
+//   - A branch keeps its history back to such a snapshot if only compactions follow it, because writers search the ancestors.
+//   - A branch always keeps its history back to the last snapshot with the key of a stream or of a position. Other keys don't have
+//     this effect, because one commit with an informational key would block expiry forever.
 func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
 	keys, keptBefore, holders := e.t.writersKeys(), maps.Clone(e.kept), map[string]bool{}
 	hold := func(snapshots []Snapshot, key string) {

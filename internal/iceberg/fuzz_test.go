@@ -11,9 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
-// Every fuzz target holds the same rule: input is refused with an error of a
-// known class, or what is accepted is written, reads back, and is the same
-// again. Nothing panics.
+// Every fuzz target checks the same rule.
+// An input is either refused with an error of a known class, or it stays the same when it is written and read back. Nothing panics.
 
 var fuzzEnv = iceberg.Env{
 	NowMs: goldenNow, MetadataLocation: goldenMetadata,

@@ -81,7 +81,7 @@ var tableDifferences = map[string]struct {
 	},
 }
 
-// undoCommit takes back what every commit that changes something does.
+// undoCommit reverts the changes that every non-empty commit makes: last-updated-ms and the new entry in the metadata log.
 func undoCommit(m map[string]any) {
 	m["last-updated-ms"] = m["metadata-log"].([]any)[0].(map[string]any)["timestamp-ms"]
 	m["metadata-log"] = []any{}
@@ -344,8 +344,8 @@ func checkHolds(t *testing.T, path string, before, after any) {
 	}
 }
 
-// checkStored checks that what a store would keep, the head and the parts of
-// the base with the changes, makes the same document again.
+// checkStored checks that the stored form of a commit yields the same document again.
+// That form is the new head, and the base's parts with the changes applied.
 func checkStored(t testing.TB, base, got *iceberg.Table, changes iceberg.Changes) {
 	t.Helper()
 	if changes.Empty {

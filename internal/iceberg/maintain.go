@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
-// Removals returns the updates that remove snapshots and references. If main would lose its statistics with them, its oldest
-// remaining snapshot gets those.
+// Removals returns the updates that remove snapshots and references.
+// If that would remove main's statistics, they move to main's oldest remaining snapshot.
 func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
 	ids := make([]int64, len(snapshots))
 	for i, s := range snapshots {
@@ -26,9 +26,9 @@ func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []strin
 	return OwnUpdates(ctx, append(updates, map[string]any{"action": "remove-snapshots", "snapshot-ids": ids})...)
 }
 
-// ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot of maintenance to that snapshot. If it
-// changes no row, it gets the statistics of main, and the branches that equal main move along, so that main can be fast-forwarded
-// to them after their next commit.
+// ReplaceCommit returns the commit that adds a maintenance snapshot, and moves main from that snapshot's parent to the snapshot.
+// If the snapshot changes no row, it takes over the statistics of main, and the branches that equal main move too.
+// This way main can still be fast-forwarded to those branches after their next commit.
 func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requirement, []Update, error) {
 	s, err := parseSnapshot(snapshot)
 	if err != nil {
@@ -63,8 +63,9 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	return []Requirement{refRequirement(MainBranch, s.ParentID)}, updates, nil
 }
 
-// BranchesAtMain returns the names of the other branches that have the snapshot of main, and can move along with it. After a
-// change of the schema none can: clients read a branch with the schema of its snapshot, and new files lack dropped columns.
+// BranchesAtMain returns the names of the other branches that point at main's snapshot and can move together with main.
+// It returns nil if the schema has changed since that snapshot: clients read a branch with the schema of its snapshot, and new files lack dropped
+// columns.
 func (t *Table) BranchesAtMain() (names []string) {
 	if main, ok := t.Snapshot(t.currentSnapshotID); !ok || len(t.schemas) > 1 && valueOr(main.SchemaID, -1) != t.Schema(nil).ID() {
 		return nil
@@ -77,7 +78,8 @@ func (t *Table) BranchesAtMain() (names []string) {
 	return names
 }
 
-// BranchAheadOfMain returns the name of a branch to which main can be fast-forwarded and that can't move along with it, or "".
+// BranchAheadOfMain returns the name of a branch to which main can be fast-forwarded, or "" if there is none.
+// It ignores the branches that BranchesAtMain returns.
 func (t *Table) BranchAheadOfMain() string {
 	main, ok := t.Snapshot(t.currentSnapshotID)
 	if !ok {

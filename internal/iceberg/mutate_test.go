@@ -14,9 +14,8 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// Bytes that a fuzzer changes at random are seldom JSON any more. The properties
-// here change documents and requests as values: they stay well formed and go
-// wrong in what they say.
+// If a fuzzer changes random bytes, the result is seldom valid JSON.
+// The property tests here change the decoded values of documents and requests instead, so that the syntax stays valid and only the content is wrong.
 
 // oddValues are what a member or element is replaced by.
 var oddValues = []any{

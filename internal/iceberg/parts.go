@@ -209,8 +209,7 @@ func (l *list) edit(change func(item) []byte) {
 	*l = out
 }
 
-// set replaces the elements of a list. Those that were in it keep their ordinals, unless a
-// new one comes before them.
+// set replaces the elements of a list. An element that was already in the list keeps its ordinal, unless a new element precedes it.
 func (l *list) set(elems [][]byte) {
 	old := slices.Collect(l.all())
 	if slices.EqualFunc(old, elems, func(it item, raw []byte) bool { return sameText(it.raw, raw) }) {
@@ -229,8 +228,8 @@ func (l *list) set(elems [][]byte) {
 	}
 }
 
-// setOnly makes a text the only element of a list. It keeps the ordinal of the previous one, so that the catalog's history
-// needs only the difference.
+// setOnly makes raw the only element of a list.
+// It reuses the ordinal of the previous element, so that the catalog's history stores only the difference between them.
 func (l *list) setOnly(raw []byte) {
 	if l.len() != 1 {
 		l.set([][]byte{raw})

@@ -6,8 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// LateReplacement returns the snapshot of a commit such as CREATE OR REPLACE TABLE, if only the catalog's maintenance has taken its
-// sequence number or its row ids. Such a snapshot has no parent. Java repeats it unchanged after a conflict, so its retries fail too.
+// LateReplacement returns the parentless snapshot of a commit such as CREATE OR REPLACE TABLE.
+// It returns false unless the catalog's maintenance, and no other writer, has since used the snapshot's sequence number or row ids.
+// Java resends the snapshot unchanged after a conflict, so its retries fail too.
 func LateReplacement(t *Table, ups []Update) (*Append, bool) {
 	adds := func(u Update) bool { return u.snapshot != nil }
 	i := slices.IndexFunc(ups, adds)

@@ -103,7 +103,8 @@ func (t *Table) timePartitionColumns() (paths []string) {
 	return paths
 }
 
-// TimeTransforms returns, by position, the fields of a spec whose values limit the time in a column.
+// TimeTransforms returns the transforms of the partition fields that confine a date or timestamp column to a time range.
+// The key is the field's position in the spec.
 func TimeTransforms(spec *types.PartitionSpec, column *types.Field) map[int]types.Transform {
 	found := map[int]types.Transform{}
 	for i, f := range spec.Fields {
@@ -149,7 +150,8 @@ func CheckRetentionColumn(base, t *Table) error {
 		PropRetainBy, t.properties[PropRetainBy], PropRetainRows)
 }
 
-// revertRetention leaves the earlier rule in some properties only if it removes fewer rows than today's.
+// revertRetention chooses the retention rule in the properties that an undo restores.
+// It keeps the earlier rule only if that removes no more rows than the current rule.
 func (b *reverter) revertRetention(properties map[string]string) {
 	then, _ := b.Earlier.Retention() // An invalid rule has no days.
 	rule, _ := b.base.Retention()

@@ -46,7 +46,7 @@ func Revert(env Env, base *Table, to Reversion) (*Reverted, error) {
 		return nil, err
 	}
 	b := &reverter{builder: plain, Reversion: to, later: map[int64]item{}, retyped: map[int]bool{}}
-	// A column may get another type, but it returns together with the files that it was for.
+	// An undo may change a column's type, because it also restores the files that were written with that type.
 	b.replaced = true
 	for it := range base.lists[Snapshots].all() {
 		b.later[it.id] = it

@@ -36,8 +36,9 @@ func (b *reverter) anyRetyped(sources []int) bool {
 	return slices.ContainsFunc(sources, func(id int) bool { return b.retyped[id] })
 }
 
-// revertSpecs reports whether a later spec has lost its fields. Such a spec keeps its id: a writer may still commit files with it,
-// and the next spec would give their partitions another meaning.
+// revertSpecs restores the earlier partition specs, and reports whether it removed the fields of a later spec.
+// Such a spec keeps its id, because a writer may still commit files with it.
+// If a new spec reused the id, the partitions of those files would change their meaning.
 func (b *reverter) revertSpecs(schema *types.SchemaIndex) (removed bool) {
 	specs := slices.Clone(b.specs)
 	for i, spec := range specs {
@@ -96,8 +97,8 @@ func (b *reverter) revertSortOrders(schema *types.SchemaIndex) {
 	b.sortOrders = orders
 }
 
-// removeMisfits removes the later snapshots whose files can't be read with the restored schema. Only manifests say which spec
-// they have, so all later snapshots go with a spec.
+// removeMisfits removes the later snapshots whose files can't be read with the restored schema.
+// If a partition spec was removed, all is set and every later snapshot is removed, because only manifests show which specs a snapshot uses.
 func (b *reverter) removeMisfits(schema *types.SchemaIndex, all bool) error {
 	if !all && len(b.retyped) == 0 {
 		return nil

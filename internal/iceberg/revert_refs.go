@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// revertRefs moves the branches and tags back. Only main must have its snapshot; another ref stays as it is without one.
+// revertRefs moves the branches and tags back. It fails if the snapshot of main can't be restored. Any other ref stays as it is in that case.
 func (b *reverter) revertRefs() error {
 	refs, current := b.Earlier.allRefs(), b.base.allRefs()
 	for _, ref := range current {
@@ -92,8 +92,8 @@ func (b *reverter) bringBackSchema(schema *types.Schema) (whyNot string) {
 	return ""
 }
 
-// bringBackPositions returns the ancestors that no expiry would have taken from the earlier version. Writers search them for
-// their last commit, and write their rows again if they miss it.
+// bringBackPositions restores the snapshots of the earlier version that an expiry would always have retained.
+// Writers search these ancestors for their last commit, and write their rows again if they don't find it.
 func (b *reverter) bringBackPositions() {
 	if b.Returned == nil {
 		return
@@ -113,10 +113,10 @@ func (b *reverter) bringBackPositions() {
 	}
 }
 
-// ReadersWarning is the warning for a name whose rows no longer descend from those of today.
+// ReadersWarning is the warning for an undo after which the rows under a table's name no longer descend from its current rows.
 const ReadersWarning = "Streaming readers that have read past that point in time fail. If a restart does not help, start them without their checkpoints, from now"
 
-// warnOfStreams names the streams that fail or lose rows if main leaves later snapshots.
+// warnOfStreams adds warnings about the streams that fail or lose rows if main is rolled back past later snapshots.
 func (b *reverter) warnOfStreams() {
 	jobs, others, left := map[string]bool{}, false, map[int64]bool{}
 	for _, ref := range b.base.allRefs() {

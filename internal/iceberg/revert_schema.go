@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// revertSchema sets the earlier schema, as wide as later ones were. A writer may still have one of those, and nothing in its
-// commit shows that.
+// revertSchema restores the earlier schema, but keeps its columns as wide as they were in later schemas.
+// A writer may still use a later schema, and nothing in its commit shows that.
 func (b *reverter) revertSchema() error {
 	earlier := b.Earlier.currentSchema()
 	then, err := earlier.Index()

@@ -32,7 +32,7 @@ func TestTypes(t *testing.T) {
 		"geometry": "geometry", "geometry(OGC:CRS84)": "geometry", "geometry(srid:4326)": "geometry(srid:4326)",
 		"geography": "geography", "geography(srid:4269)": "geography(srid:4269)", "geography(srid:4269, Karney)": "geography(srid:4269, karney)",
 		"geography(OGC:CRS84, spherical)": "geography",
-		// What is no type.
+		// These are not valid types.
 		"decimal(39,2)": "", "decimal(9)": "", "fixed": "", "fixed[-1]": "", "fixed[99999999999]": "", "interval": "", "": "", "struct": "",
 		"geography(x, flat)": "", "timestamp_ms": "",
 	} {

@@ -45,8 +45,8 @@ func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 	return []map[string]any{{"action": "set-statistics", "statistics": file}}
 }
 
-// rescueStatistics returns the update that keeps the newest statistics of main if some snapshots are removed, or nothing. Trino
-// searches the ancestors for them, up to the first one that is missing.
+// rescueStatistics returns the update that preserves main's newest statistics when the given snapshots are removed, or nil if none is needed.
+// Trino searches main's ancestors for statistics, and stops at the first missing ancestor.
 func (t *Table) rescueStatistics(removed map[int64]struct{}) ([]map[string]any, error) {
 	statistics, err := t.statisticsBySnapshot()
 	if err != nil || len(statistics) == 0 {

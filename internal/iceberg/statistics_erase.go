@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// StatisticsOfExpired returns the snapshots whose statistics were computed from a snapshot that is gone, or among some that are
-// being removed. Such a file can have hashes of deleted values.
+// StatisticsOfExpired returns the ids of the snapshots whose statistics were computed from a snapshot that is gone, or is listed in removed.
+// Such a statistics file can contain hashes of deleted values.
 func (t *Table) StatisticsOfExpired(removed []Snapshot) (holders []int64, err error) {
 	statistics, err := t.statisticsBySnapshot()
 	for holder, raw := range statistics {

@@ -107,8 +107,8 @@ func (t *Table) Pieces(refsOnly bool) [][]byte {
 	return append(a.pieces, append(a.end(PartitionStatistics), '}'))
 }
 
-// withoutHistory returns a document without the lists that it shares. The first piece ends
-// within such a list, and so does the last one begin.
+// withoutHistory joins the first and the last piece of a document, which omits the history that it shares with the table.
+// The result is valid JSON, because the first piece ends inside a list, and the last piece begins inside one.
 func withoutHistory(pieces [][]byte) []byte {
 	if len(pieces) == 1 {
 		return pieces[0]

@@ -22,7 +22,7 @@ func (t *Table) Schema(id *int) *types.Schema {
 	return t.schema(*id)
 }
 
-// SchemasSince returns a schema and those that may have been the current one later, in this order.
+// SchemasSince returns first, followed by the schemas that may have been current after it.
 func (t *Table) SchemasSince(first *types.Schema) []*types.Schema {
 	out := []*types.Schema{first}
 	for _, s := range t.schemas {
@@ -74,8 +74,8 @@ func (t *Table) FieldsWithin(ids []int) (map[int]bool, error) {
 	return within, nil
 }
 
-// FieldPath returns a field after the fields that enclose it, from the current schema or else from
-// the last schema that has it. It returns nil if no schema has the field.
+// FieldPath returns the fields that enclose a field, outermost first, followed by the field itself.
+// It uses the current schema, or else the last schema that has the field. It returns nil if no schema has the field.
 func (t *Table) FieldPath(id int) ([]*types.Field, error) {
 	for _, s := range slices.Backward(append(slices.Clip(t.schemas), t.currentSchema())) {
 		b, err := s.Index()

@@ -18,8 +18,9 @@ func (t *Table) SortOrder() *types.SortOrder {
 	return nil
 }
 
-// RenamedSince returns the schema with a JSON text if one of its fields has another name in the current schema, or if another field
-// has its name there. It returns nil otherwise, and if the text is no schema.
+// RenamedSince parses text as an old schema.
+// It returns that schema if one of its fields has since been renamed, or if another field has taken that field's name.
+// It returns nil otherwise, or if text is not a valid schema.
 func (t *Table) RenamedSince(text []byte) *types.Schema {
 	text, err := jsonread.Compact(text)
 	if err != nil {
@@ -42,8 +43,8 @@ func (t *Table) RenamedSince(text []byte) *types.Schema {
 	return nil
 }
 
-// RewriteBasis returns a digest of all that gives the values in data files their meaning: the format version, the current schema
-// and the name mapping. Rewritten files are valid only for the basis that their inputs were read with.
+// RewriteBasis returns a digest of everything that determines how data files are read: the format version, the current schema and the name mapping.
+// Rewritten files are valid only while the basis is the same as when their inputs were read.
 func (t *Table) RewriteBasis() string {
 	basis := fmt.Appendf(nil, "%d %s %s", t.formatVersion, t.currentSchema().JSON(), t.properties["schema.name-mapping.default"])
 	return fmt.Sprintf("%x", sha256.Sum256(basis))

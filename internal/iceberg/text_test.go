@@ -64,7 +64,7 @@ func TestJSONAgreesWithStandardLibrary(t *testing.T) {
 	base := newTable(t, "2", nil)
 	for _, value := range []string{
 		`0`, `-0`, `1.5`, `1e5`, `1E-5`, `-1.25e+10`, `[]`, `[ ]`, `{ }`, `[1 , 2]`, `{"a" : [ {} , "x" ] }`, `true`, `false`, `"\u00e9\/\b\f"`, `"\ud83d\ude00"`,
-		// And what is no JSON.
+		// These are not valid JSON.
 		`01`, `-`, `1.`, `.5`, `1e`, `1e+`, `+1`, `0x1`, `NaN`, `tru`, `nul`, `True`, `'a'`, `"a`, `"\x"`, `"\u12"`, `"\u12g4"`, "\"\t\"", `[1,]`, `[,1]`, `[1 2]`,
 		`{"a":1,}`, `{,}`, `{"a"}`, `{"a" 1}`, `{1:2}`, `{"a":}`, `[`, `{`, `]`, `}`, `1 2`, `//x`, `"\udc00"`, `"\ud800\u0041"`, `"\ud800\udx00"`,
 	} {
@@ -84,7 +84,7 @@ func TestJSONAgreesWithStandardLibrary(t *testing.T) {
 	}
 }
 
-// Depth and size of a request must not multiply.
+// The time to process a request must not grow with its depth times its size.
 func TestDeepAndLargeElementIsReadOnce(t *testing.T) {
 	t.Parallel()
 	const depth, size = 300, 1 << 20

@@ -26,8 +26,9 @@ type Update struct {
 	uuid          string            // of assign-uuid
 	properties    map[string]string // of set-properties
 
-	// removed has the snapshots that a remove action names. Engines name each one in an update of
-	// its own, and statistics in between, so ParseUpdates joins them, and one pass removes all.
+	// removed lists the snapshots that a remove action names.
+	// Engines send a separate update for each snapshot, with updates of statistics in between.
+	// ParseUpdates merges these updates, so that one pass removes all the snapshots.
 	removed *[]int64
 }
 
@@ -103,7 +104,7 @@ var updateParsers = map[string]func(*jsonread.Reader) Update{
 	"set-current-view-version":    readSetCurrentViewVersion,
 }
 
-// most limits the updates of one action in a commit, if each takes longer the more there are.
+// most limits how often an action may occur in one commit. It lists the actions whose cost per update grows with the number of updates.
 var most = map[string]int{
 	"add-schema": 1000, "add-spec": 1000, "add-sort-order": 1000, "add-encryption-key": 1000,
 	"remove-schemas": 1000, "remove-partition-specs": 1000, "remove-encryption-key": 1000,

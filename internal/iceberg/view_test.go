@@ -128,7 +128,7 @@ func TestViewVersionsAreReused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Also by way of a schema that is added again.
+	// An existing version is also reused if the commit adds its schema again.
 	view, _, err = commitView(t, testNow+7, view, `[{"action":"add-schema","schema":`+viewSchema+`},`+
 		strings.Replace(replaceView(first), `"schema-id":0`, `"schema-id":-1`, 1)[1:])
 	if err != nil {

@@ -11,10 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// TestWalk commits at random, as clients do, with numbers that are often right
-// and sometimes not. What must hold after every commit: the base is untouched;
-// base parts and changes give the new document; it can be read back; numbers
-// that only grow do; a refused commit has a class.
+// TestWalk makes random commits as clients do, with numbers that are usually valid.
+// After every commit it checks that the base is unchanged, that the base's parts plus the changes give the new document, that this document can be
+// parsed, and that no counter has decreased. A refused commit must return an error of a known class.
 func TestWalk(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

@@ -21,7 +21,7 @@ func (s *Schedule) Activate(ctx context.Context, ch ledger.Change) (uint64, erro
 		if err := ledger.RefuseInDrill(v); err != nil {
 			return err
 		}
-		// Each event that causes holds writes the cluster's record, so a node that has missed one tries again.
+		// Every event that causes holds writes the cluster's record. If this node has missed such an event, the transaction conflicts and is retried.
 		for _, read := range [][]byte{state.ClusterKey(), key, historyKey} {
 			if _, err := p.RequireUnchanged(read); err != nil {
 				return err

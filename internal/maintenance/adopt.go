@@ -49,7 +49,7 @@ func (m *maintained) adopt() {
 	m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return codeOf(r) == string(deletion.NotAdopted) })
 }
 
-// requestedTable returns the table with a name, and requires that it stays.
+// requestedTable returns the table with the given name. It makes the transaction require that the name still exists when it commits.
 func requestedTable(tx *catalog.Tx, id catalog.Identifier) (m *maintained, err error) {
 	if err := requireMaintenance(tx.View); err != nil {
 		return nil, err

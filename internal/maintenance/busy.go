@@ -15,16 +15,17 @@ import (
 )
 
 const (
-	// A table is busy if main has got so many commits or delete files since its last run began, or deletes for such a part of its rows.
+	// A table is busy if, since its last run began, main has received busyCommits commits, busyDeleteFiles delete files, or deletes for
+	// 1/busyDeletedShare of its rows.
 	busyCommits, busyDeleteFiles, busyDeletedShare = 100, 20, 10
-	// busyShare is the part of the interval that a busy table waits after a run.
+	// After a run, a busy table waits at least 1/busyShare of the maintenance interval.
 	busyShare = 12
-	// busyLookBack bounds the snapshots that are read, with those of maintenance and of other branches.
+	// busyLookBack limits the number of snapshots that are read. Maintenance snapshots and snapshots of other branches count too.
 	busyLookBack = 256
 )
 
-// busyDue returns the time of the next run if the table is busy and that is before dueMs, or else dueMs. It does not check that
-// the table is compacted at all.
+// busyDue returns the time of the table's next run: dueMs, or an earlier time if the table is busy.
+// It does not check whether compaction is enabled for the table.
 func (s *scheduled) busyDue(v *state.View, settings *clusterSettings, nowMs, dueMs uint64) (uint64, error) {
 	if slices.ContainsFunc(s.schedule.Results, func(r *state.JobResult) bool { return r.Job == string(worker.Compact) && r.Outcome != worker.Done }) {
 		return dueMs, nil
@@ -84,7 +85,8 @@ func isBusy(v *state.View, tableID []byte, sinceMs int64) bool {
 	return false
 }
 
-// hasten returns the due time of a marked table, which is before dueMs if the table is busy and compacted, or waits for a gap.
+// hasten returns the due time of a table that is marked as changed.
+// The result can be earlier than dueMs if the table is busy and has compaction enabled, or if it waits for a gap between writers' jobs.
 func (s *scheduler) hasten(p *ledger.Plan, settings *clusterSettings, table *scheduled, name *state.KnownName, dueMs uint64) (uint64, error) {
 	if running, err := table.running(p.View); err != nil || running != nil {
 		return dueMs, err // The end of the run decides.

@@ -36,7 +36,7 @@ func (l *lake) change(count int, summary string) {
 	l.lastID = l.addSummaries("t", "main", l.lastID, count, summary)
 }
 
-// wantRunsAfter lets the scheduler work before and after some time, and compares the number of all runs.
+// wantRunsAfter advances the time by d, and lets the scheduler work before and after that. It then checks the total number of runs.
 func (l *lake) wantRunsAfter(d time.Duration, want int64) {
 	l.t.Helper()
 	settle()
@@ -118,7 +118,7 @@ func TestBusyTableWaitsAfterAFailedCompaction(t *testing.T) {
 	})
 }
 
-// Tables with 50 commits are not busy, so all these are read. CHANGED_TABLES=10000 makes more tables.
+// A table with 50 commits is not busy, so the scheduler reads all its snapshots. Set CHANGED_TABLES=10000 for more tables.
 func TestChangedTablesCostLittle(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

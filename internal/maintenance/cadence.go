@@ -50,8 +50,8 @@ func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 		}
 		c.pause = intervalMs // Only one job is known. Assume the period at which the next job would collide with the run.
 	}
-	// Open the gap only after the short pauses between a job's commits have passed. Waiting out longer pauses within a
-	// job would use up the gap. Count those per job instead, to detect a job that is not finished.
+	// Open the gap only after the short pauses between a job's commits have passed. Waiting out a job's longer pauses would use up the gap.
+	// Instead, count the longer pauses of each job, to detect that the last job is not finished.
 	wait, steps := c.pause/32, []int{0}
 	for _, pause := range pauses {
 		switch {

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// addPartitions commits seven partitions of six files, after spoil has seen each last file. It returns the rows of the other files.
+// addPartitions commits seven partitions of six files each. It first passes the last file of each partition to spoil.
+// It returns the row ids in the other files.
 func (l *lake) addPartitions(spoil func(partition byte, last *manifest.Record)) (ids []int64) {
 	l.commit("t", `[{"action":"add-spec","spec":{"spec-id":1,"fields":[{"source-id":1,"field-id":1000,"name":"tens","transform":"truncate[10]"}]}}]`)
 	var all []*manifest.Record

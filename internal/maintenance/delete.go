@@ -14,12 +14,12 @@ import (
 // callFiles is how many files are deleted by one call to the store.
 const callFiles = 500
 
-// deleter deletes files in batches, as long as the lease of its task lasts. It deletes a file only after
-// all lower files that were added before it.
+// deleter deletes files in batches, as long as the lease of its task lasts.
+// It deletes a file only after all files of a lower height (see reach.File) that were added before it.
 type deleter struct {
 	attempt *tasks.Attempt
 	store   Store
-	// spare takes the files that other tables need out of a batch, and then allow asks package deletion.
+	// spare removes from a batch the files that other tables need. allow then checks the rest with package deletion.
 	spare   func(ctx context.Context, height int, files []string) ([]string, error)
 	allow   func(ctx context.Context, files []string) error
 	batch   int
@@ -77,7 +77,7 @@ func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
 	})
 }
 
-// requireNoHold returns the hold on a deletion as a refusal.
+// requireNoHold returns a refusal if a hold blocks the deletion.
 func requireNoHold(v *state.View, req deletion.Request) error {
 	hold, err := deletion.Check(v, req)
 	if hold != nil {

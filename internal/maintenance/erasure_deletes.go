@@ -6,7 +6,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// noticeDeletes restarts the deadline while no delete waits for erasure, so that an old tag alone raises no alert. It never moves the date.
+// noticeDeletes restarts the erasure deadline as long as no delete waits for erasure, so that an old tag alone raises no alert.
+// It never changes ThroughMs, the time up to which erasure is verified.
 func (m *maintained) noticeDeletes(t *iceberg.Table) {
 	e := m.schedule.Erasure
 	if e.GetWithinMs() == 0 {

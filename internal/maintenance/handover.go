@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// handOver has the warehouse's engine compact the table, and completes the result of the worker that could not. If the engine
-// can't either, the worker's outcome stays.
+// handOver asks the warehouse's external engine to compact a table that the worker could not compact, and updates the worker's result.
+// If the engine can't compact the table either, the worker's outcome stays.
 func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 	e, err := engine.Parse(r.order.Engine)
 	if err != nil {

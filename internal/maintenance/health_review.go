@@ -16,7 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// reviewPauseFactor limits the leader's time for damaged tables that still get commits: it pauses so many times as long as it has worked.
+// reviewPauseFactor limits the time that the leader spends on damaged tables that still get commits.
+// After a review, the leader pauses for the review's duration times this factor.
 const reviewPauseFactor = 4
 
 // KeepReviewing deletes the records of problems that have ended, while this node leads and until the context ends. A repair can
@@ -36,7 +37,7 @@ type reviewer struct {
 	// index is the log index at the last complete review, and next the earliest time for another one.
 	index uint64
 	next  time.Time
-	// checked has, by key, the newer one of the revisions of a damaged table and of its problem at the last check.
+	// checked maps the key of a damaged table's problem to a revision at the last check: the table's or the problem's, whichever was newer.
 	checked map[string]uint64
 	// deadlinesMs is the time of the last search for missed deadlines.
 	deadlinesMs uint64

@@ -60,7 +60,7 @@ func (l *lake) wantHealthy() {
 	}
 }
 
-// intact is overwrite with a data file of the size that its manifest has.
+// intact is like overwrite, but gives the data file the size that its manifest entry records.
 func (l *lake) intact(others ...string) snapshot {
 	s := l.overwrite("", others...)
 	l.check(os.Truncate(path(s.data), 1000))

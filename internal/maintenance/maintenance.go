@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// Schedule starts the runs of tables, on request and when they are due, and has their settings and their status. Maintain
-// carries them out. All fields are required.
+// Schedule starts maintenance runs, on request or when they are due, and manages their settings and status. The type Maintain executes the runs.
+// All fields are required.
 type Schedule struct {
 	Catalog *catalog.Catalog
 	Ledger  *ledger.Ledger

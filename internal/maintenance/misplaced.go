@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// MisplacedRows describes the data files of main that have rows outside of their partition. They are no damage, and hold nothing.
+// MisplacedRows describes the data files of main that have rows outside of their partition. Such files don't count as damage, and block no deletion.
 type MisplacedRows struct {
 	Files int
 	// File is one of them, and Column the source of its wrong partition value.

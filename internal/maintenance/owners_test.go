@@ -61,7 +61,8 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 
 		l.contains(l.maintain(ignoring(worker.Orphans, "older-than-table")), "orphans skipped", "--ignore most-files-unused")
 
-		// One run with the flags is enough, also beside a record that waits. Runs without them don't begin the wait again.
+		// One run that ignores the guards is enough, even if an earlier record of orphans is still waiting.
+		// Later runs that don't ignore the guards don't restart the delay.
 		l.configure(maintenance.SettingsChange{DeleteDelay: new(7 * day)})
 		l.write(l.location+"/data/second.parquet", nil)
 		l.pass(4 * day)
@@ -166,7 +167,7 @@ func TestExpiryKeepsFilesWhileAnotherTableUsesThem(t *testing.T) {
 	}
 }
 
-// lend has the table copy take a data file of t.
+// lend creates the table "copy", and commits a snapshot to it that refers to a data file of t.
 func (l *lake) lend(file string) {
 	l.t.Helper()
 	source := l.location
@@ -197,7 +198,7 @@ func TestUseOutlastsARegisterWithOverwrite(t *testing.T) {
 	}
 }
 
-// purgeLender purges t, of whose snapshot another table uses the data file.
+// purgeLender purges t. It checks that the data file of the snapshot lent survives, because another table uses that file.
 func (l *lake) purgeLender(lent snapshot) {
 	l.t.Helper()
 	unused := l.overwrite("")
@@ -223,7 +224,7 @@ func TestOlderWorkerDeletesNoFileOfABorrower(t *testing.T) {
 
 func TestOwnCommitsHideNoOtherCatalog(t *testing.T) {
 	t.Parallel()
-	// fork returns a function that writes what another catalog would commit to the table as it is now.
+	// fork captures the table's current version. The returned function writes the metadata file that another catalog would commit on top of it.
 	fork := func(l *lake) func() {
 		now, meta := l.load()
 		head, _ := meta.CurrentSnapshotID()

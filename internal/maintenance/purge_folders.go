@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// removeEmptyFolders removes the folders that a purge has emptied, as long as no other table has them.
-// A failure only leaves empty folders, so the task does not wait for its repair.
+// removeEmptyFolders removes the directories that a purge has emptied, unless another table owns them.
+// A failure only leaves empty directories behind, so it is logged and does not hold up the task.
 func removeEmptyFolders(ctx context.Context, attempt *tasks.Attempt, store Store) {
 	for _, folder := range attempt.Task.GetPurge().AllFolders() {
 		unused := func() bool {

@@ -37,7 +37,8 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	if kind := rule.Column.Type.Kind; kind != types.KindTimestamptz && kind != types.KindTimestamptzNs {
 		ageMs += dayMs / 2 // Local time can be 12 hours behind UTC.
 	}
-	// No leap ages a row, not even one at a start. If the clocks are behind the cluster's time, they may be right.
+	// Time that a clock jump has skipped never counts toward a row's age, not even a jump across downtime of the cluster.
+	// If the nodes' clocks are behind the cluster's time, they may be right, so use the earlier cutoff.
 	now, gaps := m.tx.NowMs(), slices.Clone(m.tx.View.Calendar.Gaps)
 	for i := range gaps {
 		gaps[i].Off = false
@@ -60,7 +61,7 @@ func (m *maintained) retentionDue(t *iceberg.Table) uint64 {
 	return m.tx.NowMs()
 }
 
-// requireRule refuses to go on with the part Retain if the table now keeps other rows than the order says.
+// requireRule stops the part Retain if the table's rule now uses another column, or an earlier cutoff, than the worker's order.
 func (r *run) requireRule(m *maintained, t *iceberg.Table) error {
 	if len(r.order.Parts) == 0 || r.order.Parts[0] != worker.Retain {
 		return nil

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// fullRunIntervals is the age of a changed table's usage at which a run reads all snapshots again.
+	// A run reads all snapshots of a changed table again once its stored usage is fullRunIntervals maintenance intervals old.
 	fullRunIntervals = 24
 	// A table is measured sooner once it has grown by one part in growthShare, and by minGrowthBytes.
 	growthShare, minGrowthBytes = 20, 64 << 20

@@ -33,8 +33,8 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 		mayLackFile := func(result *state.JobResult) bool {
 			return result.Outcome != worker.Done && (codeOf(result) == worker.CodeFile || result.Code == string(deletion.Damaged))
 		}
-		// A lost file has its own alert, which must end with the repair. The broken snapshot stays until it expires.
-		// The check also notices a file that is back without a commit.
+		// A lost file raises its own alert, which must end when the table is repaired, although the broken snapshot stays until it expires.
+		// So a result that a lost file explains does not count as unfinished. findsDefect also notices a file that was restored without a commit.
 		lacksFile := slices.ContainsFunc(results, mayLackFile) && r.findsDefect(ctx, m)
 		err := m.changeUnfinished(func(parts []*state.UnfinishedPart) []*state.UnfinishedPart {
 			for _, result := range results {
@@ -74,7 +74,8 @@ func (r *run) findsDefect(ctx context.Context, m *maintained) bool {
 	return len(older) > 0
 }
 
-// needsOperator reports whether a guard has stopped a part that neither ends by itself nor follows from a setting.
+// needsOperator reports whether a part was stopped by a guard that needs an operator.
+// It excludes GuardBranchAhead, which ends by itself, and GuardFilterChanges, which follows from a setting.
 func needsOperator(r partResult) bool {
 	g := worker.Guard(codeOf(r))
 	return slices.Contains(worker.AllGuards(), g) && g != worker.GuardBranchAhead && g != worker.GuardFilterChanges
@@ -97,7 +98,8 @@ func isStuck(p *state.UnfinishedPart) bool {
 	return p.Runs >= stuckAfterRuns || needsOperator(p)
 }
 
-// isRetentionBlocker reports whether a part follows from the table's state, and not from a run. So it ends with the fix.
+// isRetentionBlocker reports whether an unfinished part was recorded because of the table's state, and not by a run.
+// Such a record ends as soon as that state is fixed.
 func isRetentionBlocker(p *state.UnfinishedPart) bool { return p.Code == worker.CodeRetentionBlocked }
 
 // changeUnfinished plans a change of the table's unfinished parts. It keeps only scheduled ones, because no run would clear the others.

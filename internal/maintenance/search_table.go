@@ -27,7 +27,7 @@ type usedFiles struct {
 	warehouse string
 	// since is the revision up to which earlier searches have covered the table.
 	since uint64
-	// directories is true for those that stand for all below them.
+	// directories lists the used directories. The value is true if the entry also covers all subdirectories.
 	directories map[string]bool
 	example     string
 	// failure is the reason why the table may use further files.
@@ -57,7 +57,8 @@ func (s *search) read(ctx context.Context, found *usedFiles) error {
 	return ctx.Err()
 }
 
-// fail ignores a missing file of a table that has left, because Spark and other catalogs delete such files themselves.
+// fail records err as the failure.
+// It ignores a missing file of a table that has left the catalog, because Spark and other catalogs delete such files themselves.
 func (u *usedFiles) fail(err error) {
 	if u.Left == nil || !errors.Is(err, storage.ErrNotFound) {
 		u.failure = err
@@ -79,7 +80,8 @@ func (u *usedFiles) visitor(own []string) func(reach.File) {
 	}
 }
 
-// add replaces all directories by their parents while they are too many. Some layouts have a directory for each file.
+// add records a used directory.
+// While there are more than maxUsedDirectories, it replaces all of them with their parents, because some layouts have a directory for each file.
 func (u *usedFiles) add(directory string) {
 	for known, below := range u.directories {
 		if known == directory || (below && strings.HasPrefix(directory, known+"/")) {
@@ -102,7 +104,8 @@ func (u *usedFiles) add(directory string) {
 
 func (u *usedFiles) isNews() bool { return len(u.directories) > 0 || u.failure != nil || u.Whole }
 
-// store plans the claims of the table. They are never too few: a claim that is no longer needed only has the table read.
+// store plans the writes of the table's claims.
+// It errs on the side of too many claims, because an obsolete claim only causes a needless read of the table.
 func (u *usedFiles) store(tx *catalog.Tx) error {
 	id := u.Record.Id
 	for directory, below := range u.directories {
@@ -170,8 +173,8 @@ func (u *usedFiles) storeOutcome(tx *catalog.Tx, hasMetadata bool) error {
 	return nil
 }
 
-// rewindForOlderNodes resets the search if a newly registered table has snapshots from before it, as a large one can. A node of
-// release 0.6 would otherwise take them for searched.
+// rewindForOlderNodes resets the warehouse's search if a newly registered table has snapshots that were stored before the last search, as a large
+// table can. A node of release 0.6 would otherwise assume that those snapshots have been searched.
 func (u *usedFiles) rewindForOlderNodes(tx *catalog.Tx) error {
 	id, kind := u.Record.Id, uint8(iceberg.Snapshots)
 	hasOlder := false

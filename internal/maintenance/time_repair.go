@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// RepairTimes treats what maintenance has recorded in the future as if it happened now. Runs and deletions would wait too long.
+// RepairTimes moves the future timestamps in maintenance records back to the present. Otherwise, runs and deletions would wait too long.
 func (s *Schedule) RepairTimes(ctx context.Context) (int, error) {
 	return ledger.RepairTimes(ctx, s.Ledger, state.MaintainedTables(), func(p *ledger.Plan, e state.Entry[*state.TableMaintenance], now uint64) error {
 		rec := e.Record

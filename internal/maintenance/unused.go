@@ -75,7 +75,7 @@ func removedStatistics(before, after *iceberg.Table) ([]string, error) {
 	return slices.DeleteFunc(removed, func(location string) bool { _, found := slices.BinarySearch(kept, location); return found }), nil
 }
 
-// beginDeletion plans that no undo brings back the snapshots that have expired up to a time.
+// beginDeletion marks the records of the snapshots that expired up to throughMs as being deleted, so that no undo can restore them.
 func (m *maintained) beginDeletion(throughMs uint64) error {
 	for e, err := range state.All[state.ExpiredFiles](m.tx.View, state.ExpiredFilesOf(m.id)) {
 		if err != nil {
@@ -98,7 +98,8 @@ func (m *maintained) forgetExpired(throughMs uint64) {
 	m.tx.Write(command.DeleteKeys(state.ExpiredFilesOf(m.id).Start, state.ExpiredFilesKey(m.id, throughMs+1, 0)))
 }
 
-// recordOrphans plans the record of a search for orphan files. An earlier record stays until its files were due, or a run ignores more guards.
+// recordOrphans plans to store the result of a search for orphan files.
+// New orphans replace an earlier record only if that record's files were due for deletion, or if this run ignores more guards.
 func (m *maintained) recordOrphans(digests []byte, wereDue bool, order *worker.Order) error {
 	earlier, err := m.tx.View.OrphanFiles(m.id)
 	if err != nil {
@@ -142,7 +143,7 @@ func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
 	return u, err
 }
 
-// gatherMs is how long a scheduled run lets due files gather, because each deletion reads all manifests of the table.
+// gatherMs is how long scheduled runs let files that are due accumulate before deleting them, because each deletion reads all manifests of the table.
 func (s *clusterSettings) gatherMs() uint64 { return s.delayMs / inherit.GatherShare }
 
 // horizon is the time up to which unused files may be deleted.

@@ -27,7 +27,7 @@ const (
 
 // FileReport is the result of a check of a table's files.
 type FileReport struct {
-	// Defects are the first ones of the current metadata file and of the heads of branches and tags. More is true if there are others.
+	// Defects lists the first defects found in the current metadata file and in the heads of branches and tags. More is true if there are others.
 	Defects []reach.Defect
 	More    bool
 	// Refs are the damaged branches and tags.
@@ -94,7 +94,7 @@ type fileCheck struct {
 	table   *catalog.StoredTable
 	meta    *iceberg.Table
 	defects []reach.Defect
-	// headsDamaged is false if at most the metadata file is missing.
+	// headsDamaged is true if the head of a branch or tag has a defect. A missing metadata file alone does not set it.
 	headsDamaged bool
 }
 

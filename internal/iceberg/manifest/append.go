@@ -30,7 +30,7 @@ type listEntry struct {
 	firstRowID int64     // or -1
 }
 
-// The numbers that an append changes or checks. The other one is the size.
+// These are the indexes in listEntry.numbers that an append changes or checks. Index 0 is the size of the manifest.
 const (
 	listSpec                                                 = 1
 	listContent, listSequence, listMinSequence, listSnapshot = 2, 3, 4, 5
@@ -47,9 +47,9 @@ func (e *listEntry) isEmpty() bool {
 	return e.numbers[listAddedFiles]+e.numbers[listExistingFiles] == 0
 }
 
-// listEntries reads a manifest list. It returns ErrUnsupported if the fields have another order
-// than that of the specification, which Iceberg's libraries use. Only key_metadata may be missing, as in
-// DuckDB's lists: the entries get a null for it. Entries are valid until the next.
+// listEntries reads a manifest list.
+// It returns ErrUnsupported unless the fields are in the order of the specification, which Iceberg's libraries use.
+// Only key_metadata may be missing, as in DuckDB's lists: the entries get a null for it. An entry is valid only until the next call of each.
 func listEntries(r io.Reader, version int, each func(e *listEntry) error) error {
 	var known *schema
 	var keyless bool
@@ -124,8 +124,8 @@ func (d *digest) add(e *listEntry) {
 	d.rows += e.rows()
 }
 
-// ReadAppended reads the manifest list of an append. It returns ErrUnsupported if the snapshot added
-// no manifest or delete files, or if List.Append would give its manifests other numbers than they have.
+// ReadAppended reads the manifest list of an append. It returns ErrUnsupported if the snapshot added delete files, or added no manifest.
+// It does the same if the new manifests are not numbered in the way that List.Append would number them.
 func ReadAppended(body []byte, version int, snapshot, sequence, firstRowID int64) (*Appended, error) {
 	a := &Appended{}
 	err := listEntries(bytes.NewReader(body), version, func(e *listEntry) error {
@@ -205,7 +205,7 @@ type listed struct {
 // A List remembers keptSnapshots snapshots, and up to twice as many before it drops the older ones.
 const keptSnapshots = 1000
 
-// latest returns a copy of a snapshot with only so many parents.
+// latest returns a copy of s whose chain of ancestors is cut to the given length.
 func (s *listed) latest(parents int) *listed {
 	cut := *s
 	if cut.parent, cut.parents = nil, parents; parents > 0 {
@@ -285,9 +285,9 @@ func (l *List) Follows(snapshot int64) bool {
 	return s != nil
 }
 
-// Append returns the list of a snapshot that a client appended to a parent, after all that followed
-// the parent meanwhile. It returns false if the client did not take over all rows of the parent, if
-// other changes than appends followed, or if one of them added a data file of this snapshot.
+// Append rebases a snapshot that a client appended to parent, and returns its list on top of all snapshots that have followed parent since.
+// It returns false if the client did not take over all rows of the parent, if a later snapshot is not an append, or if a later snapshot added one of
+// the same data files.
 func (l *List) Append(a *Appended, parent, snapshot, sequence, firstRowID int64) (*List, bool) {
 	seen, rewritten := l.listed, false
 	for ; seen != nil && seen.snapshot != parent; seen = seen.parent {

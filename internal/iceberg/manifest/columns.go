@@ -98,8 +98,9 @@ func (l *textList) cutPrefix() string {
 // packer joins columns to one string.
 type packer struct{ data []byte }
 
-// packNumbers packs a column in the fewest bytes, either as they are or relative to a line
-// through the first and the last value. All calculations may overflow.
+// packNumbers packs a column in the fewest bytes.
+// It stores the values either directly, or as offsets from a straight line through the first and the last value.
+// Overflow in the calculations is harmless.
 func packNumbers[N int32 | int64](p *packer, values []N) numbers {
 	c := numbers{start: uint32(len(p.data)), width: 255}
 	if len(values) == 0 {

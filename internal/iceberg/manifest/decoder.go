@@ -169,9 +169,9 @@ func (d *decoder) readItems(s *schema, each func(s *schema) error) error {
 	}
 }
 
-// fields has the wanted fields of a record by name. The values of *int64 and *[]byte are set,
-// and functions are called to read the field. A *[]byte becomes nil for null, and is only
-// valid until the next value is read.
+// fields maps the name of each wanted field of a record to its destination.
+// A *int64 or *[]byte receives the value, and a function is called to read it.
+// A *[]byte becomes nil for null, and is only valid until the next value is read.
 type fields map[string]any
 
 func (d *decoder) readFields(s *schema, wanted fields) error {

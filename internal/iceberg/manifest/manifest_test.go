@@ -130,8 +130,7 @@ func TestEmptyFiles(t *testing.T) {
 	}
 }
 
-// A file that ends anywhere but behind a block must never look like a shorter
-// one: what the rest names would be forgotten.
+// A file that is truncated inside a block must fail to read. If it passed for a shorter file, the files in the lost entries would be overlooked.
 func TestCutFiles(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"pyiceberg_v2_manifest.avro", "fastavro_zstandard_manifest.avro", "fastavro_snappy_manifest.avro"} {
@@ -152,7 +151,8 @@ func TestCutFiles(t *testing.T) {
 				t.Fatalf("%s cut to %d bytes has %d entries", name, n, len(got))
 			}
 		}
-		// At the ends of blocks alone: of each object one, at most, and of the header.
+		// Only a cut after the header or after a block may read without an error.
+		// Each block has at least one entry, which limits the number of such cuts.
 		if clean > len(whole) {
 			t.Errorf("%s: %d shorter files are taken for whole ones", name, clean)
 		}

@@ -10,7 +10,7 @@ import (
 type Removed struct {
 	// Entries is true if the manifest has entries with the status deleted. They keep their bounds.
 	Entries bool
-	// InSummaries is true if a bound in the manifest list is the partition of no remaining file.
+	// InSummaries is true if a partition bound in the manifest list is a value that none of the remaining files has.
 	InSummaries bool
 }
 

@@ -64,12 +64,12 @@ type parsed struct {
 // lastSchema is the schema of the file that was opened last. Most files have the same one.
 var lastSchema atomic.Pointer[parsed]
 
-// schemaOf is parseSchema, which takes longer than the rest of a short file.
+// schemaOf calls parseSchema and caches the last result, because parsing the schema takes longer than reading the rest of a short file.
 func schemaOf(text []byte) (s *schema, fixed []*schema, err error) {
 	if last := lastSchema.Load(); last != nil && bytes.Equal(last.text, text) {
 		return last.schema, nil, nil
 	}
-	// Readers change fixed types.
+	// A schema with fixed types is not cached, because readers modify those types.
 	if s, fixed, err = parseSchema(text); err == nil && fixed == nil {
 		lastSchema.Store(&parsed{text, s})
 	}

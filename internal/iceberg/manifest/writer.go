@@ -45,14 +45,14 @@ func (l *Layout) NewWriter(deletes bool, snapshot, sequence int64) *Writer {
 	w.listed.File = File{SpecID: l.spec.ID, Deletes: deletes, SnapshotID: snapshot, SequenceNumber: sequence}
 	w.listed.MinSequenceNumber = sequence
 	w.file = containerOf(append(slices.Clip(l.header), "content", content), nil)
-	// Statistics contain bytes of users, who must not know the marker.
+	// The sync marker is random. Statistics contain user data, so users must not be able to predict the marker.
 	w.sync = w.file[len(w.file)-syncBytes:]
 	_, _ = rand.Read(w.sync)                                      // It never fails.
 	w.deflate, _ = flate.NewWriter(nil, flate.DefaultCompression) // The level is valid.
 	return w
 }
 
-// Reached reports whether the last record has ended a block, with which the file has at least this size.
+// Reached reports whether the file has at least this size, and its last record has ended a block.
 func (w *Writer) Reached(size int64) bool { return len(w.pending) == 0 && int64(len(w.file)) >= size }
 
 // Add adds a record, which must not be changed afterwards.

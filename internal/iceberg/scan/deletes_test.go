@@ -142,7 +142,7 @@ func TestDeletionVectorsThatContradict(t *testing.T) {
 	}
 }
 
-// A task has all equality deletes with a row that equals a row of its data file, matching or not.
+// A task gets every equality delete file that deletes a row of its data file, whether or not that row matches the filter.
 func TestNoDeleteIsLost(t *testing.T) {
 	t.Parallel()
 	needed := 0

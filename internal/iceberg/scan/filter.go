@@ -50,8 +50,8 @@ func (s *Scan) bindFilters(r *Request, masked map[int]bool) error {
 	return nil
 }
 
-// bindInAll binds the client's filter in each schema that it may mean. Comparisons that differ
-// between them rule out no file. The scan forgets the schemas that the filter does not fit.
+// bindInAll binds the client's filter in each schema that the client may be using.
+// If a comparison differs between those schemas, it is not used to skip files. Schemas in which the filter is invalid are removed from s.schemas.
 func (s *Scan) bindInAll(r *Request) (*types.Filter, error) {
 	groups, err := s.groupSchemas(r)
 	if err != nil {
@@ -87,8 +87,8 @@ func same(a, b *types.Filter) bool {
 		(len(a.Values) == 0 || (a.Column.Kind == types.KindDate) == (b.Column.Kind == types.KindDate))
 }
 
-// leaveToClient makes a comparison of one of these columns rule out no file. It reports whether
-// the client is sure to filter the rows itself.
+// leaveToClient marks the comparison c as unknown, so that it rules out no file. columns are the ids of the columns that c may refer to.
+// It reports whether the client is sure to filter the rows itself.
 func (s *Scan) leaveToClient(c *types.Filter, columns ...int) bool {
 	c.Op = types.OpUnknown
 	return !s.java || !slices.ContainsFunc(columns, s.partitionsBy)

@@ -9,16 +9,16 @@ import (
 
 // Engines with Iceberg's Java library differ from other clients:
 //
-//   - They don't filter rows by a comparison that selects whole partitions, so an extra file is
-//     wrong rows. They get the partitions that the library itself would select, in whose order
-//     -0.0 is less than 0.0.
-//   - For them, NaN is greater than all numbers. The library overlooks that in statistics, but not
-//     in partitions. They get each file with such a NaN that the library itself would find, and each
-//     partition of NaN that matches, because the library's own DELETE removes that.
+//   - They don't filter rows by a comparison that selects whole partitions, so an extra file in a plan
+//     adds wrong rows to the result. They get exactly the partitions that the library itself would
+//     select. The library orders -0.0 below 0.0.
+//   - They order NaN above all numbers. The library follows that order for partition values, but not for
+//     statistics. So a plan includes a file with a matching NaN if the library itself would find the file.
+//     It also includes each matching NaN partition, because the library's own DELETE removes such a partition.
 //   - They must not get residual filters. To change some rows of a file, they write it again. Up
 //     to version 1.12, the library then leaves out the parts that the residual filter excludes.
-//   - They ask for the snapshot's schema in all scans. In time travel they mean it. Otherwise
-//     their names are those of the table when they loaded it.
+//   - They ask for the snapshot's schema in every scan, but use it only for time travel. In other scans,
+//     their column names come from the table's current schema at the time when they loaded the table.
 //   - They can't parse the partition value of a column that the current schema lacks.
 
 // findsNaN reports whether NaN matches a comparison if it is greater than all numbers.
@@ -26,7 +26,7 @@ func findsNaN(c *types.Filter) bool {
 	return c.Type.IsFloat() && (c.Op == types.OpGreater || c.Op == types.OpGreaterOrEqual)
 }
 
-// orNaN returns a comparison for which NaN is greater than all numbers.
+// orNaN extends a comparison to match NaN too, if it would do so when NaN is ordered above all numbers.
 func orNaN(c *types.Filter) *types.Filter {
 	if !findsNaN(c) {
 		return c
@@ -35,7 +35,7 @@ func orNaN(c *types.Filter) *types.Filter {
 	return &types.Filter{Op: types.OpOr, Operands: []*types.Filter{c, nan}}
 }
 
-// asLibrary returns true in place of a comparison for which the library may not use statistics.
+// asLibrary replaces a comparison with the constant true if the Java library might not check it against statistics.
 func asLibrary(c *types.Filter) *types.Filter {
 	const maxValues = 200
 	if c.Transform != nil || c.Op == types.OpNotIn || len(c.Values) > maxValues {

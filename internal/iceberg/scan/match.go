@@ -61,7 +61,7 @@ func residual(f *types.Filter, r rows) *types.Filter {
 	return f
 }
 
-// named replaces comparisons that clients can't read by true.
+// named implements rows. With it, residual replaces each comparison that clients can't parse with the constant true.
 type named struct{}
 
 func (named) test(f *types.Filter) (some, all bool) { return true, f.JSON == nil }
@@ -72,8 +72,7 @@ type column struct {
 	nulls, nans, values bool
 	// Range bounds the other values.
 	types.Range
-	// If bucketed is set, the values are in the buckets first to last, and those of the filter
-	// in the sorted buckets.
+	// If bucketed is set, the column's values are in the buckets from first to last. buckets then lists the buckets of the filter's values, sorted.
 	bucketed    bool
 	first, last int64
 	buckets     []int64
@@ -87,8 +86,8 @@ func (c column) transformed(f *types.Filter) column {
 	return c
 }
 
-// test evaluates a comparison. Nulls and NaNs match neither comparisons nor their opposites
-// for some readers, and the opposites for others. So nothing is decided for them.
+// test evaluates a comparison. For some readers, a null or NaN matches neither a comparison nor its negation. For others, it matches the negation.
+// So test leaves the result for nulls and NaNs undecided.
 func (c column) test(f *types.Filter) (some, all bool) {
 	switch f.Op {
 	case types.OpIsNull:
@@ -112,7 +111,7 @@ func (c column) test(f *types.Filter) (some, all bool) {
 	return c.values && some, !c.nulls && !c.nans && all
 }
 
-// addBuckets adds the buckets of each comparison with values of a column.
+// addBuckets finds the "in" and "not in" comparisons of a column within f, and stores the sorted buckets of their values in buckets.
 func addBuckets(buckets map[*types.Filter][]int64, f *types.Filter, column int, t types.Transform) {
 	for _, operand := range f.Operands {
 		addBuckets(buckets, operand, column, t)

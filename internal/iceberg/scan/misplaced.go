@@ -15,8 +15,8 @@ type Misplaced struct {
 	// File is the first such file, and Column the names from the top level to its partition's source column.
 	File   string
 	Column []string
-	// HasDays is true if that column is a date or timestamp, and the cause in all files. Their rows and their partitions
-	// are then between FirstDay and LastDay, counted from 1970.
+	// HasDays is true if that column is a date or timestamp, and is the misplaced column in all the files.
+	// The rows and partitions of the files are then between FirstDay and LastDay, counted from 1970.
 	HasDays           bool
 	FirstDay, LastDay int64
 

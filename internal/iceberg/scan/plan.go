@@ -49,7 +49,7 @@ func (p *plan) canMatch(i int) (bool, error) {
 	if p.m.Number(manifest.Content, i) != 0 {
 		return false, unsupported("a manifest of data files has a delete file")
 	}
-	// The writers that rounded up knew only format version 1, whose files have the sequence number 0.
+	// Old writers rounded times before 1970 up. They wrote only format version 1, whose files have the sequence number 0.
 	possible, err := p.enterPartition(i, p.m.Number(manifest.SequenceNumber, i) == 0)
 	if p.file.i = i; !possible || !p.hasNaN() && !canMatch(p.byStatistics, &p.file) {
 		return false, err

@@ -57,7 +57,7 @@ type drawnTable struct {
 	specs     [][]string // transforms by column; "" is none
 	addedLate any        // default of the last column
 	files     []drawnFile
-	// With oldWriters, filters have no transforms, because the files have other results than the rows.
+	// If oldWriters is set, filters have no transforms, because the files' partition values can differ from the transformed values of their rows.
 	oldWriters bool
 }
 
@@ -290,8 +290,7 @@ func summarize(files []drawnFile, k int) manifesttest.Summary {
 	return s
 }
 
-// drawFilter draws a filter. Only texts that begin the list of a type's forms are valid in
-// filters of policies.
+// drawFilter draws a filter. A policy's filter may use only the first of the JSON forms that a type lists for a value.
 func (d *drawnTable) drawFilter(t *rapid.T, depth int, policy bool) *expr {
 	if depth > 0 {
 		switch op := rapid.SampledFrom([]string{"", "and", "or", "not"}).Draw(t, "op"); op {

@@ -183,8 +183,8 @@ func (b *filterBinder) bindComparison(p *Predicate, negated bool) (*Filter, erro
 	return f, nil
 }
 
-// value converts a literal of a comparison. That of a policy has the column's current type, which
-// may have been promoted since the scan's schema. It must not be rounded to the older type.
+// value converts the literal of a comparison. A policy's literal has the column's current type, which may have been promoted since the scan's schema.
+// Such a literal must not be rounded to the older type.
 func (b *filterBinder) value(f *Filter, l literal) (v Value, exact, ok bool) {
 	switch {
 	case b.policy && f.Type.Kind == KindDate:
@@ -213,8 +213,7 @@ func (f *Filter) addValue(v Value, exact bool) {
 	f.Values = append(f.Values, v)
 }
 
-// field returns the field of a comparison. The result named is false if it belongs to
-// another schema.
+// field returns the field that a comparison refers to. named is false if the field was looked up in the table's other schemas.
 func (b *filterBinder) field(p *Predicate) (f *IndexedField, named bool, err error) {
 	if p.id == nil {
 		f, err = b.schema.findField(p.column, b.caseSensitive)

@@ -20,7 +20,7 @@ var wider = map[Kind][]Kind{
 	KindDate:  {KindTimestamp, KindTimestampNs},
 }
 
-// WidensTo is readableAs for the changes that all engines follow. They can't read dates as timestamps.
+// WidensTo is like ReadableAs, but allows only the promotions that all engines support. It excludes date to timestamp, which engines can't read.
 func (t *Type) WidensTo(to *Type) bool {
 	return t.Text == to.Text && t.Kind == to.Kind || t.Kind != KindDate && to.Kind < KindStruct && t.ReadableAs(to)
 }

@@ -45,7 +45,7 @@ func (t *Type) ReadRange(lower, upper string, hasLower, hasUpper bool) Range {
 	return r
 }
 
-// above reports whether all values are less than v, and below whether all are greater.
+// above reports whether v is greater than all values in the range. The method below reports whether v is less than all of them.
 func (r *Range) above(v Value) bool {
 	return r.HasUpper && r.Upper.Compare(v) < 0 && !(r.Prefix && v.HasPrefix(r.Upper))
 }

@@ -63,7 +63,7 @@ func (k *SortKey) Append(dst []byte, v Value) []byte {
 	return dst
 }
 
-// appendEscaped appends bytes with 0 1 for each zero, and with 0 0 as their end.
+// appendEscaped appends text with each zero byte escaped as 0x00 0x01, followed by the terminator 0x00 0x00.
 func appendEscaped(dst []byte, text string) []byte {
 	for {
 		before, after, found := strings.Cut(text, "\x00")

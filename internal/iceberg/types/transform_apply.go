@@ -183,8 +183,8 @@ func (t Transform) extend(r *Range) {
 	}
 }
 
-// extendInteger is extend for an int or a long. The least values are truncated to less than the
-// type has, so that their partition wraps around and is among the greatest.
+// extendInteger is extend for an int or a long.
+// Truncating the lowest values of the type underflows, so their partition value wraps around to one of the highest.
 func (t Transform) extendInteger(r *Range) {
 	n := r.Upper.high
 	last := n + t.width - 1

@@ -9,7 +9,8 @@ import (
 
 const microsPerDay = 24 * 60 * 60 * 1_000_000
 
-// avroUnits has the units in a day for Avro's types of timestamps. A date may have been promoted to one.
+// avroUnits maps Avro's date and timestamp types to their units per day.
+// Dates are included because a date column may have been promoted to a timestamp.
 var avroUnits = map[string]int64{
 	"int": 1, "int/date": 1,
 	"long/timestamp-millis": microsPerDay / 1000, "long/local-timestamp-millis": microsPerDay / 1000,

@@ -47,7 +47,7 @@ type Checker struct {
 	listed      map[Digest]int64 // nil until a listing is needed
 }
 
-// NewChecker returns a Checker that reads manifests in a table's own folders, and looks for data files in all its folders.
+// NewChecker returns a Checker that reads manifests only in the directories own, and looks for data files only in the directories all.
 // Writers choose the paths in manifests, so a lookup elsewhere would reveal the files of other tables.
 func NewChecker(store Finder, own, all []string) *Checker {
 	return &Checker{store: store, walker: Walker{Store: store, Folders: own, Known: Known{}}, mayLookUp: func(location string) bool {
@@ -56,8 +56,8 @@ func NewChecker(store Finder, own, all []string) *Checker {
 	}}
 }
 
-// MissingFiles returns, by snapshot id, one missing or damaged file of each snapshot that has some. It reads only manifests
-// in some folders, and takes a file that the store can't reach for present.
+// MissingFiles maps the id of each broken snapshot to one of its missing or damaged files. It reads only the manifests in folders.
+// If the store can't reach a file's location, the file counts as present.
 func MissingFiles(ctx context.Context, store Finder, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
 	c := NewChecker(store, folders, nil)
 	c.mayLookUp, c.ignoreSizes = func(string) bool { return true }, true

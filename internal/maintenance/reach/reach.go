@@ -28,11 +28,11 @@ type File struct {
 	// Outside is set if the file is not in the table's folders, and Missing if it is a manifest or a manifest
 	// list that does not exist. The files that it refers to are unknown then, so the walk is incomplete.
 	Outside, Missing bool
-	// Damage is set if a manifest or a list can't be read to its end. The walk leaves out the lists above such a manifest.
+	// Damage is set if a manifest or a list can't be read to its end. The walk does not visit the manifest lists that refer to a damaged manifest.
 	Damage *Damage
 }
 
-// The heights of files. Metadata files have heightMetadata and more: the newer, the higher.
+// The heights of files. The height of a metadata file is at least heightMetadata, and is greater for newer files.
 const (
 	HeightLeaf = iota // data, delete and statistics files
 	HeightManifest
@@ -78,8 +78,7 @@ type Walker struct {
 	Known Known
 }
 
-// Known has the lists and manifests that a walk has visited with all their files, and the number of those. Later walks pass
-// over them.
+// Known maps each manifest list and manifest that a walk has visited completely to the number of its files. Later walks skip them.
 type Known map[Digest]int64
 
 // fileAt returns the file at a location as the metadata spells it.

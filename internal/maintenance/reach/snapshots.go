@@ -61,8 +61,8 @@ func ExpiredSnapshots(records []*state.ExpiredFiles) (snapshots []Snapshot) {
 	return snapshots
 }
 
-// Shortfall is the cause of a Damage if a file leads to fewer files than its snapshot or its list counts. Avro does not notice
-// that a file was cut between two blocks, and the files in the lost blocks would look unused.
+// Shortfall is the cause of a Damage if a manifest list or manifest has fewer files than its snapshot's summary or its list entry records.
+// Avro does not detect a file that was truncated between two blocks, and the files in the lost blocks would look unused.
 type Shortfall struct {
 	// OfList is false for a manifest. The count for a list is from a summary, which writers can get wrong.
 	OfList         bool
@@ -85,7 +85,7 @@ const uncounted = math.MaxInt64
 type index struct {
 	File
 	id Digest
-	// counted is the number of files that it must have at least, and files the number that it has, or uncounted.
+	// counted is the minimum number of files that it must contain. files is the number that it does contain, or the constant uncounted.
 	counted, files int64
 	// snapshot names this manifest list. It is nil for a manifest.
 	snapshot *Snapshot
@@ -101,7 +101,7 @@ type walk struct {
 	open map[Digest]*index
 	// manifests are still to be read.
 	manifests []*index
-	// short has the number of data files that the lists of snapshots lack.
+	// short maps a snapshot id to the number of data files that its manifest list lacks, compared with its summary.
 	short map[int64]int64
 }
 
@@ -212,7 +212,8 @@ func (w *walk) readList(list *index, body []byte) {
 	if lacksCounts {
 		list.files = uncounted
 	}
-	// A summary continues that of its parent. So only the list at which a difference begins can be the one that is cut.
+	// A summary's totals build on those of its parent, so a miscount is inherited.
+	// Only the list at which a difference first appears can be truncated.
 	if short := list.counted - list.files; short > 0 && list.Damage == nil {
 		if w.short[list.snapshot.ID] = short; w.short[list.snapshot.Parent()] == short {
 			list.counted = list.files

@@ -66,8 +66,8 @@ func (w Walker) Table(ctx context.Context, location string, t *iceberg.Table, ex
 	return visit(w.fileAt(location, height))
 }
 
-// metadataLogs returns the metadata logs of a table, the newest first. A log names only the last metadata
-// files, and the oldest of these names those before it.
+// metadataLogs returns the metadata logs of a table, the newest first. A log lists only the most recent metadata files.
+// The oldest of these files contains the next older log.
 func (w Walker) metadataLogs(ctx context.Context, location string, t *iceberg.Table) (logs [][]iceberg.MetadataLogEntry, err error) {
 	followed := map[string]bool{location: true}
 	for log := t.MetadataLog(); len(log) > 0; {

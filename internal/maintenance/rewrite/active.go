@@ -2,11 +2,12 @@ package rewrite
 
 import "slices"
 
-// urgentFiles is the number of data and delete files from which a group is rewritten although jobs still update it.
+// A group with at least urgentFiles data and delete files is rewritten even while jobs still update it.
 const urgentFiles = 4 * minSmallFiles
 
-// CanWait reports whether jobs still update the group's partition, and queries suffer little from its files. A rewrite would make
-// a running update fail, and the next one would undo its gain. updates has the sequence numbers of the table's recent updates.
+// CanWait reports whether the group's rewrite can be postponed: jobs still update its partition, and its files hardly slow queries down.
+// A rewrite would make a running update fail, and the next update would undo the rewrite's benefit.
+// updates has the sequence numbers of the table's recent updates.
 func (g Group) CanWait(updates []int64) bool {
 	if len(updates) == 0 {
 		return false

@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	// minDeletedShare is the share of deleted rows from which a file is rewritten, whatever its size.
+	// A file is rewritten regardless of its size if at least minDeletedShare of its rows are deleted.
 	minDeletedShare = 0.3
 	// maxGroupBytes and maxGroupFiles limit a group, and so the work that one conflict voids.
 	maxGroupBytes, maxGroupFiles = 4 << 30, 10_000
 	// minFilesLeft replaces minSmallFiles for a group from which files were taken out.
 	minFilesLeft = 2
-	// costlyBytes is the size from which a file is not rewritten for the sake of much smaller ones.
+	// A file of at least costlyBytes is not rewritten just to merge it with much smaller files.
 	costlyBytes = 8 << 20
 )
 
@@ -49,8 +49,9 @@ func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 	return groups
 }
 
-// worthRewriting leaves out the files that dwarf the others, unless their deletes demand the rewrite. A row's file therefore
-// doubles with each rewrite, and a stream of small files does not rewrite the same rows all day. It returns nil if too few files are left.
+// worthRewriting filters out the files that are much larger than the others, unless their deletes demand the rewrite.
+// So the file that holds a row at least doubles with each rewrite, and a stream of small files does not cause constant rewrites of the same rows.
+// It returns nil if too few files are left.
 func worthRewriting[F member](files []F, minFiles int) []F {
 	var total int64
 	var optional []*scan.File
@@ -71,8 +72,9 @@ func worthRewriting[F member](files []F, minFiles int) []F {
 	return files
 }
 
-// dwarfingRows returns the rows from which a file stays out of a group with a total of rows. A file stays out if it has more rows
-// than all smaller ones together. Up to four costly files stay out if each has more than twice the rows of the remaining ones.
+// dwarfingRows returns the row count at or above which a file is excluded from a group. total is the row count of the whole group.
+// A file is excluded if it has more rows than all smaller files together.
+// Up to four files of at least costlyBytes are excluded if each has more than twice the rows of the remaining files.
 func dwarfingRows(files []*scan.File, total int64) (limit int64) {
 	slices.SortFunc(files, func(a, b *scan.File) int { return cmp.Compare(b.Records, a.Records) })
 	limit, larger := math.MaxInt64, 0

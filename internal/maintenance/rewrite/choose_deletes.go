@@ -7,13 +7,14 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// minDeleteFiles is the number of files of position deletes from which those of a data file are merged.
+// The position delete files of a data file are merged if there are at least minDeleteFiles of them.
 const minDeleteFiles = 5
 
-// chooseToKeep returns the files of a partition that are in no group, and whose deletes are rewritten.
+// chooseToKeep returns the data files of a partition whose deletes are rewritten while the files themselves stay.
+// It skips files that are already in a group.
 func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
 	files = slices.DeleteFunc(slices.Clone(files), func(f *candidate) bool { return f.grouped })
-	// A shared delete file can go only if all its data files get their own.
+	// A shared delete file can be removed only if each of its data files gets a delete file of its own.
 	leaving, writes := map[*scan.File]bool{}, false
 	for _, f := range files {
 		f.movesDeletes = slices.ContainsFunc(f.Deletes, func(d *scan.File) bool { return p.puffins.scattered[d.Path] })
@@ -35,8 +36,9 @@ func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
 	return chosen
 }
 
-// puffins finds the Puffin files whose vectors are in several manifests, as after Spark's DELETE in two specs. Each of those vectors
-// gets a file of its own. DuckDB 1.5 takes one for another if it reads them out of order, and new manifests change the order.
+// puffins finds the Puffin files whose deletion vectors are listed in several manifests, as after a Spark DELETE across two partition specs.
+// Each such vector is moved to a file of its own.
+// DuckDB 1.5 confuses the vectors of one file if it reads them out of order, and new manifests change the order.
 type puffins struct {
 	first     map[string]*manifest.Listed
 	scattered map[string]bool

@@ -19,9 +19,9 @@ const everywhere = ""
 
 type equalityScope struct {
 	files []rows.Sequenced // ordered by sequence number
-	// sums has the sum of the hashes of the first i files.
+	// sums[i] is the sum of the hashes of the first i files.
 	sums []uint64
-	// newest has the highest sequence number of the deletes by each field.
+	// newest maps a field id to the highest sequence number of the deletes that use this field as a key.
 	newest map[int64]int64
 }
 

@@ -73,8 +73,8 @@ func (u *deleteUses) needEquality(partition string, sequence int64) {
 	}
 }
 
-// unused returns the delete files that can be removed, after the walk of a snapshot. It leaves out those whose spec
-// can't be written, which is harmless unless they must go.
+// unused returns the delete files that can be removed. Call it after the walk of a snapshot.
+// It omits a file if manifests can't be written for its partition spec, unless the file has mustGo set. Keeping such a file is harmless.
 func (u *deleteUses) unused(s *source) map[deleteKey]*liveDelete {
 	for _, key := range s.positions.unread {
 		u.deletes[key].needed = true

@@ -48,8 +48,8 @@ func newDraft(s *source, folder string) *draft {
 	return d
 }
 
-// rewrite replaces manifests that are grouped by kind. For each of their files, the function edit returns the entries of the
-// new manifests, which are of the same partition. It gets an entry with the status of an existing file.
+// rewrite replaces manifests, which the caller has grouped by kind. It calls edit with each entry, whose status it sets to existing.
+// edit returns the entries to write instead, which must belong to the same partition.
 func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit func(*manifest.Record) []*manifest.Record) error {
 	var kind manifestKind
 	err := d.fetch(ctx, slices.Concat(groups...), func(l *manifest.Listed, body []byte) error {
@@ -81,7 +81,7 @@ func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit f
 	return nil
 }
 
-// rewriteTouched is rewrite for a set of manifests, to which it adds those of some delete files.
+// rewriteTouched calls rewrite for the manifests in touched. It first adds the manifests that list the given delete files to that set.
 func (d *draft) rewriteTouched(ctx context.Context, touched map[*manifest.Listed]bool, deletes map[deleteKey]*liveDelete, edit func(*manifest.Record) []*manifest.Record) error {
 	for _, file := range deletes {
 		for _, l := range file.manifests {
@@ -170,7 +170,8 @@ func (d *draft) finish(ctx context.Context, c *Change, operation, work string, c
 			list = append(list, *l)
 		}
 	}
-	// The specs keep their order. DuckDB takes the type of a field that has become void from the last one, and crashes on another.
+	// Keep the order of the partition specs in the list.
+	// DuckDB takes the type of a field that has become void from the last spec in the list, and crashes unless that is the oldest spec.
 	place := map[int]int{}
 	for i, l := range slices.Backward(d.manifests) {
 		place[l.SpecID] = i

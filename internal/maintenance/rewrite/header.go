@@ -8,14 +8,14 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// headers finds the manifests whose entries must stay below an old schema.
+// headers finds the manifests whose entries must stay in a manifest with an old schema in its header.
 //
-// If the snapshot that added a file has expired, ClickHouse takes the names of the file's columns from the schema in the header of its
-// manifest. Below the current schema, it would read a renamed column of a file without field ids as null.
+// If the snapshot that added a file has expired, ClickHouse takes the names of the file's columns from the schema in the manifest's header.
+// With the current schema in the header, it would read a renamed column of a file without field ids as null.
 type headers struct {
 	// old has a layout for each such manifest. Manifests with the same spec and schema share it.
 	old map[*manifest.Listed]*manifest.Layout
-	// layouts has the result for each text of a schema that was seen, and for its canonical form.
+	// layouts caches the results of oldLayout. The key has a schema's text as found in a header, or its canonical form.
 	layouts map[headerKey]*manifest.Layout
 }
 
@@ -28,7 +28,7 @@ func newHeaders() headers {
 	return headers{old: map[*manifest.Listed]*manifest.Layout{}, layouts: map[headerKey]*manifest.Layout{}}
 }
 
-// readHeaders must see manifests before kindOf does. It reads nothing if the table still has its first schema alone.
+// readHeaders reads the schemas in the headers of manifests. Call it before kindOf. It reads nothing if the table has only its first schema.
 func (s *source) readHeaders(ctx context.Context, manifests []*manifest.Listed) error {
 	if len(s.table.Schemas()) == 1 && s.table.Schema(nil).ID() == 0 {
 		return nil

@@ -10,14 +10,14 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// setColumns changes the schema to the column key under a name, and part with a type.
+// setColumns changes the schema. key is the name of the first column, part is the type of the second, and more has further columns as JSON.
 func (l *lake) setColumns(key, part, more string) {
 	l.update(fmt.Sprintf(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":%q,"required":true,"type":"long"},
 		{"id":2,"name":"part","required":false,"type":%q}%s]}},{"action":"set-current-schema","schema-id":-1}`, key, part, more))
 	clear(l.layouts)
 }
 
-// keyNames returns for each file of main the name that the header of its manifest has for the column key.
+// keyNames maps each file of main to the name of the key column in the header of the file's manifest.
 func (l *lake) keyNames() map[string]string {
 	names := map[string]string{}
 	for _, m := range l.manifests() {

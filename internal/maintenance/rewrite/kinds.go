@@ -18,7 +18,8 @@ type manifestKind struct {
 	old *manifest.Layout
 }
 
-// addedApart marks the new files of one group in such a partition. They have the rows of several manifests, so they get their own.
+// addedApart marks the new files of one group in a partition that must keep its summaries.
+// These files combine the rows of several manifests, so they get a manifest of their own.
 const addedApart = "added"
 
 // needsSummaries reports whether some partitions of a spec must keep their summaries.
@@ -27,7 +28,7 @@ func (s *source) needsSummaries(specID int, mayBeNull func(position int) bool) b
 	return s.anyPartitionField(specID, func(i int) bool { return mayBeNull(i) || layout != nil && layout.HasDisputedOrder(i) })
 }
 
-// kindOf lets a manifest that needs its summaries merge only with those that have the same ones.
+// kindOf returns the kind of a manifest. A manifest that must keep its summaries shares its kind only with manifests that have the same summaries.
 func (s *source) kindOf(l *manifest.Listed) manifestKind {
 	kind := manifestKind{specID: l.SpecID, deletes: l.Deletes, old: s.headers.old[l]}
 	if s.needsSummaries(l.SpecID, l.MayHaveNull) {

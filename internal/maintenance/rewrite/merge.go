@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// minSmallFiles is the number of small manifests or data files from which they are merged.
+// Small manifests or data files are merged only if there are at least minSmallFiles of them.
 const minSmallFiles = 5
 
 // MergeManifests merges the small manifests of each partition spec, and writes the new files into folder. It returns nil if

@@ -33,7 +33,7 @@ func TestEqualityDeletesBecomePositions(t *testing.T) {
 			if d := deletes[0]; d.Content != 1 || d.Format != format || d.ReferencedFile != large.Path || d.part() != 0 || d.Records != int64(run*6+7) || d.SequenceNumber != read.SequenceNumber {
 				t.Errorf("version %d, run %d: the deletes are %+v", version, run, d.Record)
 			}
-			// Behind a replace, Java's compaction would not notice that the equality deletes are gone.
+			// If the operation were replace, Java's compaction would not notice that the equality deletes are gone.
 			if s := l.summary(); s["operation"] != "overwrite" || s["floeberg.maintenance"] != "deletes" || s["added-delete-files"] != "1" || s["added-data-files"] != "" {
 				t.Errorf("the summary is %v", s)
 			}

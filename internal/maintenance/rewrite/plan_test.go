@@ -148,7 +148,7 @@ func TestPlanKeepsOldPartitionsBefore1970(t *testing.T) {
 			l.write([]file{f})
 		}
 	}
-	// The reason comes with the other groups: a busy table always has some.
+	// The plan must return the refusal together with the other groups, because a busy table always has other groups.
 	groups, err := l.plan()
 	wantRefusal(t, err, "before 1970")
 	if len(groups) != 1 || string(groups[0].Inputs[0].File.Partition) != `["1970-01-02"]` {

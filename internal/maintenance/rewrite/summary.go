@@ -77,7 +77,7 @@ func (c counts) added(r *manifest.Record) { c.count(r, 1, "added-", "added-") }
 // removed counts a removed file.
 func (c counts) removed(r *manifest.Record) { c.count(r, -1, "removed-", "deleted-") }
 
-// count counts a file under the names with a prefix. Those of data files have their own.
+// count adds a file to the summary's counters whose names start with prefix. For a data file, the counters of files and rows start with dataPrefix.
 func (c counts) count(r *manifest.Record, sign int64, prefix, dataPrefix string) {
 	bytes := storedBytes(r.Size, r.ContentSize)
 	c.addTotals(sign, r.Content, r.Records, bytes)

@@ -85,7 +85,7 @@ func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
 	return v, nil
 }
 
-// isAncestor reports whether main is a snapshot or descends from it. It returns false if a snapshot in between has expired.
+// isAncestor reports whether ancestor is the head of main or one of its ancestors. It returns false if a snapshot in between has expired.
 func isAncestor(t *iceberg.Table, ancestor int64) bool {
 	id, _ := t.CurrentSnapshotID()
 	for seen := map[int64]bool{}; id != ancestor; {

@@ -15,7 +15,8 @@ import (
 type liveFiles struct {
 	worker *worker
 	files  map[reach.Digest]struct{}
-	// names has the names of the files outside of the table's folders. A link or another mount point can lead from there to a file inside.
+	// names holds the base names of the live files outside of the table's directories.
+	// Through a link or another mount point, such a path can refer to a file inside.
 	names map[reach.Digest]struct{}
 	known reach.Known
 }
@@ -45,8 +46,8 @@ func (l *liveFiles) add(f reach.File) {
 	}
 }
 
-// addTable adds the files of a version of the table, and also gives those of its snapshots to visit. It reads only the
-// lists and manifests that are new to it.
+// addTable adds all files of a table version, and calls visit for the files of its snapshots.
+// It skips the manifest lists and manifests that it has already read.
 func (l *liveFiles) addTable(ctx context.Context, t *table, visit func(reach.File)) error {
 	snapshots, err := reach.AllSnapshots(t.meta)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // CodeMisplaced means that a compaction is done, and that the table has rows in the wrong partition.
 const CodeMisplaced = "misplaced-rows"
 
-// reportMisplaced adds the files that the planning of a compaction has found to its result. It never changes the outcome.
+// reportMisplaced adds to a compaction's result the files with misplaced rows that its planning has found. It never changes the outcome.
 func (w *worker) reportMisplaced(ctx context.Context, found *scan.Misplaced, result *state.JobResult) {
 	if found.Files > 0 && result.FilesBefore > 0 && !w.DryRun {
 		// A compaction is the last step of the repair. After an error, the earlier finding stands.

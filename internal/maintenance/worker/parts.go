@@ -61,9 +61,9 @@ func FormatParts(parts []Part) string {
 const (
 	// Done means that the part has done all that there was to do.
 	Done = "done"
-	// Partial means that the part has done some of its work, and must not do the rest on the table as it is.
+	// Partial means that the part has done some of its work, but the table's current state forbids the rest.
 	Partial = "partial"
-	// Skipped means that the part must not run on the table as it is.
+	// Skipped means that the table's current state forbids the part.
 	Skipped = "skipped"
 	// Failed means that the part may succeed later.
 	Failed = "failed"

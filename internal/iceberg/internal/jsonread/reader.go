@@ -289,7 +289,7 @@ func (r *Reader) ToStringMap(name string, raw []byte) map[string]string {
 	return out
 }
 
-// CheckStringMap makes the checks of toStringMap without building the map.
+// CheckStringMap makes the checks of ToStringMap without building the map.
 func (r *Reader) CheckStringMap(name string, raw []byte) {
 	c := WalkObject(raw)
 	for c.Next() {
