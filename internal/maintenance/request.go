@@ -28,7 +28,7 @@ type Request struct {
 	Rewrite bool
 }
 
-// Start creates the task of a run, whatever the schedule is.
+// Start creates a task for a maintenance run that a user has requested, regardless of the schedule.
 func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string, req Request) (*tasks.Info, error) {
 	var task *state.Task
 	res, err := s.Catalog.ChangeTable(ctx, ch, warehouse, req.Identifier, recordsQueue, func(_ context.Context, tx *catalog.Tx) error {
