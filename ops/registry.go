@@ -19,8 +19,8 @@ func (r registry) counterVec(name, help string, labels ...string) *prometheus.Co
 	return promauto.With(r).NewCounterVec(prometheus.CounterOpts{Namespace: namespace, Name: name, Help: help}, labels)
 }
 
-// counters creates counters with one label. Those of the known values begin with 0: a rate would miss the first event of a
-// counter that appears with it.
+// counters creates counters with one label. It initializes the counter of each known label value to 0, because a
+// rate misses the first event of a counter that is created by that event.
 func (r registry) counters(name, help, label string, known ...string) *prometheus.CounterVec {
 	v := r.counterVec(name, help, label)
 	for _, value := range known {

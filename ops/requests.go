@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/ops/traffic"
 )
 
-// ClientRequests returns the requests to the Iceberg API since the start. It includes those that were refused before
-// they had a route, such as by a rate limit. Probes and operators would hide the clients of a quiet cluster.
+// ClientRequests returns the counts of requests to the Iceberg API since the node started. It includes requests that were refused before
+// routing, such as by a rate limit. It omits probes and operators' requests, which would outnumber the clients' requests in a quiet cluster.
 func (m *Metrics) ClientRequests() (sum traffic.Counts) {
 	all := make(chan prometheus.Metric)
 	go func() {

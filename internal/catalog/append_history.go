@@ -31,7 +31,7 @@ type snapshotFiles struct {
 	version int             // of the table's format
 }
 
-// snapshotFilesOf returns the reader of a table's files. It still needs the store.
+// snapshotFilesOf returns a reader for a table's files. The caller must set its store field.
 func snapshotFilesOf(p *plan, e *tableEntry, t *iceberg.Table) (snapshotFiles, error) {
 	folders, err := p.folders.Own(e.record)
 	return snapshotFiles{tableID: e.record.Id, folders: folders, version: t.FormatVersion()}, err
@@ -67,7 +67,8 @@ func (f snapshotFiles) appended(ctx context.Context, s iceberg.Snapshot) (*manif
 	return added, added.ReadFiles(func(location string) ([]byte, error) { return f.read(ctx, location) })
 }
 
-// listName is the name of the table's manifest list in the cache. Its format changes with the table's.
+// listName returns the cache key of the table's manifest list. The key includes the table's format version,
+// because that determines the format of the list.
 func (f snapshotFiles) listName() string { return string(f.tableID) + strconv.Itoa(f.version) }
 
 // listOf returns the manifest list of a branch's snapshot, head, with its history since the snapshot parent. It reads the
@@ -95,8 +96,8 @@ func (a *appendPlan) listOf(ctx context.Context, head, parent int64) (*manifest.
 	return nil, errNotCombined
 }
 
-// knownList returns the list of a snapshot if that is the parent, or if the cache has its history since the parent.
-// Otherwise it returns the snapshot, which must be an append or the work of row retention.
+// knownList returns the manifest list of the snapshot id if id is parent, or if the cache has the list with its history since
+// parent. Otherwise it returns the snapshot for a replay. That snapshot must be an append or a commit of row retention.
 func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *manifest.List, s iceberg.Snapshot, err error) {
 	s, ok := a.table.Snapshot(id)
 	switch {
@@ -121,7 +122,7 @@ func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *man
 	return list, s, err
 }
 
-// replay returns the list after some snapshots, which follow it in this order.
+// replay applies the given snapshots to a manifest list, in order, and returns the resulting list.
 func (a *appendPlan) replay(ctx context.Context, list *manifest.List, snapshots []iceberg.Snapshot) (*manifest.List, error) {
 	added, err := parallel.Map(ctx, parallel.AtOnce(replayedAtOnce), snapshots, a.files.appended)
 	if err != nil {

@@ -71,7 +71,7 @@ func (m *maintainedTable) records(t *iceberg.Table, snapshot int64) (list []mani
 	return list, records
 }
 
-// prepare writes an append of one file to a branch that has main's snapshot. With merge, one manifest has all files.
+// prepare writes an append of one file, for a branch that points to the same snapshot as main. If merge is set, it puts all files into one manifest.
 func (m *maintainedTable) prepare(id int64, branch string, merge bool) CommitTable {
 	return m.prepareOn(m.load(), id, branch, merge)
 }
@@ -151,7 +151,8 @@ func (m *maintainedTable) merging() CommitTable {
 	return m.adding(succeeded(rewrite.MergeManifests(m.t.Context(), m.st, t, t.Location()+"/metadata", false)).Snapshot, "main")
 }
 
-// checkFiles fails unless a snapshot has the files of exactly these appends, each with their sequence numbers and own row ids.
+// checkFiles fails the test unless a snapshot has exactly the files of the given appends. Each file must have
+// the sequence number of its append, and row ids that no other file has.
 func (m *maintainedTable) checkFiles(snapshot int64, appends ...int64) {
 	m.t.Helper()
 	t := m.load()

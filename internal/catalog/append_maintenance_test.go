@@ -116,7 +116,7 @@ func TestOtherSnapshotsConflictWithMaintenance(t *testing.T) {
 	}
 }
 
-// Maintenance of main takes the sequence number of an append to another branch.
+// An append to another branch succeeds although a maintenance commit on main has used its sequence number.
 func TestAppendToBranchFollowsMaintenance(t *testing.T) {
 	t.Parallel()
 	m := newMaintainedTable(t, 3)

@@ -30,7 +30,7 @@ type appendPlan struct {
 	writing errgroup.Group                // new manifest lists
 }
 
-// planAll plans a table's generation with all appends that are possible, and returns these.
+// planAll plans the table's next generation with every append of the batch that can be applied. It returns those appends.
 func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch iter.Seq[*pendingAppend]) ([]*pendingAppend, error) {
 	e, err := tables.find(p.View, p.wh.Name, id)
 	if err != nil {
@@ -116,7 +116,7 @@ func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAp
 	}
 	reqs, ups, location := one.Requirements, one.Updates, ""
 	sequence, firstRowID := one.SequenceNumber, one.RowIDsFrom()
-	// A commit to another branch also takes the sequence number.
+	// A commit to another branch may have used the append's sequence number, which also requires a rebase.
 	if nextSequence, nextRowID := a.table.Numbers(); head != one.Parent() || sequence < nextSequence {
 		location, sequence, firstRowID = one.RebasedList(a.newUUID()), nextSequence, nextRowID
 	}

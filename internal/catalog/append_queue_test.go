@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// While a change is on its way to the log, more appends arrive than may wait, and another node changes the table first. The
-// surplus is refused at once, and all others get into the table.
+// The queue overflows while a batch is being proposed, and another node changes the table first. The appends
+// that don't fit into the queue are refused at once. All others are committed.
 func TestMoreAppendsThanMayWait(t *testing.T) {
 	t.Parallel()
 	const surplus = 3
@@ -59,7 +59,7 @@ func TestMoreAppendsThanMayWait(t *testing.T) {
 	a.check(other, appended...)
 }
 
-// awaitWaiting returns when so many appends wait on a node.
+// awaitWaiting waits until the given number of appends is queued on a node.
 func awaitWaiting(t *testing.T, c *Catalog, want int) {
 	t.Helper()
 	for end, waiting := time.Now().Add(time.Minute), 0; waiting < want; runtime.Gosched() {

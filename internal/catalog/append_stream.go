@@ -24,8 +24,8 @@ type streamFiles struct {
 	deletedFrom []string
 }
 
-// checkStream reads some manifests, and returns errNotRebased unless their new files are those of stream commits. The
-// function isNew gets each entry of a live file as it is stored, and may refuse it.
+// checkStream reads the given manifests, and returns errNotRebased unless their new files come from stream commits. It calls
+// isNew with the stored entry of each live file. isNew reports whether the file is new, or returns an error to refuse it.
 func (a *lateAppend) checkStream(ctx context.Context, list []manifest.Listed, isNew func(*manifest.Record) (bool, error)) error {
 	if len(list) > maxStreamManifests {
 		return errNotRebased
@@ -92,8 +92,8 @@ func (a *lateAppend) isDropped(id int64) bool {
 	return !found
 }
 
-// checkMissedStream checks the manifests that have come since the parent of a snapshot of maintenance. Their equality deletes
-// must apply to the files that the snapshot adds, so these must be as old as the parent.
+// checkMissedStream checks the manifests that were committed after the parent of a maintenance snapshot. Their equality deletes
+// must apply to the files that maintenance adds. So the sequence numbers of those files must not be higher than the parent's.
 func (a *lateAppend) checkMissedStream(ctx context.Context, missed, own []manifest.Listed, parent iceberg.Snapshot) error {
 	if !slices.ContainsFunc(missed, func(l manifest.Listed) bool { return l.Deletes }) {
 		return nil
@@ -109,14 +109,14 @@ func (a *lateAppend) checkMissedStream(ctx context.Context, missed, own []manife
 	})
 }
 
-// streamTo returns the current manifests after a client's stream commit.
+// streamTo applies a client's stream commit to the branch's current manifests, and returns the result.
 func (a *lateAppend) streamTo(ctx context.Context, lists lateLists, sequence int64) ([]manifest.Listed, error) {
 	if !keepsFiles(lists.parent, lists.own, a.ID) {
 		return nil, errNotRebased
 	}
 	adding := slices.DeleteFunc(slices.Clone(lists.own), func(l manifest.Listed) bool { return l.SnapshotID != a.ID || l.AddedFiles == 0 })
 	err := a.checkStream(ctx, adding, func(r *manifest.Record) (bool, error) {
-		// Only inherited numbers follow the snapshot to its new place.
+		// A rebase can change only inherited sequence numbers and row ids, so refuse a new file that has explicit ones.
 		if r.Status == manifest.FileAdded && max(r.SequenceNumber, r.FileSequenceNumber, r.FirstRowID) >= 0 {
 			return false, errNotRebased
 		}
@@ -129,7 +129,8 @@ func (a *lateAppend) streamTo(ctx context.Context, lists lateLists, sequence int
 	return append(own, lists.current...), err
 }
 
-// keepsFiles reports whether a snapshot's list has the manifests of its parent, or own ones with as many old files and rows.
+// keepsFiles reports whether a snapshot's manifest list keeps all files of its parent. The list may contain the parent's
+// manifests unchanged. The snapshot may also have rewritten them, if the counts of existing files and rows stay the same.
 func keepsFiles(parent, list []manifest.Listed, snapshot int64) bool {
 	type kind struct {
 		specID  int

@@ -20,7 +20,7 @@ const dataFile, positionDeletes, equalityDeletes = 0, 1, 2
 // filePathID is the id of the column file_path of position deletes.
 const filePathID = 2147483546
 
-// streamRow is a row of a data file. An equality delete has only the key, and a position delete only the place.
+// streamRow is a row of a data file. An equality delete sets only key, and a position delete sets only file and position.
 type streamRow struct {
 	key, value int
 	file       string
@@ -55,7 +55,8 @@ func newStreamedTable(t *testing.T, version int) *streamedTable {
 type streamChange struct {
 	summary map[string]string
 	added   []*manifest.Record
-	// merge has all files written to new manifests. The status function decides what becomes of each old one; nil keeps all.
+	// If merge is true, all files are written to new manifests. The status function returns the new status of each
+	// old file, and whether it stays listed. If status is nil, all old files are kept.
 	merge  bool
 	status func(*manifest.Record) (status manifest.Status, listed bool)
 	// upserted has the new value of each key, and -1 if the key is deleted.

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// FilesOf returns the record with which the files of snapshots that leave a table wait for their deletion.
+// FilesOf returns the record that queues the manifest lists and manifests of removed snapshots for deletion.
 func FilesOf(snapshots []iceberg.Snapshot, nowMs uint64) *state.ExpiredFiles {
 	rec := &state.ExpiredFiles{ExpiredMs: nowMs}
 	for _, s := range snapshots {
@@ -21,8 +21,8 @@ func FilesOf(snapshots []iceberg.Snapshot, nowMs uint64) *state.ExpiredFiles {
 	return rec
 }
 
-// waitingFiles has the manifest lists and manifests of a table's former snapshots whose deletion has not begun. The value of
-// each is the precondition that this stays so.
+// waitingFiles has the manifest lists and manifests of a table's former snapshots, if their deletion has not
+// begun. It maps each file to a precondition that fails once the deletion begins.
 type waitingFiles map[string]*command.Precondition
 
 func readWaitingFiles(v *state.View, tableID []byte) (waitingFiles, error) {
@@ -42,7 +42,7 @@ func readWaitingFiles(v *state.View, tableID []byte) (waitingFiles, error) {
 	return waiting, nil
 }
 
-// of returns the preconditions for the files of a snapshot, or false if they may be deleted.
+// of returns the preconditions that ensure that a snapshot's files still exist. ok is false if the files may already have been deleted.
 func (w waitingFiles) of(s iceberg.Snapshot) (unchanged []*command.Precondition, ok bool) {
 	locations := s.Manifests
 	if s.ManifestList != "" {

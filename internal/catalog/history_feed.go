@@ -16,7 +16,7 @@ const maxFeedScan, maxFeedBytes = 20_000, 4 << 20
 // Position is a place in the feed: after a revision, or within it.
 type Position struct {
 	Revision uint64 `json:"r"`
-	// Transaction is that of the revision's timeline entry, or 0 if that is not known.
+	// Transaction is the id of the revision's timeline entry, or 0 if it is unknown.
 	Transaction uint64 `json:"t,omitempty"`
 	// Next is the number of the first change of the revision that is still to come, or 0 if none is.
 	Next int `json:"n,omitempty"`
@@ -24,7 +24,7 @@ type Position struct {
 
 // FeedQuery asks for the changes of a warehouse.
 type FeedQuery struct {
-	// After is where the page begins. If it is nil, that is at Since, or at the oldest change.
+	// After is the position at which the page begins. If it is nil, the page begins at Since, or else at the oldest change.
 	After *Position
 	Since time.Time
 	Size  int
@@ -108,8 +108,8 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 	return page, h.advance(ctx, v, &page.Next, after, v.Revision)
 }
 
-// advance moves a position to the newest entry after one revision and up to another. Otherwise history would forget the position
-// of a quiet consumer.
+// advance moves p to the newest timeline entry in the range (after, end]. Otherwise the position of a consumer
+// that gets no changes would eventually be trimmed from history.
 func (h *History) advance(ctx context.Context, v *state.View, p *Position, after, end uint64) error {
 	lists, err := h.index.lists(ctx, v, after, end, everyRevision)
 	if len(lists) == 0 {
@@ -156,7 +156,7 @@ func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer) ([
 	return changes, err
 }
 
-// start returns the position at which a page begins. It refuses one after which changes are lost.
+// start returns the position at which a page begins. It returns a refusal if history lacks changes that came after that position.
 func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
 	if err := ledger.RequireHistory(v); err != nil {
 		return Position{}, err
@@ -177,7 +177,7 @@ func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
 	revision := v.History.Oldest
 	if !q.Since.IsZero() {
 		before := q.Since.UnixMilli() - 1
-		// All changes of a warehouse are known if history began while it was empty, or before it.
+		// History has all changes of a warehouse if it began before the warehouse was created, or while the warehouse was empty.
 		empty, err := v.At(revision).Empty(state.NamespacesOf(warehouse))
 		if err != nil {
 			return Position{}, ledger.Unreadable(err)

@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// protectedAge is the age up to which a change is only deleted for the size of its own warehouse's history.
+	// protectedAge protects recent changes: a younger change is deleted only if the history of its own warehouse is too large.
 	protectedAge = timetext.Day
-	// spareShare is the part of the size limit that a shortening frees in advance, because it reads the whole timeline.
+	// Shortening the history of warehouses reads the whole timeline. So that this is rare, it frees an extra 1/spareShare of the size limit.
 	spareShare = 16
 )
 
-// trimming plans the deletion of history in one state. Beyond the size limit the oldest changes go first, but those of the
-// last day go only from the warehouses that have the most history.
+// trimming plans the deletion of history, based on one view of the state. If history exceeds the size limit, the oldest
+// changes are deleted first. Changes of the last day are deleted only from the warehouses that have the most history.
 type trimming struct {
 	v      *state.View
 	limits *state.HistorySettings
 	nowMs  uint64
 }
 
-// isYoung reports whether a change has at most a given age.
+// isYoung reports whether a change is no older than the given age.
 func (t *trimming) isYoung(changeMs, ageMs uint64) bool {
 	return t.v.Calendar.Gaps.End(changeMs, ageMs) >= t.nowMs
 }
@@ -76,7 +76,8 @@ func (t *trimming) oldest() ([]*command.Transaction, error) {
 	return []*command.Transaction{tx}, t.markCut(tx, lastMs)
 }
 
-// markCut lets a transaction record that it deletes a change before its time. The record ends with that time.
+// markCut adds a marker to a transaction that deletes a change before the change has reached the maximum age.
+// The marker expires when the change would have reached that age.
 func (t *trimming) markCut(tx *command.Transaction, changeMs uint64) error {
 	if !t.isYoung(changeMs, t.limits.MaxAgeMs) {
 		return nil
@@ -109,7 +110,8 @@ func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) 
 			return true
 		}
 		if open[owner] == nil || rows[owner] >= trimPage {
-			// After a restore, which writes the cluster's record, a revision may be of another warehouse.
+			// After a restore, the same revision may belong to another warehouse. A restore rewrites the cluster's record,
+			// so require that it is unchanged.
 			open[owner], rows[owner] = &command.Transaction{Preconditions: []*command.Precondition{command.KeyUnchanged(state.ClusterKey(), cluster.Revision)}}, 0
 			deletions = append(deletions, open[owner])
 		}
@@ -130,7 +132,7 @@ func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) 
 	return deletions, t.markCut(deletions[0], lastMs)
 }
 
-// largestShare returns the largest limit for each size with which their sum is within a total.
+// largestShare returns the largest cap such that the sizes, each reduced to that cap, add up to at most total.
 func largestShare(sizes []uint64, total uint64) uint64 {
 	return uint64(sort.Search(int(total), func(share int) bool {
 		sum := uint64(0)
@@ -152,11 +154,11 @@ func (t *trimming) eachEntry(ctx context.Context, fn func(historyOwner, *state.T
 	return cmp.Or(err, failed)
 }
 
-// historyOwner is the warehouse whose past needs a timeline entry. The zero value stands for entries that none needs, such as
-// those of keys and of failed uploads.
+// historyOwner identifies the warehouse whose history needs a timeline entry. The zero value means that no
+// warehouse needs the entry, as for changes of keys and for failed uploads.
 type historyOwner struct {
 	warehouse string
-	// unknown is true if any warehouse may need the entry. It can then only be deleted with all that are older.
+	// unknown is true if any warehouse may need the entry. Such an entry can be deleted only together with all older entries.
 	unknown bool
 }
 

@@ -9,10 +9,11 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A page ends early after this many timeline entries, or hidden changes that the Prefilter has let through.
+// A page ends early after reading maxPageEntries timeline entries, or after maxPageHidden changes that passed the Prefilter but are hidden.
 const maxPageEntries, maxPageHidden = 30_000, 1000
 
-// ListChanges asks for the changes at and below a name: those of each object while it had such a name, and before it got it.
+// ListChanges is a request for the changes at and below a name. For an object that has had such a name, it
+// includes the changes made under that name, and those made earlier under other names.
 type ListChanges struct {
 	// Path is empty for the whole warehouse.
 	Path Path
@@ -44,7 +45,7 @@ func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse strin
 	return w.changes, w.next, err
 }
 
-// nameWalk goes back through the revisions of a name, and those of each object that has arrived there.
+// nameWalk reads history backwards. It visits the revisions of a name, and the earlier revisions of each object that was moved to that name.
 type nameWalk struct {
 	ListChanges
 	view      *state.View
@@ -88,7 +89,7 @@ func (w *nameWalk) run(ctx context.Context) error {
 // newestUnlisted returns the newest revision that belongs to no earlier page.
 func (w *nameWalk) newestUnlisted() uint64 { return cmp.Or(w.Before, w.view.Revision+1) - 1 }
 
-// include adds the revisions of some keys after one revision and up to another.
+// include adds the revisions in the range (after, end] that are indexed under the given keys.
 func (w *nameWalk) include(ctx context.Context, after, end uint64, keys ...indexKey) error {
 	lists, err := w.index.lists(ctx, w.view, after, end, keys...)
 	w.unread = append(w.unread, lists...)
@@ -109,8 +110,8 @@ func (w *nameWalk) takeNewest() (newest uint64) {
 	return newest
 }
 
-// endsEarly ends a page that has done its share of work. unread is the newest revision that is left. The page of a name
-// ends only at a visible change: any other token would reveal that the name has hidden ones.
+// endsEarly reports whether the page has reached its work limit, and if so sets w.next. unread is the newest revision that is left.
+// If the request has a Path, the page ends only at a visible change. Any other token would reveal that the name has hidden changes.
 func (w *nameWalk) endsEarly(unread uint64) bool {
 	switch {
 	case len(w.Path) == 0 && (w.hidden >= maxPageHidden || w.entries >= maxPageEntries):

@@ -12,13 +12,13 @@ import (
 // recentSnapshots is the number of the newest snapshots among which the current one is looked for first.
 const recentSnapshots = 8
 
-// arrives reports whether the change gives a name to a table or view that had another one, or none.
+// arrives reports whether the change gives a name to a table or view that previously had a different name, or no name.
 func (c *Change) arrives() bool {
 	return c.Verb == "rename" || c.Verb == "undrop" || c.Verb == "register"
 }
 
-// describeArrival counts all branches as changed, because the name had other rows before, or none. A table without a snapshot
-// has no branch, like a new one.
+// describeArrival marks all branches as changed, because the name referred to different rows before, or to none.
+// A table without a snapshot has no branches, so it is described like a new table.
 func (c *Change) describeArrival(after *state.View) error {
 	t, err := metadata.ReadOutline(after, c.event.Id, nil)
 	if err == nil {

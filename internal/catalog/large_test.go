@@ -103,8 +103,7 @@ func TestPartOfARegisteredTableTooLarge(t *testing.T) {
 	s.wantNoStrayParts(t)
 }
 
-// registerLarge registers and loads a document of this many bytes and returns by how
-// many the heap grew at most.
+// registerLarge registers and loads a document of the given size. It returns the peak growth of the heap in bytes.
 func registerLarge(t testing.TB, bytes int) uint64 {
 	t.Helper()
 	s := newSite(t)

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// checkLocalFiles refuses the snapshots of a client that has written to the warehouse's path on its own disk.
+// checkLocalFiles refuses a snapshot whose manifest list is missing in the catalog's container. This happens if
+// the client has written the files to the warehouse's path on its own disk.
 func (p *plan) checkLocalFiles(ctx context.Context, updates []iceberg.Update) error {
 	if !p.core.opts.InContainer {
 		return nil

@@ -19,7 +19,8 @@ const PropMaintenance = inherit.Maintenance
 // MaintenancePrincipal is the author of scheduled runs and of their commits.
 const MaintenancePrincipal = "maintenance"
 
-// isMaintained reports whether a table is scheduled. One with an invalid setting or a deadline is, so that its runs report that.
+// isMaintained reports whether maintenance is scheduled for a table. This includes a table with an invalid
+// setting or an erasure deadline, so that its maintenance runs can report the problem.
 func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
 	if !p.keepsHistory() || t.NextSnapshotOrdinal() == 0 {
 		return false, nil
@@ -29,7 +30,7 @@ func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error)
 	return err == nil && (!isOff || t.HasRetention() || iceberg.IsDeadline(c.Get(inherit.EraseWithin).Value)), err
 }
 
-// markChanged has a table scheduled if it is maintained. The write has no precondition, so it makes no commit fail.
+// markChanged schedules maintenance for a table that has it enabled. The write has no precondition, so it can't make a commit fail.
 func (p *plan) markChanged(name Identifier, tableID []byte, t *iceberg.Table) error {
 	if maintained, err := p.isMaintained(name.Namespace, t); err != nil || !maintained {
 		return err
@@ -46,7 +47,7 @@ func (p *plan) markStored(name Identifier, tableID []byte, revision uint64) erro
 	return p.markChanged(name, tableID, t)
 }
 
-// sweepIfChanged has the warehouse's tables checked if they inherit other values from a namespace.
+// sweepIfChanged asks maintenance to check all tables of the warehouse if the inherited properties of a namespace have changed.
 func (p *plan) sweepIfChanged(before, after *state.Namespace) {
 	set, removed := iceberg.ChangedProperties(before.Properties, after.Properties)
 	changed := slices.ContainsFunc(append(set, removed...), inherit.Applies) || !slices.Equal(before.Inherited, after.Inherited)
@@ -55,8 +56,8 @@ func (p *plan) sweepIfChanged(before, after *state.Namespace) {
 	}
 }
 
-// forgetMaintenance deletes the maintenance records of a table that ends. keepsUnused leaves those of its unused
-// files, which a purge needs.
+// forgetMaintenance deletes the maintenance records of a table that is permanently removed. If keepsUnused is
+// true, it keeps the records of the table's unused files, which a purge needs.
 func (p *plan) forgetMaintenance(tableID []byte, keepsUnused bool) error {
 	rec, revision, err := p.View.TableMaintenance(tableID)
 	if err != nil {
@@ -75,7 +76,7 @@ func (p *plan) forgetMaintenance(tableID []byte, keepsUnused bool) error {
 	if erasure.GetWithinMs() == 0 {
 		return nil
 	}
-	// The erasure deadline lasts as long as the files. No delete from before SinceMs waits for it.
+	// Keep the erasure deadline as long as the files exist. Deletes from before SinceMs are not waiting for erasure, so advance ThroughMs to it.
 	deadline := &state.Erasure{WithinMs: erasure.WithinMs, ThroughMs: max(erasure.SinceMs, erasure.ThroughMs)}
 	return p.Put(state.MaintenanceKey(tableID), &state.TableMaintenance{Erasure: deadline})
 }

@@ -47,7 +47,7 @@ func TestPages(t *testing.T) {
 			t.Fatal("the listing does not end")
 		}
 		page.Token = next
-		// What comes and goes must not disturb what stays.
+		// Creating and dropping a table between two pages must not affect the listing of the other tables.
 		gone := fmt.Sprintf("new%d", rounds)
 		mustTable(t, c, "a", gone)
 		if _, err := c.DropTable(t.Context(), ledger.Change{}, "", ident("a", gone), false); err != nil {
@@ -101,7 +101,7 @@ func (s *site) remove(t rapid.TB, key []byte) {
 	}
 }
 
-// kinds are what can be listed: how one is stored, and a page of their names.
+// kinds describes each kind of entry that can be listed: how to build its key, and how to read a page of names.
 var kinds = map[string]struct {
 	key  func(parent, name string) []byte
 	list func(t rapid.TB, c *Catalog, parent string, page ledger.Page) (names []string, next string)
@@ -142,8 +142,7 @@ var kinds = map[string]struct {
 	},
 }
 
-// Whatever comes and goes between two pages, what stays is seen exactly once, and
-// in byte order.
+// An entry that exists during the whole listing appears exactly once, in byte order, even if other entries are created and dropped between pages.
 func TestPagesWhileEntriesComeAndGo(t *testing.T) {
 	t.Parallel()
 	for kind, k := range kinds {
@@ -156,11 +155,11 @@ func TestPagesWhileEntriesComeAndGo(t *testing.T) {
 				parents++
 				parent := fmt.Sprintf("p%d", parents)
 				mustNamespace(s.t, c, parent)
-				// Neighbours in the order of keys, whose entries must not show.
+				// These namespaces have adjacent keys. Their entries must not appear in the listing.
 				for _, other := range []string{parent + "\x01", parent[:len(parent)-1] + "\x00"} {
 					s.fill(t, k.key(other, "x"), state.TableKey("default", []string{parent, "deeper"}, "x"), state.ViewKey("default", []string{parent}, "x"))
 				}
-				// Short names of few letters: there are many prefixes of each other.
+				// Use short names from a small alphabet, so that many names are prefixes of other names.
 				name := rapid.StringOfN(rapid.RuneFrom([]rune("ab\x00\x1f/\u00e9\U0001f600")), 1, 4, -1)
 				there := map[string]bool{}
 				stayed := map[string]bool{}
@@ -207,7 +206,7 @@ func TestPagesWhileEntriesComeAndGo(t *testing.T) {
 					if order = append(order, names...); next == "" {
 						break
 					}
-					// The token tells of nothing but what was seen.
+					// The token contains only the key of the last entry that the client has seen.
 					if raw, err := base64.RawURLEncoding.DecodeString(next); err != nil || !bytes.HasSuffix(raw, k.key(parent, names[len(names)-1])) {
 						t.Fatalf("after %q the token is %q", names, raw)
 					}
@@ -241,7 +240,7 @@ func TestPagesWhileEntriesComeAndGo(t *testing.T) {
 	}
 }
 
-// filter is what of a listing is seen.
+// filter selects the visible entries of a listing.
 type filter struct {
 	may    func(name string) bool
 	ranges []state.NameRange
@@ -250,7 +249,7 @@ type filter struct {
 func (f filter) Allows(name string) bool   { return f.may(name) }
 func (f filter) Ranges() []state.NameRange { return f.ranges }
 
-// only are the ranges of some names.
+// only returns one range for each of the given names.
 func only(names ...string) (out []state.NameRange) {
 	for _, name := range names {
 		out = append(out, state.OneName(name))

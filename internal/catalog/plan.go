@@ -14,8 +14,8 @@ type plan struct {
 	*ledger.Plan
 	wh      *WarehouseInfo
 	folders *folders.Index
-	// An undo changes objects that depend on each other. vacated has the keys of the names that the plan frees, and restored the
-	// namespaces that it brings back, by key. The preview of a register assumes its namespace there.
+	// An undo changes objects that depend on each other. vacated has the keys of the names that the plan frees. restored has the
+	// namespaces that the plan brings back, by key. PreviewRegister also uses restored, to pretend that its namespace exists.
 	vacated  map[string]bool
 	restored map[string]*state.Namespace
 	// namespaces caches the records that chain has read, by key.
@@ -74,9 +74,8 @@ func (wh *WarehouseInfo) requireWritable(v *state.View) error {
 	return nil
 }
 
-// WithoutConflict changes the refusal of a request that has no requirements of its own,
-// if other changes came first too often: clients of all requests but commits take a
-// conflict for a name that is taken.
+// WithoutConflict converts KindCommitFailed into KindUnavailable. Use it for a request without requirements, which gets a conflict
+// only if other changes came first too often. Except on a commit, clients would take a conflict to mean that the name is taken.
 func WithoutConflict(id Identifier, err error) error {
 	if ledger.KindOf(err) != ledger.KindCommitFailed {
 		return err

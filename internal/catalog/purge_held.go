@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// dueEntry returns the write of a dropped object's entry in SpaceDroppedDue. Its value is "CODE: REASON" if the table itself
-// holds its purge. So the store is not asked again, and the status finds the table.
+// dueEntry returns the write that stores a dropped object's entry in SpaceDroppedDue. If a hold with TableScope blocks the
+// purge, the entry's value is "CODE: REASON". This avoids another search of the store, and lets the status report the table.
 func dueEntry(key []byte, rec *state.Dropped, hold *deletion.Hold) *command.Write {
 	var reason []byte
 	if hold != nil && hold.Scope() == deletion.TableScope {
@@ -43,8 +43,8 @@ func recordedHold(v *state.View, o *object) (*deletion.Hold, error) {
 	return &deletion.Hold{Code: deletion.OtherCatalog, Reason: string(entry.Data)}, nil // Release 0.5 stored only the reason.
 }
 
-// purgeHold returns the known hold on the purge of a dropped object, and when its record ends. A hold of the table keeps the
-// record for as long as history, and then cancels the purge. Other holds keep it until their release.
+// purgeHold returns the known hold on a dropped object's purge, and the time at which the object's record expires. A hold with TableScope extends
+// the record by the maximum age of history, after which the purge is canceled. Any other hold keeps the record until the hold is released.
 func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, err error) {
 	untilMs = keptUntil(v, o.dropped)
 	if waits, err := claims.PurgeWaits(v, o.dropped); err != nil || !waits {
@@ -66,7 +66,7 @@ func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, e
 	return hold, v.Calendar.Gaps.End(untilMs, limits.GetMaxAgeMs()), err
 }
 
-// refuseHeld returns the refusal of a purge that can't wait for the end of a hold, or nil without one.
+// refuseHeld returns the refusal for a purge that is on hold and can't wait. It returns nil if hold is nil.
 func refuseHeld(o *object, hold *deletion.Hold) error {
 	if hold == nil {
 		return nil
@@ -95,7 +95,7 @@ func explainHold(rec *state.Dropped, hold *deletion.Hold, untilMs uint64) string
 const (
 	// maxHeldShown bounds the tables that HeldPurges names for each kind of warning, and maxTasksRead the tasks that it reads.
 	maxHeldShown, maxTasksRead = 5, 1000
-	// failingAfter is the number of failed attempts, about a minute's worth, from which the task of a purge is reported.
+	// failingAfter is the number of failed attempts after which a purge task is reported. That many attempts take about a minute.
 	failingAfter = 5
 )
 
@@ -204,7 +204,7 @@ func (h *History) whyOverdue(v *state.View, rec *state.Dropped, late time.Durati
 	return "the leader has not begun it; if that lasts, see the leader's log"
 }
 
-// failingPurges returns warnings about the tasks of purges that keep failing, or that have taken over a problem.
+// failingPurges returns a warning for each purge task that keeps failing, or that has inherited a problem from an earlier task.
 func failingPurges(v *state.View) (warnings []string, _ error) {
 	read := 0
 	err := v.Scan(state.TasksDue(state.TaskKindPurge), func(key []byte, _ state.Value) bool {

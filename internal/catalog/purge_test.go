@@ -30,8 +30,7 @@ func mustTasks(t testing.TB, c *Catalog) []tasks.Info {
 	return list.Tasks
 }
 
-// The very change that drops a table leaves the task: there is never one without
-// the other, and a repeat makes no second one.
+// The drop of a table and its purge task are written in the same transaction. A repeated request creates no second task.
 func TestDropLeavesATask(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -127,8 +126,8 @@ func TestCancelTask(t *testing.T) {
 	}
 }
 
-// Metadata that names files which are being deleted must not come back: not at
-// the place, not below it, not around it, and not by a plan that was made before.
+// A table must not come back while its files are being deleted. This applies at, below and above the purged
+// location, and also to a plan that was made before the purge began.
 func TestClearOfPurges(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

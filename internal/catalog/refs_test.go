@@ -2,8 +2,7 @@ package catalog
 
 import "testing"
 
-// BenchmarkLoadRefs loads a table of 100,000 snapshots without those that no
-// branch or tag refers to, on a node that has nothing of it ready.
+// BenchmarkLoadRefs loads only the referenced snapshots of a table that has 100,000 snapshots, with a warm and with a cold cache.
 func BenchmarkLoadRefs(b *testing.B) {
 	s := newSite(b)
 	c := s.node()

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// replacing returns a commit as that of CREATE OR REPLACE TABLE: its snapshot has no parent, and it requires nothing of main.
+// replacing returns a commit like CREATE OR REPLACE TABLE: its snapshot has no parent, and it has no requirement on the branch main.
 func (m *maintainedTable) replacing(id int64) CommitTable {
 	removal := commit(m.t, m.id, `[]`, `[{"action":"remove-snapshot-ref","ref-name":"main"}]`)
 	empty, _, err := iceberg.Apply(m.t.Context(), iceberg.Env{NowMs: time.Now().UnixMilli()}, m.load(), nil, removal.Updates)

@@ -11,8 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Bounds of the reports that a node keeps. They are for looking at what happened
-// lately on this node, and never go into the log.
+// Limits of the reports that a node keeps. The reports show recent activity on this node, and are never replicated.
 const (
 	maxReports     = 1000
 	maxReportBytes = 4 << 20
@@ -86,8 +85,7 @@ func (r *reports) of(tableID []byte) []*Report {
 	return found
 }
 
-// ReportMetrics takes a client's report of its work on a table. It returns the log
-// index at which the table was there.
+// ReportMetrics records a client's report about its work on a table. It returns the log index of the state in which it found the table.
 func (c *Catalog) ReportMetrics(ctx context.Context, read ledger.Read, warehouse string, id Identifier, report Report) (uint64, error) {
 	wh, e, index, err := tables.lookup(ctx, c.core, read, warehouse, id)
 	if err != nil {
@@ -101,8 +99,8 @@ func (c *Catalog) ReportMetrics(ctx context.Context, read ledger.Read, warehouse
 	return index, nil
 }
 
-// TableReports returns the last reports about a table that this node got, newest
-// first, under whatever name they came. They must not be changed.
+// TableReports returns the latest reports that this node has received about a table, newest first. It includes
+// reports sent under the table's former names. The caller must not modify them.
 func (c *Catalog) TableReports(ctx context.Context, read ledger.Read, warehouse string, id Identifier) ([]*Report, error) {
 	_, e, _, err := tables.lookup(ctx, c.core, read, warehouse, id)
 	if err != nil {

@@ -52,7 +52,7 @@ func TestReports(t *testing.T) {
 	_, err = c.TableReports(t.Context(), ledger.Read{}, "", ident("ns", "x"))
 	wantKind(t, err, ledger.KindNoSuchTable)
 
-	// They are bounded by number, and by what they take.
+	// Reports are limited both in number and in total size.
 	for i := range int64(maxReports + 5) {
 		send(id, 100+i, 10)
 	}

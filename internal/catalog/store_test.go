@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
-// weather is a store whose calls go to hooks where they are set.
+// weather is a store that calls a method's hook, if that hook is set.
 type weather struct {
 	metadata.Store
 	once         sync.Once
@@ -74,8 +74,7 @@ func under(w *weather) func(*Options) {
 	}
 }
 
-// soon fails the test where f takes longer than anything that needs no object
-// store can take.
+// soon fails the test if f returns an error or hangs. The timeout is ample for any call that does not wait for the object store.
 func soon(t *testing.T, what string, f func() error) {
 	t.Helper()
 	done := make(chan error, 1)
@@ -188,7 +187,7 @@ func TestCloseDoesNotWaitForADeadStore(t *testing.T) {
 	}
 	c.files.Discard("default", want...)
 	soon(t, "close", func() error { c.Close(); return nil })
-	// A request that outlived the stop.
+	// A request that is still running after the node has stopped discards a file.
 	c.files.Discard("default", "late")
 	slices.Sort(kept)
 	if want = append(want, "late"); !slices.Equal(kept, want) {
@@ -210,9 +209,9 @@ func TestFailedWriteIsCleanedUp(t *testing.T) {
 	}
 	c := s.node(under(w))
 	for want, err := range map[int]error{
-		// It was written, and nobody was told so.
+		// The file was written, but the store reported an error.
 		0: storage.ErrUnavailable,
-		// It is somebody else's.
+		// The file belongs to another writer.
 		1: storage.ErrExists,
 	} {
 		failure = err
@@ -282,7 +281,7 @@ func TestReplayOfWhatIsGone(t *testing.T) {
 	if err := os.Remove(pathOf(made.MetadataLocation)); err != nil {
 		t.Fatal(err)
 	}
-	// It did happen: "not found" would have clients delete what they wrote.
+	// The table was created, so the response must not be "not found". Clients would then delete the files that they wrote.
 	_, err = c.CreateTable(t.Context(), keyed("k", "create"), "", req)
 	wantKind(t, err, ledger.KindCommitUnknown)
 }

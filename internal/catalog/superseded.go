@@ -14,8 +14,8 @@ import (
 // snapshotsPerPage is about how many snapshots fill a page in the listing of a metadata directory.
 const snapshotsPerPage = 500
 
-// discardSuperseded has the metadata files deleted that leave a table's metadata log, if a property asks for it. The check before
-// that lists the directory. So the files of a large table gather, and a commit costs about one page.
+// discardSuperseded schedules the deletion of the metadata files that leave a table's metadata log, if a property enables that. Each deletion first
+// lists the directory. So the files of a large table are deleted in batches, which limits the cost to about one page of the listing per commit.
 func (p *plan) discardSuperseded(d *draft) {
 	if on, _ := strconv.ParseBool(d.properties.Get(inherit.DeleteOldMetadata).Value); !on || len(d.changes.DroppedMetadata) == 0 {
 		return
@@ -29,7 +29,8 @@ func (p *plan) discardSuperseded(d *draft) {
 	})
 }
 
-// listingDelay lets the commits of one second share a listing, if that costs more than a commit.
+// listingDelay returns how long to delay the listing, so that the commits of one second can share it. There is a
+// delay only for a busy table whose listing costs more than a commit.
 func listingDelay(d *draft) time.Duration {
 	const delay, manyFiles = time.Second, 50
 	busy := d.base != nil && d.table.LastUpdatedMs()-d.base.LastUpdatedMs() < delay.Milliseconds()

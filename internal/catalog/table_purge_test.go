@@ -10,9 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A table that was dropped with its files can't be brought back by its metadata
-// file while they are being deleted, under whatever name; once the task is over
-// it can, if the file is still there.
+// While a table is being purged, its metadata file can't be registered under any name. After the task has ended it can, if the file still exists.
 func TestRegisterWhilePurging(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -37,7 +35,7 @@ func TestRegisterWhilePurging(t *testing.T) {
 	}
 }
 
-// Nor can a table elsewhere whose metadata file lies among those files.
+// A table at another location can't be registered either if its metadata file lies among the files that are being purged.
 func TestRegisterFileAmongPurged(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -51,9 +49,8 @@ func TestRegisterFileAmongPurged(t *testing.T) {
 	wantKind(t, err, ledger.KindAlreadyExists)
 }
 
-// A purge that begins and ends between a register's look at the file and its
-// change leaves nothing to register, though neither the file's place nor its name
-// shows anything of it any more.
+// A whole purge runs after a registration has read the metadata file, and before the registration is applied. The
+// registration must fail, although the state has no trace of the purged table at that location or under that name.
 func TestPurgeWithinARegister(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(s *site, c *Catalog) (RegisterTable, func()){
@@ -83,7 +80,7 @@ func TestPurgeWithinARegister(t *testing.T) {
 			req, purge := prepare(s, b)
 			s.log.ahead(func(*command.Transaction) {
 				purge()
-				// The end of a task that nobody works on is one as any other.
+				// Canceling a task that no worker has started also counts as the end of a purge.
 				if _, err := b.opts.Tasks.Cancel(t.Context(), ledger.Change{}, mustTasks(t, b)[0].ID); err != nil {
 					t.Error(err)
 				}
@@ -100,7 +97,7 @@ func TestPurgeWithinARegister(t *testing.T) {
 	}
 }
 
-// The end of another purge holds up no register.
+// The end of an unrelated purge does not block a registration.
 func TestRegisterWhileAnotherPurgeEnds(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -24,7 +24,7 @@ type PreviewRegister struct {
 	RegisterTable
 	Permissions Permissions
 	Walk        WalkOutside
-	// FindLater costs a listing of the folder of the metadata file.
+	// FindLater asks for RegisterPreview.LaterCommit. This requires a listing of the folder that contains the metadata file.
 	FindLater bool
 }
 
@@ -61,7 +61,7 @@ func (c *Catalog) PreviewRegister(ctx context.Context, read ledger.Read, warehou
 			return nil, err
 		}
 	}
-	// The state has the folders of a replaced table under the id of that one.
+	// If the table replaces another one, the state still has its folders under the id of the replaced table.
 	rec := &state.Table{Id: planned.record.Id, Location: planned.record.Location, Folders: planned.record.Folders}
 	if planned.old != nil {
 		rec.Id = planned.old.record.Id

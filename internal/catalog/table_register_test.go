@@ -100,7 +100,7 @@ func TestUnregisterAndRegister(t *testing.T) {
 	}
 	s.wantFiles(t, 2, a, b)
 
-	// The repeats get what the first ones got.
+	// Repeated requests get the original responses.
 	again, err := b.UnregisterTable(t.Context(), keyed("u", "unregister"), "", ident("ns", "t"))
 	if err != nil || again.MetadataLocation != last.MetadataLocation {
 		t.Fatalf("repeat of the unregister: %v", err)
@@ -110,7 +110,7 @@ func TestUnregisterAndRegister(t *testing.T) {
 	if err != nil || again.MetadataLocation != made.MetadataLocation || !bytes.Equal(again.ID, made.ID) {
 		t.Errorf("repeat of the register: %v", err)
 	}
-	// It is a table as any other.
+	// The registered table accepts commits like any other table.
 	if _, err := b.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(ident("other", "u"), 2, 1, 2)); err != nil {
 		t.Error(err)
 	}
@@ -201,7 +201,7 @@ func TestRefusedRegisters(t *testing.T) {
 		"manifest-list:":                    {register(ident("ns", "t"), s.write(t, "f/list", s.document("f", snapshot))), ledger.KindForbiddenLocation},
 		"write.metadata.path:":              {register(ident("ns", "t"), s.write(t, "f/path", s.document("f", `,"properties":{"write.metadata.path":"file:///elsewhere/m"}`))), ledger.KindForbiddenLocation},
 		"another table or view lives at it": {register(ident("ns", "t"), taken), ledger.KindAlreadyExists},
-		// What lies in another's place is not looked at, whatever it says and whether it is there.
+		// A file in another table's location is refused without being read, so neither its content nor its existence matters.
 		"1.json\": another table or view":  {register(ident("ns", "t"), s.write(t, theirs+"/1.json", s.document("free", ""))), ledger.KindAlreadyExists},
 		"missing\": another table or view": {register(ident("ns", "t"), s.root+"/"+theirs+"/missing"), ledger.KindAlreadyExists},
 	} {
@@ -217,7 +217,7 @@ func TestRefusedRegisters(t *testing.T) {
 	}
 }
 
-// The file was there before the request: it stays whatever comes of that.
+// The file existed before the request, so it is not deleted, regardless of the request's outcome.
 func TestRegisteredFileIsNeverDeleted(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -254,7 +254,7 @@ func TestRegisterOverATable(t *testing.T) {
 	if _, err := a.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(id, 1, 0, 1)); err != nil {
 		t.Fatal(err)
 	}
-	// Back to an older generation, at the same place.
+	// Overwrite the table with an older generation at the same location.
 	over := RegisterTable{Identifier: id, MetadataLocation: first.MetadataLocation, Overwrite: true}
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := b.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(id, 2, 1, 2)); err != nil {
@@ -266,7 +266,7 @@ func TestRegisterOverATable(t *testing.T) {
 	}
 	now := mustLoad(t, b, "ns", "t")
 	assertSameJSON(t, docOf(now), docOf(first))
-	// To a table at another place; the old place is free then, and its files stay.
+	// Overwrite it with a table at another location. The old location is then free, and its files are not deleted.
 	elsewhere := s.write(t, "else/metadata/1.metadata.json", s.document("else", ""))
 	if _, err := b.RegisterTable(t.Context(), ledger.Change{}, "", RegisterTable{Identifier: id, MetadataLocation: elsewhere, Overwrite: true}); err != nil {
 		t.Fatal(err)
@@ -274,7 +274,7 @@ func TestRegisterOverATable(t *testing.T) {
 	if _, err := b.RegisterTable(t.Context(), ledger.Change{}, "", RegisterTable{Identifier: ident("ns", "old"), MetadataLocation: first.MetadataLocation, Overwrite: true}); err != nil {
 		t.Errorf("the old place is not free: %v", err)
 	}
-	// Around its own old place, which nobody else may have.
+	// Overwrite it with a table whose location encloses the old one, and then with a table inside the old location.
 	around := s.write(t, "around.json", bytes.Replace(s.document("else", ""), []byte("/else"), []byte(""), 1))
 	_, err := b.RegisterTable(t.Context(), ledger.Change{}, "", RegisterTable{Identifier: id, MetadataLocation: around, Overwrite: true})
 	wantKind(t, err, ledger.KindForbiddenLocation)
@@ -377,7 +377,7 @@ func TestRegisterOfALargeTable(t *testing.T) {
 	mustNamespace(t, a, "ns")
 	doc := s.manySnapshots(t, "big", 6<<20) // two chunks more than one transaction takes
 	req := register(ident("ns", "big"), s.write(t, "big/metadata/1.metadata.json", doc))
-	// A node that is lost in the middle.
+	// A node fails in the middle of an upload.
 	n := atomic.Int32{}
 	s.log.mu.Lock()
 	s.log.before = func(*command.Transaction) error {
@@ -395,10 +395,10 @@ func TestRegisterOfALargeTable(t *testing.T) {
 	if _, err := b.TableExists(t.Context(), ledger.Read{}, "", req.Identifier); ledger.KindOf(err) != ledger.KindNoSuchTable {
 		t.Errorf("half a table is there: %v", err)
 	}
-	// Its upload is nobody's once its time is over, and the next upload deletes it.
+	// The upload is abandoned once its lease expires, and the next upload deletes it.
 	s.log.aheadMs.Store(uint64((30 * time.Minute).Milliseconds()) + 1000)
 	mustNamespace(t, b, "later")
-	// Another change comes first, and the upload is good all the same.
+	// Another change comes first. The next attempt can still use the upload.
 	overtaken := atomic.Bool{}
 	s.log.mu.Lock()
 	s.log.before = func(tx *command.Transaction) error {
@@ -421,7 +421,7 @@ func TestRegisterOfALargeTable(t *testing.T) {
 	assertSameJSON(t, docOf(made), docOf(mustLoad(t, b, "ns", "big")))
 	s.wantNoStrayParts(t)
 
-	// A refusal that comes late leaves nothing.
+	// A registration that is refused after its upload leaves no parts behind.
 	if _, err := a.UnregisterTable(t.Context(), ledger.Change{}, "", req.Identifier); err != nil {
 		t.Fatal(err)
 	}
@@ -437,7 +437,7 @@ func TestRegisterOfALargeTable(t *testing.T) {
 	_, err = a.RegisterTable(t.Context(), ledger.Change{}, "", req)
 	wantKind(t, err, ledger.KindAlreadyExists)
 	s.wantNoStrayParts(t)
-	// Over it, and with changes after it.
+	// Overwrite the existing table, and then commit to the new one.
 	req.Overwrite = true
 	if _, err := a.RegisterTable(t.Context(), ledger.Change{}, "", req); err != nil {
 		t.Fatal(err)

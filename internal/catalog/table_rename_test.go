@@ -38,7 +38,7 @@ func TestRename(t *testing.T) {
 	if string(after.ID) != string(before.ID) || after.MetadataLocation != before.MetadataLocation || string(docOf(after)) != string(docOf(before)) {
 		t.Error("it is another table")
 	}
-	// Its place is still its own, and its old name is free.
+	// The renamed table still owns its location, and its old name is free.
 	if _, err := b.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(ident("other", "u"), 1, 0, 1)); err != nil {
 		t.Errorf("commit under the new name: %v", err)
 	}
@@ -47,7 +47,7 @@ func TestRename(t *testing.T) {
 		Identifier: ident("ns", "squatter"), Schema: json.RawMessage(testSchema), Location: strings.TrimSuffix(before.MetadataLocation[:strings.Index(before.MetadataLocation, "/metadata/")], "/"),
 	})
 	wantKind(t, err, ledger.KindAlreadyExists)
-	// Only the case of it changes.
+	// The new name differs only in case.
 	if _, err := b.RenameTable(t.Context(), ledger.Change{}, "", ident("ns", "t"), ident("ns", "T")); err != nil {
 		t.Error(err)
 	}
@@ -83,8 +83,8 @@ func TestRefusedRenames(t *testing.T) {
 	mustLoad(t, c, "ns", "b")
 }
 
-// Iceberg's own catalogs do nothing for it and say yes even where there is no such
-// table. Here it is yes only for a table that is there.
+// Iceberg's own catalogs treat a rename to the same name as a no-op that succeeds even if the table does not
+// exist. Here it succeeds only for an existing table.
 func TestRenameToItself(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -110,7 +110,7 @@ func TestRenameMeetsOtherChanges(t *testing.T) {
 	s.tables(t, a, "t")
 	id, to := ident("ns", "t"), ident("ns", "u")
 
-	// A commit that comes first is carried along.
+	// If a commit is applied just before the rename, the renamed table includes it.
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := b.CommitTable(t.Context(), ledger.Change{}, "", setProperty(t, id, "k", "v")); err != nil {
 			t.Error(err)
@@ -122,7 +122,7 @@ func TestRenameMeetsOtherChanges(t *testing.T) {
 	if got := property(t, a, "k", "ns", "u"); got != "v" {
 		t.Error("the commit is lost")
 	}
-	// One that is under way finds no table, and leaves nothing.
+	// If the rename comes first, a running commit finds no table and leaves no file.
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := b.RenameTable(t.Context(), ledger.Change{}, "", to, id); err != nil {
 			t.Error(err)
@@ -132,7 +132,7 @@ func TestRenameMeetsOtherChanges(t *testing.T) {
 	wantKind(t, err, ledger.KindNoSuchTable)
 	s.wantFiles(t, 2, a, b)
 
-	// A name or a namespace that is taken away meanwhile.
+	// During the rename, another request takes the new name, or drops the target namespace.
 	s.log.ahead(func(*command.Transaction) { mustTable(t, b, "ns", "u") })
 	_, err = a.RenameTable(t.Context(), ledger.Change{}, "", id, to)
 	wantKind(t, err, ledger.KindAlreadyExists)

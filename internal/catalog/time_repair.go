@@ -11,12 +11,13 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// isInFuture reports whether Iceberg's Java client can't commit to a table, because its last update has not happened yet.
+// isInFuture reports whether a table's last update has a timestamp in the future. Iceberg's Java client can't commit to such a table.
 func isInFuture(t *iceberg.Table, nowMs uint64) bool {
 	return ledger.InFuture(uint64(max(t.LastUpdatedMs(), 0)), nowMs)
 }
 
-// requestTimeRepair has the times of a table repaired if they are still in the future once the clocks and replicated time agree.
+// requestTimeRepair requests a repair if a table's timestamps are in the future. The repair runs once the clocks
+// and replicated time agree, and changes only the timestamps that are still in the future then.
 func (p *plan) requestTimeRepair(t *iceberg.Table) {
 	if isInFuture(t, p.nowMs()) {
 		p.Write(command.PutValue(state.TimeRepairKey(), nil))
@@ -27,7 +28,7 @@ func (p *plan) requestTimeRepair(t *iceberg.Table) {
 func (c *Catalog) RepairTableTimes(ctx context.Context) (repaired int, failed error) {
 	var keys [][]byte
 	_, err := ledger.RepairTimes(ctx, c.ledger, state.SpaceRange(state.SpaceTable), func(p *ledger.Plan, e state.Entry[*state.Table], now uint64) error {
-		// Each request for a damaged table reports the damage.
+		// Skip a damaged table. Every request for that table reports the damage anyway.
 		if t, err := metadata.ReadOutline(p.View, e.Record.Id, nil); err == nil && isInFuture(t, now) {
 			keys = append(keys, e.Key)
 		}

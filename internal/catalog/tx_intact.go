@@ -19,15 +19,15 @@ func (tx *Tx) Store(ctx context.Context) (metadata.Store, error) {
 
 // EarlierState is a state of a table to which an undo can return.
 type EarlierState struct {
-	// Revision is the last one with that state, and Updated the time of the commit that made it.
+	// Revision is the last revision at which the table had this state. Updated is the time of the commit that produced the state.
 	Revision uint64
 	Updated  time.Time
 	// Empty is true if the table had no current snapshot.
 	Empty bool
 }
 
-// NewestState returns the newest earlier state of a table whose heads of branches and tags are accepted, or nil. The search ends
-// at a rename, because an undo of that can change other tables too.
+// NewestState searches a table's history backwards, and calls accept with the snapshots at the heads of each state's branches and tags.
+// It returns the first accepted state, or nil. The search stops at a rename, because undoing a rename can change other tables too.
 func (tx *Tx) NewestState(ctx context.Context, table *StoredTable, accept func(heads []iceberg.Snapshot) (bool, error)) (*EarlierState, error) {
 	v, err := ledger.InWarehouse(tx.View, tx.Warehouse.Name)
 	if err != nil {
@@ -51,7 +51,7 @@ func (tx *Tx) NewestState(ctx context.Context, table *StoredTable, accept func(h
 	return nil, ctx.Err()
 }
 
-// tryState returns nil unless the heads of a state are accepted, and an undo brings them all back.
+// tryState returns the table's past state if accept approves its head snapshots, and an undo can restore all of them. Otherwise it returns nil.
 func (tx *Tx) tryState(s *UndoStep, past *state.View, accept func([]iceberg.Snapshot) (bool, error)) (*EarlierState, error) {
 	earlier, err := metadata.ReadWhole(past, s.then.record.GetId())
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// checkFiles marks the tables that can't go back because of their files.
+// checkFiles sets Problem on each step whose table can't be restored because of its files.
 func (f *finder) checkFiles(ctx context.Context, steps []*UndoStep) error {
 	return parallel.Each(ctx, f.history.calls, steps, func(ctx context.Context, _ int, s *UndoStep) (err error) {
 		if s.Kind == TableObject && s.Undrops() {
@@ -36,8 +36,8 @@ func (f *finder) checkUndropped(ctx context.Context, s *UndoStep) error {
 	return f.history.files.CheckComplete(ctx, f.v, f.wh.Name, s.today.asTable().record, t, wanted)
 }
 
-// checkReturned looks for each file of the snapshots that come back. The catalog has kept them, but an engine's own expiry or
-// search for orphans does not know that.
+// checkReturned checks that all files of the restored snapshots exist. The catalog has not deleted them, but an
+// engine's own snapshot expiry or orphan removal may have.
 func (f *finder) checkReturned(ctx context.Context, s *UndoStep) error {
 	own, err := f.history.trial(f.v, f.wh).folders.Own(s.today.asTable().record)
 	if err != nil {

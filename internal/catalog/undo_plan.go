@@ -17,7 +17,7 @@ const (
 	maxUndoChanges = 10_000
 )
 
-// UndoPlan is an undo that was checked against one state.
+// UndoPlan lists the steps of an undo. They were checked against the catalog's state at Revision.
 type UndoPlan struct {
 	// To is the revision of the target point in time, and Revision that of the current state.
 	To, Revision uint64

@@ -11,23 +11,25 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// InvokerView says whether Trino may have planned a query with an invoker view under some name. Inside a definer view, an
-// invoker view runs as the owner of the outer one, so its writers could read anything as that user.
+// InvokerView says whether Trino may have planned a query while a name belonged to an invoker view. An invoker view that is read
+// by a definer view runs as the definer view's owner. So anyone who can write the invoker view could read anything as that owner.
 type InvokerView uint8
 
 // The results of FindInvokerView.
 const (
 	NoInvokerView InvokerView = iota
 	CurrentInvokerView
-	// RecentInvokerView has lost the name within the last hour. Trino asks for permissions only after it has planned a query.
+	// RecentInvokerView means that the name belonged to an invoker view within the last hour. This matters because
+	// Trino asks for permissions only after it has planned a query.
 	RecentInvokerView
 )
 
 // longestPlanningMs is six times Trino's default limit for planning a query.
 const longestPlanningMs = 60 * 60 * 1000
 
-// FindInvokerView looks for an invoker view that would run as a user if that user's definer view read a name. It ignores one
-// that the same user has since recreated as a definer view with the same query and columns, because both return the same rows.
+// FindInvokerView reports whether id names an invoker view now, or did so recently. Such a view would run as
+// user if one of that user's definer views read it. It ignores an invoker view that the same user has since
+// recreated as a definer view with the same query and columns, because both return the same rows.
 func FindInvokerView(ctx context.Context, v *state.View, warehouse string, id Identifier, user string) (InvokerView, error) {
 	since, err := v.RevisionAt(v.TimeMs - min(longestPlanningMs, v.TimeMs))
 	if err != nil {

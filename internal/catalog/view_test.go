@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// viewVersion is a version as clients send it: their numbers count for nothing.
+// viewVersion returns a view version as clients send it. The catalog ignores the ids that clients choose.
 func viewVersion(sql string, dialects ...string) json.RawMessage {
 	if len(dialects) == 0 {
 		dialects = []string{"spark"}
@@ -251,7 +251,7 @@ func TestListViews(t *testing.T) {
 	wantKind(t, err, ledger.KindNotEmpty)
 }
 
-// Table and view share one space of names, whichever comes first and however.
+// Tables and views share their names: a name can't belong to both, regardless of which is created first, and by which request.
 func TestOneNameIsATableOrAView(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -353,7 +353,7 @@ func TestTableAndViewRaceForOneName(t *testing.T) {
 	}
 }
 
-// Replacements that meet are all applied, and numbered in the order of the log.
+// Concurrent replacements are all applied, and their versions are numbered in log order.
 func TestReplacementsThatMeetAllLand(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -461,7 +461,7 @@ func TestReplaceView(t *testing.T) {
 		t.Fatal(err)
 	}
 	assertSameJSON(t, onDisk, docOf(second))
-	// A version that was there before becomes current again, the very same one.
+	// Replacing the view with an earlier query makes the existing version current again, instead of adding a new one.
 	again := readView(t, replace(newQuery(t, id, first)))
 	if diff := cmp.Diff([]int{1, 2}, again.ids()); diff != "" || again.Current != 1 || len(again.Log) != 3 {
 		t.Errorf("versions %v, current %d, log %v", again.ids(), again.Current, again.Log)
@@ -525,7 +525,7 @@ func TestPlacesOfViews(t *testing.T) {
 		_, err := c.CreateView(t.Context(), ledger.Change{}, "", req)
 		return err
 	}
-	// As Trino asks for it, and as it is spelled.
+	// Request a location in the form that Trino uses. The catalog keeps its spelling.
 	place := strings.Replace(s.root, "file://", "file:", 1) + "/anywhere/v-0b2e8e0e7f0c4c9e9a55cd3f4ee0a7e2"
 	if err := create("v", place); err != nil {
 		t.Fatal(err)

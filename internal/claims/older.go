@@ -8,7 +8,8 @@ import (
 
 // This file reads the keys with which releases before command version 7 mark a waiting purge. The conversion deletes them.
 
-// waitingPurges returns a claim for each such key in some ranges of claims. Only an upgrade pays for the scan of all drops.
+// waitingPurges returns a claim for each waiting-purge key that corresponds to the given ranges of claims. It
+// scans all drops only if it finds such a key, which happens only during an upgrade.
 func waitingPurges(v *state.View, ranges []state.KeyRange) (found []Claim, _ error) {
 	if none, err := v.Empty(state.SpaceRange(state.SpaceWaitingPurge)); err != nil || none {
 		return nil, err
@@ -37,7 +38,7 @@ func waitingPurges(v *state.View, ranges []state.KeyRange) (found []Claim, _ err
 	return found, nil
 }
 
-// hasWaitingKeys reports whether no older release has called off the purge of a dropped table.
+// hasWaitingKeys reports whether all waiting-purge keys of a dropped table still exist. An older release cancels a purge by deleting them.
 func hasWaitingKeys(v *state.View, rec *state.Dropped) (bool, error) {
 	for _, directory := range rec.PurgeFolders {
 		if _, ok, err := v.Get(state.WaitingPurgeKey(directory, rec.Id)); err != nil || !ok {

@@ -17,7 +17,7 @@ import (
 // Request describes a deletion. Only Warehouse is required.
 type Request struct {
 	Warehouse string
-	// Table is nil for a purge that has begun, and if an operator overrules the holds of the table.
+	// Table is nil if the purge has already begun, or if an operator overrides the table's holds.
 	Table *state.Table
 	// Maintenance is true for all parts of maintenance, and false if a client has asked for the deletion.
 	Maintenance bool
@@ -27,7 +27,7 @@ type Request struct {
 	Registered bool
 	// ForeignCommit returns the metadata file of another catalog's commit to the table, or "". It lists the store, so it is called last.
 	ForeignCommit func() (string, error)
-	// Files must be canonical locations in Directories, which the table has alone.
+	// Files must be canonical locations inside Directories. Directories are those that the table shares with no other table.
 	Files, Directories []string
 }
 

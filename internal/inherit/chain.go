@@ -36,7 +36,7 @@ type Setting struct {
 	Origin      Origin
 	// Namespace is set with FromNamespace.
 	Namespace []string
-	// Ignored is a nearer namespace whose value has no effect until it is set again, or nil.
+	// Ignored is the path of a nearer namespace that also has the property, or nil. That namespace's value has no effect until it is set again.
 	Ignored []string
 	// Exemption says why the value has no effect on a table. Get leaves it empty.
 	Exemption string
@@ -72,8 +72,8 @@ func (c Chain) Get(name string) Setting {
 	return s
 }
 
-// keepsMore reports whether a value keeps more snapshots or files than a setting. Of the values that an older release has stored and
-// ignored, only such a one takes effect by an upgrade.
+// keepsMore reports whether value retains more snapshots or files than the given setting. An older release may
+// have stored a value and ignored it. After an upgrade, such a value takes effect only if it retains more.
 func keepsMore(value string, than Setting) bool {
 	n, err := strconv.ParseInt(value, 10, 64)
 	otherwise, _ := strconv.ParseInt(than.Value, 10, 64)

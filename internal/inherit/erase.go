@@ -21,7 +21,7 @@ const (
 	DefaultHistoryAge = 7 * timetext.Day
 	// DefaultInterval is the time from a commit to the run that follows it.
 	DefaultInterval = time.Hour
-	// GatherShare is the part of that delay for which due files gather.
+	// GatherShare sets how long files that are due may wait to be deleted in one batch: 1/GatherShare of the delete delay.
 	GatherShare = 7
 )
 
@@ -31,7 +31,7 @@ const maxRewrites, maxAgeMs = 30, 1 << 43
 // Deadline is the value of EraseWithin, with the time between two rewrites. Both are 0 without a deadline.
 type Deadline struct{ WithinMs, PeriodMs uint64 }
 
-// Deadline returns a deadline that the retention settings can't meet together with an error.
+// Deadline returns the erasure deadline. If the retention settings make it impossible to meet, Deadline returns both the deadline and an error.
 func (c Chain) Deadline(v *state.View) (Deadline, error) {
 	text := c.Get(EraseWithin).Value
 	if !iceberg.IsDeadline(text) {
@@ -75,7 +75,8 @@ func roundedUp(ms uint64) string {
 	return timetext.FormatDuration((d + unit - 1).Truncate(unit))
 }
 
-// Parts returns the scheduled parts of maintenance. A deadline adds those that it needs to the warehouse's setting, but not to a property.
+// Parts returns the scheduled parts of maintenance. If they come from the warehouse's setting, Parts adds those
+// that an erasure deadline needs. If they come from a property, it returns them unchanged.
 func (c Chain) Parts(ofWarehouse string) string {
 	switch s := c.Get(Maintenance); {
 	case s.Origin != FromDefault:

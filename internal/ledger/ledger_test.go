@@ -99,7 +99,7 @@ func TestProposalErrors(t *testing.T) {
 		{cluster.ErrClosed, KindCommitUnknown},
 		{context.DeadlineExceeded, KindCommitUnknown},
 		{errors.New("never heard of"), KindCommitUnknown},
-		// Unknown counts, whatever else is in the chain.
+		// An unknown outcome takes precedence over any other error in the chain.
 		{fmt.Errorf("%w: %w", cluster.ErrUnknown, cluster.ErrUnavailable), KindCommitUnknown},
 	} {
 		got := notApplied(fmt.Errorf("context: %w", tc.from))

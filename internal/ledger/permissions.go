@@ -2,26 +2,29 @@ package ledger
 
 import "github.com/floeberg/floeberg/fsm/state"
 
-// Permissions is the part of catalog.Permissions that a Change carries: the checks for objects that only its plan finds.
+// Permissions is the part of catalog.Permissions that a Change carries. It authorizes access to objects that are
+// found only while the change is planned.
 type Permissions interface {
 	// MayWrite reports whether the caller may commit to another table without a mask or filter, and so share a directory with it.
 	MayWrite(table *state.LocationOwner) bool
 	// MayTake reports whether the caller may read the table of a claim without a mask or filter, and so have its directory.
 	MayTake(claim *state.Claim) (bool, error)
-	// RequireUsable returns an error if a mask or filter would keep the caller from a new table or view with these columns.
+	// RequireUsable returns an error if a mask or filter would lock the caller out of a new table or view with these columns.
 	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
-	// LiftedPolicySets returns the sets with a policy whose mask, filter or forbid of reads ends if a table or view gets another name
-	// or other labels. viewColumns is nil for a table, which such a policy denies if it lacks the columns.
+	// LiftedPolicySets returns the policy sets that would stop restricting reads of a table or view if it got another
+	// name or other labels. Restrictions are masks, filters and policies that forbid reads. viewColumns is nil for a
+	// table: its columns don't matter, because a policy denies access to a table that lacks the policy's columns.
 	LiftedPolicySets(
 		v *state.View, warehouse string, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error),
 	) ([]string, error)
-	// MayManagePolicies reports whether the caller may change a policy set: that of a warehouse, or for "" that of the cluster.
+	// MayManagePolicies reports whether the caller may change a policy set. set is the name of a warehouse, or "" for the cluster's set.
 	MayManagePolicies(set string) (bool, error)
 	// MayDropRules reports whether the caller may drop the masks and filters of a scope over a table, or over a view.
 	MayDropRules(scope state.RuleScope, view bool) (bool, error)
 	// DropsToUnregister reports whether a drop without a purge means that the caller moves the table to another catalog.
 	DropsToUnregister() bool
-	// MayLocateIn reports whether the caller may choose directories in a namespace's location; for nil, anywhere in the warehouse.
+	// MayLocateIn reports whether the caller may choose directories inside a namespace's location. If namespace is
+	// nil, it checks the whole warehouse.
 	MayLocateIn(namespace []string) bool
 	// MayOwnViews reports whether the caller may write a view that runs as a user. Inherited is true if a new query keeps the
 	// user of the old one.

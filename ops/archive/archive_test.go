@@ -133,7 +133,7 @@ func TestWriteAndFollow(t *testing.T) {
 		p.write(t, 0, all[:25])
 		p.write(t, 1, all[25:60])
 		p.write(t, 3, all[60:])
-		// Two leaders may write the same entries, cut in another way.
+		// Two leaders may write the same entries with different segment boundaries.
 		p.write(t, 1, all[20:45])
 		p.write(t, 3, all[60:])
 		for _, from := range []uint64{0, 1, 24, 25, 26, 44, 60, 99, 100} {
@@ -260,8 +260,7 @@ func fileStore(t *testing.T, p place) archive.Store {
 	return store
 }
 
-// A cluster that lost its quorum and was recovered by force gives indexes again
-// whose entries were archived: what it did afterwards counts.
+// After a quorum loss and a forced recovery, a cluster reuses indexes that were already archived. The entries written after the recovery win.
 func TestForcedRecovery(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(p place, old, kept, again []fsm.Entry){
@@ -281,7 +280,7 @@ func TestForcedRecovery(t *testing.T) {
 		write(p, old, kept, again)
 		got, err := p.after(t, 0, 0)
 		same(t, name, append(append([]fsm.Entry(nil), old[:10]...), again...), got, err)
-		// A snapshot from what was lost goes on with what was lost.
+		// A snapshot from the lost history continues with the entries of that history.
 		got, err = p.after(t, 15, 2)
 		same(t, name+", of the lost history", old[15:], got, err)
 	}

@@ -51,7 +51,7 @@ type ArchiverOptions struct {
 	Logger *slog.Logger
 }
 
-// Gap is a range of entries that will never be archived. Only from a snapshot after it can later entries be restored.
+// Gap is a range of entries that will never be archived. Later entries can be restored only from a snapshot that was taken after the gap.
 type Gap struct{ From, To uint64 }
 
 // Status is the state of the archive, as known by the node that writes it.
@@ -248,7 +248,7 @@ func (a *Archiver) flush(ctx context.Context) error {
 	}
 }
 
-// write archives entries. If the destination has changed, it only finds the next entry for the new one.
+// write archives entries. If the destination has changed, it writes nothing, and instead finds the next entry that the new destination needs.
 func (a *Archiver) write(ctx context.Context, entries []fsm.Entry) error {
 	to, err := a.opts.Archive(ctx)
 	if err != nil {
@@ -290,7 +290,7 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 		if err != nil {
 			return err
 		}
-		// Entries that the log no longer has can't be compared, and not be continued either.
+		// Skip a segment whose last entry is no longer in the log: it can be neither compared nor continued.
 		if same {
 			end = s
 		}
@@ -301,7 +301,8 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	case ok:
 		a.next, a.prevTerm = oldest.Index+1, oldest.Term
 	default:
-		// The first snapshot may be older than the entries committed by now.
+		// There is no snapshot yet. Start at the first entry, because the first snapshot may turn out older than the
+		// entries that are committed by now.
 		a.next, a.prevTerm = 1, 0
 	}
 	a.folder, a.gap = to.folder(), nil
@@ -369,7 +370,7 @@ func (a *Archiver) skipMissing() error {
 	return nil
 }
 
-// closeGap removes the gap once there is a newer snapshot, and requests one before.
+// closeGap clears the gap if a newer snapshot exists. Otherwise it requests such a snapshot.
 func (a *Archiver) closeGap(ctx context.Context) error {
 	if a.gap == nil {
 		return nil

@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// bases are snapshots that a test says there are.
+// bases is a fake list of snapshots that the test controls.
 type bases struct {
 	mu             sync.Mutex
 	oldest, newest archive.Position
@@ -149,8 +149,7 @@ func (r *running) archived(index uint64) {
 	})
 }
 
-// Whoever leads archives; what is there in the end is the whole log, each entry as
-// it was committed, however often leaders were killed and made to hand over.
+// Each leader archives the log. In the end the archive has every entry as it was committed, regardless of how often leaders were killed or replaced.
 func TestLeadersChange(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -202,7 +201,7 @@ func TestLeadersChange(t *testing.T) {
 		}
 		same(t, "the log", want, got, err)
 
-		// What is archived gives the state of an index.
+		// Replaying the archive reproduces the state at its last index.
 		m, err := fsm.Open(fsm.Options{Dir: t.TempDir(), Halt: func(err error) { t.Error(err) }})
 		if err != nil {
 			t.Fatal(err)
@@ -224,7 +223,7 @@ func TestLeadersChange(t *testing.T) {
 		}
 		own, at := m.Checksum()
 		c.Await("the state of the last entry", func() string {
-			// The cluster may have gone on by itself meanwhile.
+			// Compare at the same index, because the cluster may have committed more entries meanwhile.
 			if sum, _, ok := c.Machine(c.Leader()).ChecksumAt(at); !ok || own != sum {
 				return fmt.Sprintf("%x (%v) at %d, replayed %x", sum, ok, at, own)
 			}
@@ -314,8 +313,8 @@ func (h *hanging) List(ctx context.Context, location string) iter.Seq2[storage.O
 	return h.Store.List(ctx, location)
 }
 
-// A store that fails holds up nothing and is tried again; what was cut off the
-// log meanwhile is a gap that is seen, and a snapshot closes it.
+// A failing store blocks nothing, and the archiver retries. Entries that are truncated from the log meanwhile
+// are reported as a gap, which a new snapshot closes.
 func TestStoreFails(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -362,8 +361,7 @@ func TestStoreFails(t *testing.T) {
 		if err := c.Node(0).Snapshot(); err != nil {
 			t.Fatal(err)
 		}
-		// What an attempt had read before the log was cut, it may still write: this one
-		// begins after that.
+		// A running attempt may still write entries that it read before the log was truncated. This Flush starts only after that attempt has ended.
 		if err := r.all[0].Flush(t.Context()); !errors.Is(err, storage.ErrUnavailable) {
 			t.Errorf("with a store that fails: %v", err)
 		}
@@ -401,7 +399,7 @@ func TestStoreFails(t *testing.T) {
 	})
 }
 
-// After a recovery the log begins behind a snapshot. That is no gap, unless the first snapshot in the store is older.
+// After a recovery, the log starts after a snapshot instead of at index 1. That counts as a gap only if the first snapshot in the store is older.
 func TestLogBeginsLate(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzSegment: whatever lies in the store, it is a segment that says of itself what
-// it holds, or damaged.
+// FuzzSegment checks that any input either decodes to as many entries as its header says, or is rejected as damaged or too new.
 func FuzzSegment(f *testing.F) {
 	f.Add([]byte(segmentMagic))
 	f.Add([]byte{})
@@ -21,8 +20,7 @@ func FuzzSegment(f *testing.F) {
 	})
 }
 
-// FuzzEntries is what a checksum keeps others from: entries that were not written
-// so.
+// FuzzEntries feeds malformed payloads directly to splitEntries. FuzzSegment can't reach that code, because the checksum rejects them first.
 func FuzzEntries(f *testing.F) {
 	f.Add(uint64(1), uint64(1), []byte{1, 0, 0})
 	f.Add(uint64(1), uint64(2), []byte{1, 0, 2, 'a', 'b', 1, 0, 0})
@@ -52,7 +50,7 @@ func FuzzEntries(f *testing.F) {
 	})
 }
 
-// FuzzName: what is taken for a segment's name is the one that it would get.
+// FuzzName checks that any name that parseName accepts describes a valid segment.
 func FuzzName(f *testing.F) {
 	f.Add(Segment{First: 1, Last: 2, Term: 3}.name())
 	f.Add("log/" + Segment{First: 1, Last: 1, Encrypted: true}.name())

@@ -10,7 +10,7 @@ import (
 // names freely, so a name of this form must never be taken for the id.
 var idForm = regexp.MustCompile(`^(key-[0-9a-f]{16}$|oidc:.+#|cert:[a-z]+:)`)
 
-// isName reports whether a filter's text selects by a name.
+// isName reports whether a filter's text matches a name. A name that looks like an id never matches.
 func isName(text, name string) bool { return text == name && !idForm.MatchString(name) }
 
 // Caller returns the name of the principal for people, or its id if it has none. A name that looks like an id is

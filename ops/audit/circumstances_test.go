@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// What a decision looked at is on record as it was, or is known not to be.
+// A record either has the exact inputs of its decision, or reports that they are incomplete.
 func TestCircumstances(t *testing.T) {
 	t.Parallel()
 	under := audit.Circumstances{

@@ -9,8 +9,8 @@ import (
 const (
 	// failureWindow is how long equal failures are counted together.
 	failureWindow = time.Minute
-	// maxSingle is the number of failures in that time that are written one by one for an address and a reason;
-	// maxSingles is the same for all addresses.
+	// maxSingle limits the failures that get their own records within one window, for each address and reason.
+	// maxSingles limits them for all addresses together.
 	maxSingle, maxSingles = 10, 600
 	// maxSources limits the number of distinguished addresses.
 	maxSources = 1024

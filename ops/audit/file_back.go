@@ -47,7 +47,7 @@ func (f *File) readBack(ctx context.Context, until time.Time, visit func(line []
 	return nil
 }
 
-// readOlderBack reads a rotated file backwards, unless it is the known one.
+// readOlderBack reads a rotated file backwards. It skips the file if it is the same as known, which the caller has already read.
 func readOlderBack(ctx context.Context, path string, known os.FileInfo, until time.Time, visit func([]byte) bool) (more bool, err error) {
 	file, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -107,7 +107,7 @@ func readFileBack(ctx context.Context, file io.ReaderAt, size int64, until time.
 			}
 			block = before
 		}
-		// A longer text is not a line, so its end is enough to find that out.
+		// Text longer than MaxLine is not a valid line. Keep only enough of it to detect that.
 		rest = block[:min(len(block), MaxLine+1)]
 	}
 	return torn || visit(rest), nil
@@ -119,7 +119,7 @@ func endBefore(ctx context.Context, file io.ReaderAt, size int64, until time.Tim
 	if until.IsZero() {
 		return size, nil
 	}
-	// Lines before begin are not later than until, lines from end on are.
+	// Invariant: the lines before begin are not later than until, and the lines from end on are later.
 	begin, end := int64(0), size
 	for begin < end {
 		middle := begin + (end-begin)/2

@@ -158,8 +158,8 @@ func firstLine(path string) (*Line, error) {
 	return line, nil
 }
 
-// first implements history. Rotations delete only from a full set of files. If lines before a smaller set are gone, the
-// cluster must keep its number, or a restart would hide their loss.
+// first implements history. A rotation deletes a file only if the maximum number of files exists. So if there are fewer files and the
+// earliest lines are missing, first returns 0. The cluster then keeps the number that it has stored. Otherwise a restart would hide the loss.
 func (f *File) first() uint64 {
 	if f.oldest > 1 && !f.full {
 		return 0

@@ -98,7 +98,7 @@ func TestRotation(t *testing.T) {
 					t.Errorf("%s: %v %v", path, info, err)
 				}
 			}
-			// What was deleted as it should be is no finding, and what is promised is there.
+			// Verify does not report files that rotation has deleted, and finds all records that the stored positions require.
 			v, err := audit.Verify(t.Context(), paths, heads(first, second))
 			if err != nil || !v.OK {
 				t.Errorf("%+v %v", v, err)
@@ -115,7 +115,7 @@ func TestRotation(t *testing.T) {
 	}
 }
 
-// Nothing but what the log itself put aside is deleted.
+// Rotation deletes only files that the log itself has rotated.
 func TestRotationLeavesOtherFilesAlone(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()
@@ -133,7 +133,7 @@ func TestRotationLeavesOtherFilesAlone(t *testing.T) {
 	}
 }
 
-// What a crash leaves of a line is cut off, and the chain goes on.
+// A partial line left by a crash is removed, and the chain continues.
 func TestTornEnd(t *testing.T) {
 	t.Parallel()
 	for name, torn := range map[string]string{
@@ -173,7 +173,7 @@ func appendTo(t *testing.T, path, text string) {
 	}
 }
 
-// A slip in the settings must not write into somebody else's file.
+// A mistake in the configured path must not make the log write into an unrelated file.
 func TestAForeignFileIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"root:x:0:0\n", "root:x:0:0", "\n", "{}\n", strings.Repeat("x", 2*audit.MaxLine) + "\n"} {
@@ -198,7 +198,7 @@ func TestAForeignFileIsRefused(t *testing.T) {
 	}
 }
 
-// Who moves the file away and says so gets another one in its place.
+// If an operator moves the file away and calls Reopen, the log creates a new file at the same path.
 func TestReopen(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()
@@ -271,8 +271,7 @@ func TestARestartRemembers(t *testing.T) {
 	}
 }
 
-// What memory does not hold any more is looked for in the files, those that were put
-// aside too, while more comes in and files are put aside.
+// Records that are no longer in memory are found in the files, including rotated ones, even while new records arrive and files are rotated.
 func TestOlderRecordsAreInTheFiles(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// written is a log of four records as it lies in its file, and how far it came.
+// written returns the file content of a log with four records, and the positions that the log has reached.
 func written(f *testing.F) (raw []byte, heads []Head) {
 	f.Helper()
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
@@ -41,8 +41,8 @@ func written(f *testing.F) (raw []byte, heads []Head) {
 	return raw, []Head{head}
 }
 
-// Whatever a file holds, it is read to its end, and nothing passes for the log but
-// what begins as it did. Nothing of it touches a disk, so that much is tried.
+// FuzzVerify checks that any input is read to its end, and verifies successfully only if it starts with the
+// original log. It uses no disk, so that the fuzzer can try many inputs.
 func FuzzVerify(f *testing.F) {
 	whole, heads := written(f)
 	f.Add(whole, true)

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// unescaped matches texts that JSON has as they are.
+// unescaped matches texts that need no escaping in JSON.
 var unescaped = regexp.MustCompile(`^[\w .:@#/|+=,-]+$`)
 
-// requiredTexts rules out records without parsing them, which is most of a search's work. The JSON of each record that matches
-// contains one text of each element.
+// requiredTexts rules out records without parsing them, because parsing is most of a search's work. Each element
+// is a list of alternative texts. The JSON of a matching record contains at least one text from every list.
 type requiredTexts [][][]byte
 
 func (q *Query) requiredTexts() (required requiredTexts) {

@@ -41,7 +41,7 @@ func (r *Resource) Path() []string {
 	return append(slices.Clip(r.Namespace), r.Name)
 }
 
-// Describe returns the kind and the names of the resource for people. Path is the written form of its Path.
+// Describe returns the kind and the names of the resource for display. The parameter path is the result of Path, formatted by the caller.
 func (r *Resource) Describe(path string) string {
 	kind := cmp.Or(kindWords[r.Kind], strings.ToLower(r.Kind))
 	name := cmp.Or(path, r.Warehouse)

@@ -28,8 +28,8 @@ func (r *ring) add(record []byte) {
 		r.records[gone] = nil
 		gone++
 	}
-	// append copies the remaining records to a new array from time to time, so the dropped ones never occupy more
-	// memory than those.
+	// Reslicing does not leak: append moves the remaining records to a new array from time to time. So the dropped
+	// slots never occupy more memory than the remaining ones.
 	r.records = r.records[gone:]
 }
 

@@ -174,7 +174,7 @@ type nodeChain struct {
 	file string
 	// runs are the processes in the order of their appearance.
 	runs []string
-	// unlinked is the number of processes that began a chain of their own without the time of the record before.
+	// unlinked counts the processes that started a new chain without recording the time of the previous record.
 	unlinked int
 }
 
@@ -247,7 +247,8 @@ func (v *verifier) checkLine(path string, number uint64, raw []byte) {
 		v.addNote("node %s: a new log begins at %s, after record %d, because the data directory was empty", line.Node, line.Time.Format(time.RFC3339), c.last.Seq)
 		c.report.First = line.Seq
 	case known != nil && known.sink != fileSink && line.Seq == 1:
-		// Only in files does a process continue the chain of the last one. The cluster has stored the last record of each process.
+		// This run wrote to a sink other than a file, so it starts a new chain. That hides no loss, because the cluster
+		// has stored the last record of each process.
 	case known == nil && line.beginsChain():
 		at.Problem = c.checkNewChain(path, line)
 	default:
@@ -275,8 +276,8 @@ func (v *verifier) checkLine(path string, number uint64, raw []byte) {
 	}
 }
 
-// checkNewChain returns the problem with a process that begins a chain of its own after another one, or "" if there is
-// none. At a collector each process does so. A node's own file always continues its chain.
+// checkNewChain checks a line with which a process starts a new chain after the records of another process. It returns the problem,
+// or "". A new chain is normal at a collector, where each process starts one. In a node's own file, the chain always continues.
 func (c *nodeChain) checkNewChain(path string, line *Line) string {
 	var begin beginContext
 	_ = json.Unmarshal(line.Context, &begin) // without a file or in earlier releases there is none

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// A log of two lives, of records 1 to 6 and 7 to 12, and what was done to it.
+// Two processes write records 1 to 6 and 7 to 12. Each case tampers with that log in a different way.
 func TestVerify(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()
@@ -29,8 +29,7 @@ func TestVerify(t *testing.T) {
 	principal := regexp.MustCompile(`"principal":"p"`)
 	for name, tc := range map[string]struct {
 		change func([]string) []string
-		// finds is of the first finding with what the cluster remembers, offline without; ""
-		// is that there is none.
+		// finds is the expected first finding with the cluster's stored positions, and offline is the one without them. "" means no finding.
 		finds, offline string
 	}{
 		"nothing": {func(all []string) []string { return all }, "", ""},
@@ -121,7 +120,7 @@ func forge(t *testing.T, all []string, run string) []string {
 	return all
 }
 
-// Where the file is lost between two lives, that is found.
+// Verify detects that the file was lost between two runs of a node.
 func TestALostFileIsFound(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()

@@ -2,7 +2,7 @@ package audit
 
 import "github.com/floeberg/floeberg/internal/base/disk"
 
-// watched carries out a call of a sink. It is an access to the disk if the sink is a file and changes wait for it.
+// watched returns a function that runs calls to a sink. If the sink is a file and changes wait for it, the disk watch monitors each call.
 func (o *Options) watched(sink Sink) func(do func() error) error {
 	if _, isFile := sink.(*File); !isFile || o.Disk == nil || o.OnFailure != Refuse {
 		return func(do func() error) error { return do() }

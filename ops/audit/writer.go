@@ -188,7 +188,7 @@ func (w *writer) nextBatch() (batch []entry, closed bool) {
 	}
 	w.mu.Unlock()
 	if lost > 0 && waiting {
-		// In the chain, at about the place of the lost records.
+		// Record the loss in the chain, near the position at which the lost records would have been.
 		batch = append(batch, entry{record: w.own(Record{Event: Lost, Reason: w.sink.Name(), Count: lost})})
 	}
 	w.mu.Lock()

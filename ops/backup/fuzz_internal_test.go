@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzManifest: whatever lies in the store, it is a manifest that leads nowhere but to
-// its own snapshot, or is refused for a reason that has a name.
+// FuzzManifest checks that any input is either a manifest that refers only to its own snapshot, or is refused with one of the package's errors.
 func FuzzManifest(f *testing.F) {
 	hash := strings.Repeat("0a", 32)
 	f.Add(`{"format":1,"id":"a","object":"a.snapshot","compression":"zstd","cluster_id":"c","bytes":1,"sha256":"` + hash + `","state_checksum":"` + hash[:32] + `"}`)
@@ -27,7 +26,7 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-// FuzzKeys: a file of keys is one, or is refused without a word of what is in it.
+// FuzzKeys checks that the error for an invalid key file never quotes a secret key.
 func FuzzKeys(f *testing.F) {
 	f.Add("# made by age\nAGE-SECRET-KEY-1QQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQQ\n")
 	f.Add("age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p")

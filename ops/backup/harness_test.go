@@ -127,13 +127,13 @@ type faultyStore struct {
 	mu sync.Mutex
 	// down makes every call fail.
 	down bool
-	// flip changes a byte of what is uploaded, cut drops its end.
+	// flip changes one byte of an upload. cut truncates an upload.
 	flip, cut bool
 	// noManifest makes writes of manifests fail.
 	noManifest bool
 	// conflict makes the next upload meet another write.
 	conflict bool
-	// uploads counts them.
+	// uploads counts the uploads.
 	uploads int
 	// during is called in each upload, once some of it was read.
 	during func()
@@ -199,7 +199,7 @@ func (s *faultyStore) List(ctx context.Context, location string) iter.Seq2[stora
 	return s.Store.List(ctx, location)
 }
 
-// faultyReader is a body on its bad way into a store.
+// faultyReader is the body of an upload into which the store injects its faults.
 type faultyReader struct {
 	s         *faultyStore
 	r         io.Reader

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// movedMark is beside the successors, where older versions ignore it.
+// movedMark returns the location of the marker that SetMoved writes. It is stored next to the successors, where older versions ignore it.
 func movedMark(root, clusterID string) string {
 	return storepath.Join(successorsOf(root, clusterID), "moved")
 }

@@ -138,7 +138,8 @@ func (v *Repository) Check(ctx context.Context, m *Manifest, progress Progress) 
 	return checkHeader(m, header)
 }
 
-// Explain gives an error of the state machine about the content of a snapshot its class.
+// Explain converts an error that the state machine has returned for a snapshot's content into ErrDamaged or
+// ErrNewerFormat, if one applies. It adds the snapshot's id to every error.
 func Explain(m *Manifest, err error) error {
 	switch {
 	case err == nil:

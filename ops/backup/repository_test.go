@@ -42,7 +42,7 @@ func TestCreateListReadVerify(t *testing.T) {
 	if diff := cmp.Diff(about.Members, second.Members); diff != "" || second.Node != "n1" || second.Version != "1.2.3" {
 		t.Errorf("the manifest says %+v %s", second, diff)
 	}
-	// What another process finds is the same.
+	// Another process finds the same snapshot.
 	other := s.repository()
 	l, err := other.List(t.Context())
 	if err != nil {
@@ -82,8 +82,7 @@ func TestCreateListReadVerify(t *testing.T) {
 	}
 }
 
-// Each way in which an object or a manifest can be wrong is found, before
-// anything of it is believed.
+// Every kind of damage to an object or a manifest is detected before its content is trusted.
 func TestDamageIsFound(t *testing.T) {
 	t.Parallel()
 	flip := func(at int) func([]byte) []byte {
@@ -156,7 +155,7 @@ func TestDamageIsFound(t *testing.T) {
 	}
 }
 
-// What arrives damaged never gets a manifest.
+// An upload that arrives damaged never gets a manifest.
 func TestUploadThatArrivesDamaged(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*faultyStore){
@@ -198,7 +197,7 @@ func TestStoreThatFails(t *testing.T) {
 		t.Fatalf("List = %+v, %v", l, err)
 	}
 	m := s.create(v)
-	// Leftovers go once they are old enough not to be somebody's upload.
+	// Leftovers are deleted once they are too old to belong to a running upload.
 	later := s.repository(func(o *backup.Options) { o.Now = func() time.Time { return time.Now().Add(25 * time.Hour) } })
 	for _, w := range []*backup.Repository{v, later} {
 		if gone, err := w.Prune(t.Context(), backup.Retention{Keep: 1}); err != nil || len(gone) != 0 {
@@ -210,7 +209,7 @@ func TestStoreThatFails(t *testing.T) {
 	}
 }
 
-// A node that was wiped and got another state does not put it among the old ones.
+// A node that was wiped and now has another cluster's state can't write snapshots into the old cluster's repository.
 func TestForeignState(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t)

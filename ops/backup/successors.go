@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// successorsOf has one object for each successor of a cluster. It is outside of the cluster's prefix, which operators delete.
+// successorsOf returns the prefix that has one object for each successor of a cluster. It is outside of the
+// cluster's own prefix, because operators delete that one.
 func successorsOf(root, clusterID string) string {
 	return storepath.Join(root, "successors", clusterID)
 }
@@ -30,7 +31,7 @@ func Successors(ctx context.Context, store Store, root, clusterID string) (ids [
 	return ids, nil
 }
 
-// Supersede records a successor for some clusters, and for all from which those were restored or recovered. It can be repeated.
+// Supersede records a successor for the given clusters, and for every cluster from which they were restored or recovered. It is idempotent.
 func Supersede(ctx context.Context, store Store, root, successor string, clusters []string) error {
 	done := map[string]bool{"": true, successor: true}
 	for queue := slices.Clone(clusters); len(queue) > 0; queue = queue[1:] {

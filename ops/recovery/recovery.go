@@ -150,7 +150,7 @@ func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...a
 	return backup, r.folder.Claim(r.Folder.NodeID)
 }
 
-// build writes the state as of the last log entry, and a Raft folder that starts from it.
+// build writes two directories into dir: the state after the last log entry, and Raft files with a snapshot of that state and the new members.
 func (r *Recovery) build(ctx context.Context, dir string, printf func(format string, args ...any)) (err error) {
 	machine, err := fsm.Open(fsm.Options{Dir: filepath.Join(dir, datadir.State), Logger: r.opts.Logger, Halt: func(error) {}})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// checkDrill refuses a request that would end a drill, or begin one that some node would not obey.
+// checkDrill refuses an ordinary restore into a drill cluster, which would end the drill. It also refuses a drill until all nodes support drills.
 func checkDrill(v *state.View, q Request) error {
 	if !q.Drill {
 		return ledger.RefuseInDrill(v)
@@ -18,7 +18,8 @@ func checkDrill(v *state.View, q Request) error {
 	return ledger.RequireRelease(v, command.HoldsVersion, "A restore drill")
 }
 
-// checkDrillTarget refuses a drill in the backup's own cluster, and in a recovered one, which would supersede its predecessor.
+// checkDrillTarget refuses a drill in the cluster that wrote the backup. It also refuses a drill in a recovered
+// cluster, because that cluster would supersede its predecessor.
 func (p *plan) checkDrillTarget(own *state.Cluster) error {
 	if p.request.Drill && (p.snapshot.ClusterID == own.GetId() || len(own.GetPredecessors()) > 0) {
 		return fmt.Errorf("%w: a drill makes this cluster permanently read only; start a new cluster for it, and name the original with --cluster-id", ErrBadRequest)

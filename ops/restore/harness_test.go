@@ -50,7 +50,7 @@ func putRecord(t *testing.T, key []byte, record proto.Message) *command.Write {
 	return command.PutValue(key, data)
 }
 
-// source is a cluster that was, its backups, and its warehouse.
+// source is the lost cluster, with its backups and its warehouse.
 type source struct {
 	t    *testing.T
 	c    *clustertest.Cluster
@@ -98,7 +98,7 @@ func newSource(t *testing.T, keys *backup.Keys) *source {
 	return o
 }
 
-// oldDataKey is of the cluster that is lost, newDataKey of the one that takes its state on.
+// oldDataKey belongs to the lost cluster, and newDataKey to the cluster into which it is restored.
 var oldDataKey, newDataKey = []byte("old data key 123"), []byte("new data key 123")
 
 // single is a cluster of one node, with an identity.
@@ -143,7 +143,7 @@ func (o *source) snapshot() *backup.Manifest {
 	return m
 }
 
-// log archives entries from one to another.
+// log archives a range of entries.
 func (o *source) log(from, to uint64) {
 	o.t.Helper()
 	entries, err := o.c.Node(0).Committed(from, int(to-from+1), 1<<30)
@@ -185,13 +185,13 @@ func (o *source) place() *restore.Place {
 
 func (o *source) clusterID() string { return o.vault.ClusterID() }
 
-// restorer is one on a node of a new cluster.
+// restorer returns a Restorer on a node of the new cluster.
 func (o *source) restorer(c *clustertest.Cluster, i int, place *restore.Place) *restore.Restorer {
 	o.t.Helper()
 	return o.restorerOver(c.Node(i), c, i, place)
 }
 
-// restorerOver is one that sees its node as l.
+// restorerOver is like restorer, but the Restorer accesses its node through l.
 func (o *source) restorerOver(l ledger.Log, c *clustertest.Cluster, i int, place *restore.Place) *restore.Restorer {
 	o.t.Helper()
 	r, err := restore.New(restore.Options{

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// The commits of a leap have times after the requested one, although some came before it.
+// Commits made while the clocks were ahead have timestamps after the requested time, although some of them happened before it.
 func TestTimeWithinALeapIsRefused(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -56,7 +56,7 @@ func preserve(v *state.View, restored map[string]*state.Warehouse) ([]*command.W
 		}
 		writes = append(writes, command.PutValue(state.DataKeyKey(rec.GetId()), data))
 	}
-	// The cluster of the backup may have been ahead of the clocks.
+	// Request a time repair, because the backup may contain timestamps that are ahead of this cluster's clocks.
 	writes = append(writes, command.PutValue(state.TimeRepairKey(), nil))
 	// This invalidates concurrent changes that depend on the list of warehouses.
 	writes = append(writes, command.PutValue(state.WarehousesChangedKey(), nil))

@@ -112,7 +112,7 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 	return nil, fmt.Errorf("%w: this cluster is %s; name the one to restore: %s", ErrForeign, own.GetId(), strings.Join(choices, " or "))
 }
 
-// planFrom finds the snapshot to begin with among those of one cluster.
+// planFrom plans a restore from the backups of the cluster whose id is source. It selects the starting snapshot.
 func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *plan, err error) {
 	p := &plan{place: place, request: r}
 	if p.backups, err = backup.Open(backup.Options{

@@ -34,7 +34,7 @@ type record struct {
 	revision uint64
 	// unsure is set while the outcome of the last step is unknown.
 	unsure bool
-	// late is set while such a step may still be applied.
+	// late is set while a step with an unknown outcome may still be applied.
 	late bool
 }
 

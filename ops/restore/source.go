@@ -181,7 +181,8 @@ func (p *plan) advance(ctx context.Context, machine *fsm.Machine, observe observ
 	return fmt.Errorf("%w: the archived log ends at index %d", ErrOutOfRange, index)
 }
 
-// requireRightTime refuses a time if the first entry after it got its time from clocks that were ahead. It may have come before.
+// requireRightTime refuses the requested time if next, the first entry after that time, was stamped while the
+// clocks were ahead. That entry may really have been committed before the requested time.
 func (p *plan) requireRightTime(next fsm.Entry) error {
 	ms, err := next.TimeMs()
 	for _, m := range slices.Backward(p.line) {

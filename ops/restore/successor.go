@@ -11,9 +11,10 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-// checkNoSuccessor refuses the newest state of a cluster if one of clusters was recovered from it, or was activated as its
-// replacement, because that state lacks all changes since. A successor that ended before that state counts as a rehearsal,
-// unless checkNotSuperseded finds otherwise. A request that names a backup, an index or a time means the past.
+// checkNoSuccessor refuses to restore a cluster's newest state if the cluster has a successor, because that state lacks the
+// successor's changes. A successor is one of clusters that was recovered from it, or was activated as its replacement. A
+// successor that ended before the requested state is treated as a rehearsal and allowed, unless checkNotSuperseded refuses
+// it later. A request that names a backup, an index or a time is not checked, because it deliberately asks for a past state.
 func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	if q := p.request; q.Snapshot != "" || q.ToIndex > 0 || !q.ToTime.IsZero() {
 		return nil
@@ -54,8 +55,8 @@ func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	return p.offerSuccessors(choices)
 }
 
-// checkNotSuperseded refuses a state that outlasted a recovery only because its machines came back and met their successor.
-// It also refuses a state with an activated successor, unless "cluster keep" has dismissed that one.
+// checkNotSuperseded refuses a state that is newer than its recovered successor only because the old machines came back and
+// met that successor. It also refuses a state with an activated successor, unless "cluster keep" has dismissed that successor.
 func (p *plan) checkNotSuperseded(restored *state.Cluster) error {
 	var choices []string
 	for _, id := range p.activated {
@@ -107,7 +108,7 @@ func (p *plan) endTime(ctx context.Context) (time.Time, error) {
 	return c.lastTime(ctx, p.snapshot, c.lastFrom(p.snapshot))
 }
 
-// choice offers a cluster in an error. The command line makes a command of it.
+// choice formats a cluster as one of the options that an error offers. The CLI turns the option into a command.
 func choice(clusterID, about string) string {
 	return fmt.Sprintf("--cluster-id=%s (%s)", clusterID, about)
 }

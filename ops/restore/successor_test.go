@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// An operator may have kept only the id from before a recovery. The end of that cluster lacks all changes since.
+// An operator may know only the cluster id from before a recovery. The newest state of that cluster lacks all changes made after the recovery.
 func TestIDFromBeforeARecovery(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

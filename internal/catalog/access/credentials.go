@@ -19,7 +19,7 @@ const maxCredentials = 10_000
 // Credentials are credentials for a table.
 type Credentials struct {
 	storage.Issued
-	// Locations are those of the grant that they reach.
+	// Locations lists the locations of the grant to which the credentials give access.
 	Locations []string
 	// Write is false if the grant or the store allows only reads.
 	Write bool
@@ -47,9 +47,9 @@ func (o *Offer) Period(location string) int64 {
 	return (time.Now().Unix() + int64(crc32.ChecksumIEEE([]byte(location)))) / length
 }
 
-// Credentials returns credentials for a grant. The grant's first location must be the table's own.
-// Locations that the store can't limit credentials to are left out, except for the first ones,
-// which are needed. Concurrent calls for the same grant share one request to the store.
+// Credentials returns credentials for a grant. The grant's first location must be the table's own. If the store
+// can't limit credentials to a location, that location is left out. The parameter needed is the number of leading
+// locations that must not be left out. Concurrent calls for the same grant share one request to the store.
 func (o *Offer) Credentials(ctx context.Context, g storage.Grant, needed int) (Credentials, error) {
 	if o.Store.Config.IsReadOnly() {
 		if o.Store.Issuer.Lifetime() == 0 { // These are the store's own credentials, which no grant limits.

@@ -12,11 +12,11 @@ import (
 // SetPermissions sets the permissions of the caller. Without them it gets no directory.
 func (x *Index) SetPermissions(may ledger.Permissions) { x.may = may }
 
-// AllowAnyArea turns RequireInArea off, for objects that get only the directories that they had.
+// AllowAnyArea disables RequireInArea. Use it for an object that only gets its former directories back.
 func (x *Index) AllowAnyArea() { x.anyArea = true }
 
-// RequireInArea refuses a canonical folder unless the nearest location of a namespace above it is one of the caller's, and
-// none is at or below it.
+// RequireInArea checks that the caller may use a canonical folder. It finds the nearest namespace location that contains the folder,
+// and requires permission to choose directories there. It also refuses a folder that equals or contains a namespace's location.
 func (x *Index) RequireInArea(folder string) error {
 	if x.may == nil {
 		return outsideArea(folder)

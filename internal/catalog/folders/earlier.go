@@ -15,15 +15,15 @@ import (
 const (
 	// maxEarlierFiles and maxEarlierBytes bound all metadata files that are read.
 	maxEarlierFiles, maxEarlierBytes = 1000, 160 << 20
-	// maxFilesOfLog and maxBytesOfLog bound those of one metadata log. Beyond them, only some files are read.
+	// maxFilesOfLog and maxBytesOfLog bound the files that are read from one metadata log. Of a larger log, only a sample is read.
 	maxFilesOfLog, maxBytesOfLog = 100, 16 << 20
 	// earlierAtOnce is how many files are read at the same time.
 	earlierAtOnce = 8
 )
 
-// EarlierPaths returns the paths that a table has named for its files and has not released since,
-// the oldest first. They are those of its older metadata files, and the folders that go with its
-// manifest lists. The files that manifests name don't count: they may belong to another table.
+// EarlierPaths returns the paths that a table has used for its files and has not released since, the oldest
+// first. It finds them in the table's older metadata files, and derives more from the locations of its manifest
+// lists. It ignores the files that manifests name, because they may belong to another table.
 func EarlierPaths(ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceberg.Table) ([]iceberg.NamedLocation, error) {
 	var found []iceberg.NamedLocation
 	var known Folders // also the released ones
@@ -57,7 +57,7 @@ func EarlierPaths(ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceb
 	if err != nil {
 		return nil, metadata.Refusal(err)
 	}
-	// The metadata files of an earlier location may be gone. Its default folders have the files then.
+	// The metadata files of an earlier location may be gone. In that case, assume that the table used the default folders there.
 	for _, n := range slices.Backward(named) {
 		list, _ := storepath.CanonicalFile(n.Location)
 		folder := list[:max(0, strings.LastIndexByte(list, '/'))]
@@ -91,8 +91,8 @@ func pathsOfVersion(old, current *iceberg.Table) (paths []earlierPath) {
 	return paths
 }
 
-// pathsInLog returns the paths of the files in the metadata log of t, which have about fileBytes
-// each, and the table in the oldest file, which is nil if that can't be used.
+// pathsInLog reads the files in the metadata log of t, and returns the paths that each one names. fileBytes is
+// the estimated size of one file. oldest is the table in the oldest file, or nil if that file can't be used.
 func pathsInLog(
 	ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceberg.Table, fileBytes int, current *iceberg.Table,
 ) (versions [][]earlierPath, oldest *iceberg.Table, err error) {

@@ -11,7 +11,7 @@ import (
 
 // Folder is a folder in which a table has files.
 type Folder struct {
-	// Location is canonical. Spelling is the same as the metadata has it, for the table's location only.
+	// Location is canonical. Spelling is the location as written in the metadata. It is set only for the table's location.
 	Location, Spelling string
 	// Current is true if the table names the folder for new files.
 	Current bool
@@ -27,8 +27,8 @@ type Folder struct {
 // ones, the newest first.
 type Folders []Folder
 
-// Own returns the folders that have files of this table alone, without those that lie in one before
-// them. Credentials, signatures and plans reach only these.
+// Own returns the folders that contain only this table's files. It omits a folder that lies inside one that is
+// already in the result. Vended credentials, remote signing and scan plans are limited to these folders.
 func (all Folders) Own() (own Folders) {
 	for _, f := range all {
 		if !f.Shared && !f.Outside && !own.Contain(f.Location) {
@@ -57,7 +57,7 @@ func Location(canonical string, paths []iceberg.NamedLocation) Folder {
 	return Folder{Location: canonical, Spelling: strings.TrimSuffix(paths[0].Location, "/"), Current: true}
 }
 
-// Of returns the folders in a table's record and in its current paths. The record lacks these
+// Of returns a table's folders, from both its record and its current paths. The record lacks the current paths
 // if the table is staged, or during an upgrade.
 func (x *Index) Of(rec *state.Table, paths []iceberg.NamedLocation) (Folders, error) {
 	all := Folders{Location(rec.Location, paths)}

@@ -23,9 +23,9 @@ type Index struct {
 	wh   *Warehouse
 	// claimed has the locations and folders that the plan assigns.
 	claimed []neighbour
-	// leaving has the ids of Leaves.
+	// leaving has the ids that were passed to Leaves.
 	leaving map[string]bool
-	// mayTake is the check of OnClaim.
+	// mayTake is the callback that OnClaim has set.
 	mayTake func(claims.Claim) (bool, error)
 	may     ledger.Permissions
 	anyArea bool
@@ -34,7 +34,7 @@ type Index struct {
 // NewIndex returns the index as a plan in a warehouse sees it.
 func NewIndex(p *ledger.Plan, wh *Warehouse) *Index { return &Index{plan: p, wh: wh} }
 
-// Leaves lets other entries of the plan have the folders of a table or a view that the plan drops.
+// Leaves notes that the plan drops a table or a view, so that other objects in the same plan may claim its folders.
 func (x *Index) Leaves(id []byte) {
 	if x.leaving == nil {
 		x.leaving = map[string]bool{}
@@ -94,7 +94,7 @@ func (x *Index) eachOwner(r state.KeyRange, own []byte, visit func(neighbour) er
 			failed = ledger.Unreadable(err)
 			return false
 		}
-		// Thousands of tables may share a folder. One more of them changes no decision.
+		// Thousands of tables may share a folder. Add preconditions only up to the first neighbour there, because further ones change no decision.
 		if folder != taken {
 			requireEmptyUpTo(key)
 			x.plan.Require(command.KeyUnchanged(key, value.Revision))
@@ -160,8 +160,7 @@ func (x *Index) ownersAbove(file string) (ids [][]byte, err error) {
 	return ids, err
 }
 
-// occupied is the refusal of a location that has a neighbour. It does not name that one, which may
-// be hidden from the caller.
+// occupied returns the refusal for a location that has a neighbour. It does not name the neighbour, which may be hidden from the caller.
 func occupied(location string, n neighbour) error {
 	if n.isLocation {
 		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: another table or view lives at it, below it or around it", usertext.Excerpt(location))
@@ -218,8 +217,8 @@ func Contains(folder, location string) bool {
 	return ok && (rest == "" || rest[0] == '/')
 }
 
-// RequireUnclaimed refuses a canonical file in a folder of another entry than own, whatever the file
-// says of itself. It accepts the folder of a table that the caller may write, but no current location.
+// RequireUnclaimed refuses a canonical file that lies in a folder of any table or view except own, regardless of the file's
+// content. It makes an exception if the caller may write the other table, and the folder is not that table's current location.
 func (x *Index) RequireUnclaimed(file string, own []byte, mayWrite func(*state.LocationOwner) bool) error {
 	return x.eachNeighbour(file, own, func(n neighbour) error {
 		if n.isLocation || !mayWrite(n.LocationOwner) {
@@ -248,7 +247,7 @@ func (x *Index) Move(id []byte, from, location string) (string, error) {
 	return canonical, x.Claim(canonical, id)
 }
 
-// Put writes the entries of a table's folders, which have its name.
+// Put writes an index entry for each of a table's folders. Each entry includes the table's name.
 func (x *Index) Put(namespace []string, name string, id []byte, folders ...*state.Folder) error {
 	for _, f := range folders {
 		owner := &state.LocationOwner{Id: id, Warehouse: x.wh.Name, Namespace: namespace, Name: name, Common: f.Common}

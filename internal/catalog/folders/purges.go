@@ -13,9 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// RequireNoPurges refuses a table if files of a dropped one are being deleted at, below or
-// above one of its folders, or above another location that it names. Otherwise old
-// metadata could bring back a table whose files are being deleted. Each named location must pass RequireTakeable.
+// RequireNoPurges refuses a table if a running purge overlaps one of its folders, or covers another location that its metadata names.
+// Otherwise old metadata could bring back a table whose files are being deleted. Each named location must also pass RequireTakeable.
 func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation) error {
 	checked := map[string]bool{}
 	checkAbove := func(location string) error {
@@ -72,8 +71,8 @@ func (x *Index) requireNoPurge(purges state.KeyRange, location string) error {
 	return nil
 }
 
-// RequireNoPurgeEnds requires that no purge ends before the plan applies: one may begin
-// and end between two checks. The returned number differs after a purge has ended.
+// RequireNoPurgeEnds adds the precondition that no purge ends before the plan applies. This is needed because a
+// whole purge may run between two checks. The returned number changes each time that a purge ends.
 func (x *Index) RequireNoPurgeEnds() (ended uint64, err error) {
 	return x.plan.RequireUnchanged(state.PurgesEndedKey())
 }

@@ -15,8 +15,8 @@ import (
 // maxFolders bounds the folders of a table beside its location. Each commit writes their list.
 const maxFolders = 100
 
-// PropReleased begins the table property that records the release of a folder, so that a later
-// register does not find the folder again. The folder follows, and the value is the time.
+// PropReleased is the prefix of the table properties that record released folders, so that a later registration does
+// not find them again. The rest of the property's name is the folder, and its value is the time of the release.
 const PropReleased = "floeberg.released."
 
 // Set changes the folders of one table, in its record and in the index of locations.
@@ -25,7 +25,7 @@ type Set struct {
 	namespace []string
 	name      string
 	record    *state.Table
-	// own is the id under which the state has the table: its own, or that of the table that it replaces.
+	// own is the id under which the current state stores the table. If the table replaces another one, it is the replaced table's id.
 	own []byte
 	// registered is true if the table has its files already, so that it can't choose other folders.
 	registered bool
@@ -48,9 +48,9 @@ func (s *Set) Create(t *iceberg.Table) error {
 	return s.claim(t.Paths()[1:])
 }
 
-// Register claims the folders of a table that has its files already, and replaces old unless that is nil. Another version of
-// the replaced table keeps the folders of that one. earlier returns the result of EarlierPaths. had are the added folders of the table
-// when it left the catalog, and added are for Add.
+// Register claims the folders of a table whose files already exist. old is the table that it replaces, or nil. If
+// both have the same UUID, the new table keeps the folders of old. earlier returns the result of EarlierPaths. had
+// lists the added folders that the table had when it left the catalog. added lists further folders to pass to Add.
 func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]iceberg.NamedLocation, error), had, added []string) error {
 	if s.registered = true; old != nil {
 		s.own = old.Id
@@ -115,7 +115,7 @@ func (s *Set) Reclaim() error {
 	return x.RequireNoPurges(rec, nil)
 }
 
-// Remove takes a canonical folder from the table. It returns false if that is none of the folders beside its location.
+// Remove removes a canonical folder from the table. It returns false if the table has no such folder. The table's location does not count.
 func (s *Set) Remove(folder string) (bool, error) {
 	i := slices.IndexFunc(s.record.Folders, func(f *state.Folder) bool { return f.Location == folder })
 	if i < 0 {
@@ -138,13 +138,13 @@ func (s *Set) claimLocation(t *iceberg.Table) (err error) {
 	}
 	s.record.FoldersComplete = x.keepsFolders()
 	if !s.record.FoldersComplete {
-		// The upgrade could miss a table that comes after it has begun.
+		// Require that the folder upgrade has not begun, because it could miss a table that is created afterwards.
 		x.plan.Require(command.KeyAbsent(state.FolderUpgradeKey()))
 	}
 	return nil
 }
 
-// Change follows a commit. No files move, so the table keeps the paths that it had before.
+// Change updates the folders after a commit. A commit moves no files, so the table also keeps its previous paths.
 func (s *Set) Change(before []iceberg.NamedLocation, t *iceberg.Table) (err error) {
 	after := t.Paths()
 	if slices.Equal(before, after) {
@@ -193,7 +193,7 @@ func outermost(paths []iceberg.NamedLocation) []iceberg.NamedLocation {
 	})
 }
 
-// missing returns the folder of a path, or nil if the table has it or the warehouse does not.
+// missing returns a new folder for a path. It returns nil if the table already has that folder, or if the path is outside of the warehouse.
 func (s *Set) missing(path string) *state.Folder {
 	folder, err := s.index.wh.ConfineFile(path)
 	if err != nil || Contains(s.record.Location, folder) || hasFolder(s.record.Folders, folder) {

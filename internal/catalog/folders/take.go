@@ -11,10 +11,11 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// OnClaim sets the check whether the caller may have the files of a claim. Without one, nobody may.
+// OnClaim sets the callback that decides whether the caller may take over the files under a claim. Without a callback, no caller may.
 func (x *Index) OnClaim(mayTake func(claims.Claim) (bool, error)) { x.mayTake = mayTake }
 
-// MayTake reports whether the caller may have the files of all tables but own that have a claim around a canonical directory or file.
+// MayTake reports whether the caller may take over a canonical directory or file. It checks each claim that
+// overlaps the location, except the claims of the table own.
 func (x *Index) MayTake(location string, own []byte) (bool, error) {
 	root, _ := x.wh.rootOf(location)
 	found, err := claims.Around(x.plan.View, claims.Indexed(root), location)
@@ -37,7 +38,7 @@ func (x *Index) MayTake(location string, own []byte) (bool, error) {
 	return true, nil
 }
 
-// RequireTakeable refuses a location unless MayTake holds. It does not name the table, which may be hidden from the caller.
+// RequireTakeable refuses a location if MayTake returns false. The refusal does not name the claim's table, which may be hidden from the caller.
 func (x *Index) RequireTakeable(location string, own []byte) error {
 	if allowed, err := x.MayTake(location, own); err != nil || allowed {
 		return err

@@ -65,13 +65,13 @@ func (wh *Warehouse) ConfineAll(named []iceberg.NamedLocation) error {
 	return nil
 }
 
-// InField adds the member of the metadata that has a location to its refusal.
+// InField prefixes the refusal of a location with the name of the metadata field that contains the location.
 func InField(field string, err error) error {
 	return &ledger.Error{Kind: ledger.KindOf(err), Message: field + ": " + ledger.MessageOf(err), Cause: err}
 }
 
-// CheckInside refuses to show or change a table or view whose location is outside of the
-// warehouse since the warehouse's roots were changed. It can still be dropped.
+// CheckInside refuses to show or change a table or view that is outside of the warehouse, which can happen after
+// the warehouse's roots were changed. Such an object can still be dropped.
 func (wh *Warehouse) CheckInside(id fmt.Stringer, canonical string) error {
 	if _, ok := wh.rootOf(canonical); ok {
 		return nil
@@ -112,8 +112,8 @@ func (wh *Warehouse) MetadataFolder(m version) (string, error) {
 	return strings.TrimSuffix(path, "/"), err
 }
 
-// ViewFolder is MetadataFolder for a view, which has no folders beside its location. It refuses a
-// path that is not below that, and returns the default for a view that was registered with one.
+// ViewFolder is like MetadataFolder, for a view. A view has no folders besides its location, so ViewFolder refuses a metadata
+// path outside of the location. If base was already registered with that path, it returns the default folder instead.
 func (wh *Warehouse) ViewFolder(base, view *iceberg.View) (string, error) {
 	folder, err := wh.MetadataFolder(view)
 	own, _ := storepath.Canonical(view.Location())

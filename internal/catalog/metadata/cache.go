@@ -25,8 +25,8 @@ type Cache struct {
 	named     *newest.Cache[[]iceberg.NamedLocation]
 	lookup    func(hit bool) // may be nil
 
-	// A table may be too large for the cache. So that each request does not make a copy of its own, those that come
-	// together share one, and only one large table is decoded at a time.
+	// A table may be too large for the cache. To avoid one copy per request, concurrent requests share a copy, and
+	// only one large table is decoded at a time.
 	shared   singleflight.Group
 	decoding sync.Mutex
 	// joining limits the documents that are read from the state at once.
@@ -38,13 +38,13 @@ type Cache struct {
 // joinsAtOnce is enough to keep a disk busy.
 const joinsAtOnce = 16
 
-// NewCache returns a cache for twice as many bytes, and an eighth more. It calls lookup, if set, for each lookup of a document.
+// NewCache returns a cache whose total size is 2.125 times bytes. If lookup is not nil, it is called for each lookup of a document.
 func NewCache(bytes int64, lookup func(hit bool)) (*Cache, error) {
 	documents, err := newest.New[[][]byte](bytes / 2)
 	if err != nil {
 		return nil, fmt.Errorf("catalog: document cache: %w", err)
 	}
-	// Large documents need no other memory than that of their table.
+	// Tables get the larger share, because a large document uses the memory of its decoded table.
 	tableBytes := bytes + bytes/2
 	tables, err := newest.New[*iceberg.Table](tableBytes)
 	if err != nil {
@@ -68,8 +68,7 @@ func documentName(id []byte, refsOnly bool) string {
 	return string(id)
 }
 
-// cachedAs returns the id under which a generation is cached. Each one of the past has its own, so that it does not compete
-// with the newest.
+// cachedAs returns the cache key of a generation. Each past generation gets its own key, so that it does not compete with the newest one.
 func cachedAs(v *state.View, id []byte, revision uint64) []byte {
 	if v.IsPast() {
 		return binary.BigEndian.AppendUint64(slices.Clip(id), revision)
@@ -101,7 +100,8 @@ func (c *Cache) Document(v *state.View, id []byte, revision uint64, refsOnly boo
 	return slices.Clip(doc), err
 }
 
-// join makes a document: a small one from the state, unless its table is decoded already.
+// join assembles a table's document. It joins a small document directly from the stored parts, unless the table
+// is already decoded or refsOnly is set. Otherwise it builds the document from the decoded table.
 func (c *Cache) join(v *state.View, id []byte, revision uint64, refsOnly, decoded bool) ([][]byte, error) {
 	if !decoded && !refsOnly {
 		joined, n, err := c.joinStored(v, id)
@@ -122,8 +122,7 @@ func (c *Cache) joinStored(v *state.View, id []byte) (joined []byte, size int, e
 	return readStored(v, id, maxCachedDocument, iceberg.JoinParts)
 }
 
-// maxCachedDocument limits the documents that are cached. Larger ones take little time to join
-// from the table, whose memory they share.
+// maxCachedDocument limits the size of a cached document. A larger document is quickly assembled from the decoded table, and shares its memory.
 const maxCachedDocument = 1 << 20
 
 // PutDocument caches the whole document of a new generation.

@@ -17,8 +17,8 @@ const (
 	// closeTimeout bounds the wait for deletions when a node stops: an unreachable
 	// store must not delay that.
 	closeTimeout = 2 * time.Second
-	// maxOrphans bounds the queue of files to delete. More files stay: they cost space,
-	// while waiting for a slow store would cost clients time.
+	// maxOrphans bounds the queue of files to delete. Files that don't fit are not deleted. They only waste space,
+	// whereas waiting for a slow store would delay clients.
 	maxOrphans = 4096
 	// deletionsAtOnce keeps up with a distant store if commits delete old metadata files.
 	deletionsAtOnce = 8
@@ -89,7 +89,7 @@ func (j *janitor) enqueue(job func(context.Context)) error {
 	}
 }
 
-// enqueueAfter queues a job after a delay, or calls refused, in another goroutine.
+// enqueueAfter queues a job after a delay. If the job can't be queued then, it calls refused from another goroutine.
 func (j *janitor) enqueueAfter(delay time.Duration, job func(context.Context), refused func()) {
 	j.waiting.Add(1)
 	time.AfterFunc(delay, func() {

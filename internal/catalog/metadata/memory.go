@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// reserve adds memory to the account of a request. It refuses more than any request can get.
+// reserve adds memory to the account of a request. It refuses an amount that exceeds the limit for a single request.
 func reserve(ctx context.Context, what string, bytes int64) error {
 	if err := CheckMemory(ctx, what, bytes); err != nil {
 		return err
@@ -16,7 +16,7 @@ func reserve(ctx context.Context, what string, bytes int64) error {
 	return reserveStored(ctx, bytes)
 }
 
-// reserveStored is reserve for a table or view that exists. It is never too large, or nobody could make it smaller.
+// reserveStored is like reserve, for an existing table or view. It never refuses the object as too large, because no request could then shrink it.
 func reserveStored(ctx context.Context, bytes int64) error {
 	if err := budget.Of(ctx).Grow(bytes); err != nil {
 		return ledger.Refuse(ledger.KindBusy, "Too many large requests are under way: %v", err)
@@ -24,7 +24,7 @@ func reserveStored(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// CheckMemory refuses more memory than any request can get. The refusal begins with what.
+// CheckMemory refuses an amount of memory that exceeds the limit for a single request. The parameter what is the start of the refusal's message.
 func CheckMemory(ctx context.Context, what string, bytes int64) error {
 	if err := budget.Of(ctx).Check(bytes); err != nil {
 		return ledger.RefuseBecause(ledger.KindTooLarge, budget.ErrTooLarge, "%s: %v", what, err)
@@ -41,8 +41,8 @@ func ReserveFor(ctx context.Context, p *ledger.Plan, bytes int64) error {
 	return nil
 }
 
-// ReserveText is ReserveFor for the text of a stored table. A commit does not copy the text, but keeps it in memory even if
-// the cache drops it. So commits whose client has no room may together keep as much as the cache holds.
+// ReserveText is like ReserveFor, for the text of a stored table. A commit does not copy the text, but keeps it in memory even if the
+// cache evicts it. So if the client's account is full, the commit borrows from a shared allowance that is as large as the table cache.
 func (c *Cache) ReserveText(ctx context.Context, p *ledger.Plan, bytes int64) error {
 	err := ReserveFor(ctx, p, bytes)
 	if err == nil || !c.lent.TryAcquire(bytes) {

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// readStored makes something of a table's head and parts, and returns their size. It stops
-// reading beyond a limit.
+// readStored passes a table's head and parts to read. It returns the result, and the number of bytes read. It
+// stops reading parts once that number exceeds limit.
 func readStored[T any](
 	v *state.View, id []byte, limit int, read func(head []byte, parts iter.Seq[iceberg.Part]) (T, error),
 ) (value T, size int, err error) {
@@ -64,8 +64,8 @@ func ReadHeadOverview(v *state.View, id []byte) (iceberg.HeadOverview, error) {
 	return overview, err
 }
 
-// NewestSnapshots yields the stored snapshots with some of the ordinals below next, the newest first. It reads them in pages
-// that grow, because most callers stop early.
+// NewestSnapshots yields the stored snapshots whose ordinals are in the range [next-ordinals, next), the newest
+// first. It reads them in pages of growing size, because most callers stop early.
 func NewestSnapshots(v *state.View, id []byte, next, ordinals uint64) iter.Seq2[[]byte, error] {
 	const maxPage = 128
 	return func(yield func([]byte, error) bool) {
@@ -120,7 +120,7 @@ func partsSize(parts []iceberg.Part) int {
 	return size
 }
 
-// WriteParts adds the writes that a change of a table's metadata stores.
+// WriteParts adds the writes that store a change of a table's metadata to the plan.
 func WriteParts(p *ledger.Plan, id []byte, t *iceberg.Table, ch iceberg.Changes) {
 	p.Write(command.PutValue(state.HeadKey(id), t.Head()))
 	for _, key := range ch.Delete {
@@ -180,8 +180,8 @@ func ReadWithoutHistory(v *state.View, id []byte) (*iceberg.Table, error) {
 	return iceberg.TableFromParts(head, slices.Values(parts))
 }
 
-// ReadSnapshotsAfter returns the snapshots of a table that were stored after a revision. For each run of them, older has the snapshot
-// before it, which is mostly the parent. Its cost hardly depends on the other snapshots.
+// ReadSnapshotsAfter returns in newer the snapshots of a table that were stored after a revision. For each consecutive run of newer snapshots,
+// older has the snapshot that is stored just before the run, which is usually the parent. The cost hardly depends on the number of other snapshots.
 func ReadSnapshotsAfter(v *state.View, id []byte, revision uint64) (t *iceberg.Table, newer, older []iceberg.Snapshot, err error) {
 	var ranges []state.KeyRange
 	var isNew []bool

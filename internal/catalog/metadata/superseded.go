@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// The files that wait in memory are bounded. Expiry deletes those that are forgotten, also by a restart.
+// These limits bound the files that wait in memory for deletion. Snapshot expiry deletes the files that don't fit, or that a restart has forgotten.
 const maxBacklogs, maxBacklogFiles = 256, 256
 
-// Filter returns those of some files that may be deleted now. If decided is false, all of them wait for later commits.
+// Filter selects the files that may be deleted now. If decided is false, all files wait until a later commit.
 type Filter func(ctx context.Context, files []string) (allowed []string, decided bool)
 
 // backlogs has the superseded metadata files that wait for their deletion, by table id.

@@ -111,7 +111,7 @@ func (u *Upload) propose(ctx context.Context, tx *command.Transaction) error {
 	return err
 }
 
-// finish adds what makes the uploaded parts those of the table.
+// finish adds the precondition and the writes that hand the uploaded parts over to the table.
 func (u *Upload) finish(p *ledger.Plan) {
 	p.Require(command.KeyPresent(state.UploadLeaseKey(u.id)))
 	p.Write(command.DeleteKey(state.UploadKey(u.id)), command.DeleteKey(state.UploadLeaseKey(u.id)))

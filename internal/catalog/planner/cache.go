@@ -33,10 +33,10 @@ func newCache(bytes int64) (*cache, error) {
 	return &cache{entries: entries}, err
 }
 
-// errLeft is returned when the caller that read a file for others has left.
+// errLeft is returned if the request that was reading a file on behalf of other requests has ended.
 var errLeft = errors.New("the request that read the file has ended")
 
-// lacksRoom reports whether a read has met a limit of its request. Another request may have the room.
+// lacksRoom reports whether a read failed because its request reached a limit. The same read may succeed for another request.
 func lacksRoom(err error) bool {
 	kind := ledger.KindOf(err)
 	return kind == ledger.KindBusy || kind == ledger.KindTooLarge

@@ -16,7 +16,7 @@ type content struct {
 	entries         []entry // sorted by key
 	texts           []text
 	onlyNames       bool
-	// known is only for the next update.
+	// known is used only by the next update, not by searches.
 	known *known
 }
 
@@ -37,10 +37,10 @@ type entry struct {
 	identity         *identity // nil if the index has only names
 }
 
-// The memory of an entry besides its key and texts, of an identity, and of a text besides its bytes, is about this.
+// These are the approximate memory overheads of an entry (without its key and texts), an identity, and a text (without its bytes).
 const entryBytes, identityBytes, textBytes = 96, 48, 166
 
-// known numbers the columns, comments, properties, labels and folders. Many tables share them, so each is in memory once.
+// known assigns a number to each distinct column, comment, property, label and folder. Many tables share these texts, so each is stored only once.
 type known struct {
 	texts   []text
 	numbers map[Match]uint32

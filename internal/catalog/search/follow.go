@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// changedKeys returns the keys of the entries that the timeline names after a revision, in order. known is false if the
-// timeline does not lead from there to the present.
+// changedKeys returns the sorted keys of the entries that have changed after a revision, according to the
+// timeline. known is false if the timeline does not cover the whole period since that revision.
 func changedKeys(v *state.View, since uint64) (keys []string, known bool, err error) {
 	if since == 0 || v.CommandVersion < command.HistoryVersion || since < v.History.Continued {
 		return nil, false, nil
@@ -45,7 +45,7 @@ func changedKeys(v *state.View, since uint64) (keys []string, known bool, err er
 	return slices.Sorted(maps.Keys(changed)), true, errors.Join(err, failed)
 }
 
-// follow reads the entries under some keys again, and takes the others over.
+// follow rereads the entries with the given keys, and copies all other entries from the old content.
 func (u *updater) follow(ctx context.Context, changed []string) error {
 	for _, key := range changed {
 		for len(u.old) > 0 && u.old[0].key < key {

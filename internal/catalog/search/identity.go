@@ -54,8 +54,8 @@ func identifies(word string) bool {
 
 func isHex(word string) bool { return strings.Trim(word, "0123456789abcdef-") == "" }
 
-// identityPlace returns InUUID or InLocation if that has a word, and otherwise "". The path of a file in the location of a table
-// or a view matches too. A search calls it for each entry.
+// identityPlace returns InUUID if an entry's UUID contains the word, InLocation if its location does, and otherwise "". The word
+// also matches if it is the path of a file inside the location of a table or a view. A search calls identityPlace for each entry.
 func (c content) identityPlace(e *entry, word string) Place {
 	id := e.identity
 	if id == nil || !identifies(word) {

@@ -1,4 +1,4 @@
-// Package timerepair moves times back that wrong clocks have put into the future.
+// Package timerepair corrects stored timestamps that lie in the future because clocks were wrong.
 package timerepair
 
 import (
@@ -27,7 +27,7 @@ type Repair struct {
 // Result counts the repaired records.
 type Result struct{ Tables, Others int }
 
-// Now repairs all records. If it fails, the leader goes on.
+// Now repairs all records. If it fails partway, the leader finishes the repair in the background.
 func (r *Repair) Now(ctx context.Context) (Result, error) {
 	if _, err := r.Ledger.Apply(ctx, &command.Transaction{Writes: []*command.Write{command.PutValue(state.TimeRepairKey(), nil)}}); err != nil {
 		return Result{}, err
@@ -56,7 +56,7 @@ func (r *Repair) pass(ctx context.Context) (done Result, failed error) {
 	return done, failed
 }
 
-// secondPassAfter is longer than a change takes that was planned with the wrong time.
+// secondPassAfter is long enough for any change that was planned with the wrong time to finish.
 const secondPassAfter = 2 * time.Minute
 
 // KeepRunning repairs all records twice after each request, while this node leads, until the context ends.
