@@ -36,7 +36,7 @@ type autopilot struct {
 	seen map[string]*memberHealth
 }
 
-// memberHealth records since when a member has been healthy or down.
+// memberHealth records the time at which a member became healthy or went down.
 type memberHealth struct {
 	fitSince  time.Time // zero while the member is unhealthy
 	downSince time.Time // zero while the member responds
@@ -82,7 +82,7 @@ func (a *autopilot) apply(ctx context.Context, req *MembershipRequest) {
 	a.change(ctx, req)
 }
 
-// observe records since when each member has been healthy or down.
+// observe updates the time at which each member became healthy or went down.
 func (a *autopilot) observe(members []memberStatus) {
 	now := time.Now()
 	for _, m := range members {
@@ -129,8 +129,8 @@ func (a *autopilot) toPromote(members []memberStatus) string {
 // minVoters is the number of voters below which the autopilot never shrinks the cluster.
 const minVoters = 3
 
-// toRemove returns a voter that is to be removed now; "" if there is none. At least three voters must remain, and those
-// that respond must be a majority of the present voters, including those that are down.
+// toRemove returns a voter that should be removed now; "" if there is none. At least three voters must remain. The
+// responding voters must also form a quorum of the current configuration, which still counts the voters that are down.
 func (a *autopilot) toRemove(members []memberStatus) string {
 	if a.removeDeadAfter <= 0 {
 		return ""

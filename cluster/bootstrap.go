@@ -52,7 +52,7 @@ type joining struct {
 	clusterID   func() string
 	// adoptRecovered sets this node's cluster id to the id of a recovered cluster.
 	adoptRecovered func(id string)
-	// recoveredAt returns the last entry that this node had when the cluster was recovered from its data.
+	// recoveredAt applies if the cluster was recovered from this node's data. It returns the node's last index at that time.
 	recoveredAt func() (uint64, error)
 	logger      *slog.Logger
 

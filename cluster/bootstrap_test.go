@@ -35,8 +35,7 @@ func sameCluster(t *testing.T, c *clustertest.Cluster) {
 	t.Helper()
 	c.WaitReady()
 	identified(c)
-	// A founder that was killed before it had anything on disk has its vote back only
-	// after it was let in again.
+	// Wait for the voters: a founder that was killed before its first disk write must rejoin before it can vote again.
 	want := []string{"n1", "n2", "n3"}
 	for i := range c.Len() {
 		c.Await("the members as "+clustertest.ID(i)+" sees them", func() string {
@@ -61,7 +60,7 @@ func TestBootstrapInAnyOrder(t *testing.T) {
 				for k, i := range order {
 					c.StartNode(i)
 					if k < 2 {
-						// Before all are there, none may become a cluster of its own.
+						// No node may bootstrap a cluster until all three have started.
 						if err := c.Node(i).Ready(); err == nil {
 							t.Fatalf("%s is ready with %d of 3 nodes", clustertest.ID(i), k+1)
 						}
@@ -188,7 +187,7 @@ func TestClusterNames(t *testing.T) {
 		red := clustertest.Start(t, clustertest.Options{Stopped: true, Nodes: 3, Adjust: func(_ int, o *cluster.Options) { o.ClusterName = "red" }})
 		blue := clustertest.Start(t, clustertest.Options{Network: red.Network, Stopped: true, Nodes: 3, Adjust: func(i int, o *cluster.Options) {
 			o.ClusterName, o.ID = "blue", fmt.Sprintf("b%d", i+1)
-			// Every node is told of all nodes of both.
+			// Each blue node also gets the join addresses of all red nodes.
 			for k := range red.Len() {
 				o.Join = append(o.Join, red.GossipAddress(k))
 			}
@@ -217,7 +216,7 @@ func TestMoreNodesThanBootstrapExpect(t *testing.T) {
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Nodes: 3, Stopped: true, Adjust: func(_ int, o *cluster.Options) { o.BootstrapExpect = 2 }})
 		c.StartNode(0)
-		// The second and third see each other before the first two can agree.
+		// Cut off the first node's cluster port, so that all three nodes see each other before the first two can agree to bootstrap.
 		for _, other := range []string{c.Address(1), c.Address(2)} { // gossip goes on
 			c.Network.Cut(c.Address(0), other)
 			c.Network.Cut(other, c.Address(0))

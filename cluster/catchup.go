@@ -14,19 +14,19 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
-// catchUp knows how far this node is behind its leader: in entries after a start, until its log
-// is as long as the leader's, and then in time.
+// catchUp tracks how far this node is behind its leader. After a start, it counts the missing entries until the node has
+// caught up. From then on it measures the lag as a duration.
 type catchUp struct {
 	machine applier
 
 	done atomic.Bool
 	// behind is how many entries of the leader were not applied here at the last check.
 	behind atomic.Uint64
-	// progress is when the node last came closer to the leader; nil before.
+	// progress is the last time at which the node made progress in catching up; nil if it has made none yet.
 	progress atomic.Pointer[time.Time]
 
-	// delivered is the last entry that raft gave to the state machine. After a start that
-	// may be less than is applied, since raft gives it old entries again.
+	// delivered is the last entry that raft passed to the state machine. After a start it can be lower than the applied
+	// index, because raft delivers old entries again.
 	delivered atomic.Uint64
 	// received is how many bytes of snapshots the leader has sent. restoring is how many
 	// snapshots are being restored.
@@ -44,7 +44,7 @@ type commitMark struct {
 	at    time.Time
 }
 
-// maxCommitMarks is enough for a minute, since the leader sends one each second.
+// maxCommitMarks limits the length of catchUp.missing. It covers a minute, because the leader sends its commit index once per second.
 const maxCommitMarks = 64
 
 // learn remembers a commit index that the leader has sent. Raft's own commit index is no help: it
@@ -79,8 +79,7 @@ func behindText(delay time.Duration) string {
 const (
 	// catchUpPoll is how often the node checks how far behind it is.
 	catchUpPoll = 50 * time.Millisecond
-	// steadyAfter is how long a node that is close to the leader must make no progress to
-	// count as caught up.
+	// steadyAfter applies to a node that is at most ReadyLag entries behind. If its lag has not shrunk for this long, it counts as caught up.
 	steadyAfter = time.Second
 )
 
@@ -97,7 +96,7 @@ func (c *catchUp) run(ctx context.Context, readIndex func(context.Context) (uint
 			return
 		}
 		if err != nil {
-			// The log can't be written.
+			// This node can't write its log. Wait before retrying.
 			select {
 			case <-time.After(raftstore.FailureGrace):
 			case <-ctx.Done():
@@ -116,8 +115,8 @@ func (c *catchUp) run(ctx context.Context, readIndex func(context.Context) (uint
 			c.progress.Store(&now)
 		}
 		least, received = min(distance, least), got
-		// Under a load that it can only just follow, a node never gets as close as the
-		// first condition asks.
+		// A node that barely keeps up with the load may always be maxAppendEntries or more behind. So also accept a small
+		// lag that has stopped shrinking.
 		near := behind < maxAppendEntries || behind <= readyLag && time.Since(*c.progress.Load()) > steadyAfter
 		if near && applied >= first {
 			c.done.Store(true)
@@ -139,7 +138,7 @@ func (c *catchUp) why() string {
 	return "catching up after the start"
 }
 
-// redelivers reports whether the state has entries that raft has not given it since the start.
+// redelivers reports whether raft is still replaying entries that the state already contained at startup.
 func (c *catchUp) redelivers() bool {
 	applied, _ := c.machine.Applied()
 	return c.delivered.Load() < applied

@@ -30,7 +30,7 @@ func (s stepMachine) ApplyBatch(logs []*raft.Log) []any {
 type restoreMachine struct {
 	*fsm.Machine
 	step <-chan struct{}
-	// given is how many it has got.
+	// given counts the snapshots that the machine has received.
 	given *atomic.Int32
 }
 

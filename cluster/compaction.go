@@ -16,10 +16,10 @@ import (
 // logSizeCheck is how often the size of the log is checked.
 const logSizeCheck = 250 * time.Millisecond
 
-// startShare is the part of LogBytes that a start may have to read: 64 MB by default.
+// startShare limits how much of the log a node reads at startup: about LogBytes/startShare, which is 64 MB by default.
 const startShare = 16
 
-// compaction takes the snapshots and makes the cuts of the log that raft does not.
+// compaction supplements raft's own log compaction. It takes additional snapshots, and truncates the log by size.
 type compaction struct {
 	store *raftstore.Store
 	raft  interface {
@@ -78,8 +78,9 @@ func (c *compaction) limitLog(ctx context.Context) {
 	}
 }
 
-// replaceOldSnapshot takes a snapshot if the last one is older than raft allows. Raft checks that only
-// every interval. A node that restarts more often would read a longer log each time.
+// replaceOldSnapshot takes a snapshot after a start if at least threshold entries were applied since the last one. Raft
+// checks the threshold only once per interval. A node that restarts more often than that would read a longer log at each
+// start.
 func (c *compaction) replaceOldSnapshot() error {
 	snapshots, err := c.store.Snapshots().List()
 	if err != nil {
@@ -89,7 +90,7 @@ func (c *compaction) replaceOldSnapshot() error {
 	if len(snapshots) > 0 {
 		last = snapshots[0].Index
 	}
-	// Not the entry that the state had at the start: after a crash that may be a much older one.
+	// Use the current applied index. The index at startup may be much lower after a crash.
 	if applied, _ := c.machine.Applied(); applied >= last+c.threshold {
 		return c.snapshot()
 	}
@@ -100,8 +101,9 @@ func (c *compaction) replaceOldSnapshot() error {
 	return nil
 }
 
-// snapshotBySize limits the entries since the last snapshot, which a start reads. Raft only counts them, and under load each has
-// many transactions. It waits until they are larger than that snapshot, so that a large state is not written too often.
+// snapshotBySize takes a snapshot if the entries since the last one are too large, because a node reads them all at startup.
+// Raft limits only their number, and under load each entry has many transactions. The entries must also be larger than the
+// last snapshot, so that a large state is not written too often.
 func (c *compaction) snapshotBySize() error {
 	snapshots, err := c.store.Snapshots().List()
 	if err != nil || c.progress.redelivers() {
@@ -117,9 +119,10 @@ func (c *compaction) snapshotBySize() error {
 	return c.snapshot()
 }
 
-// cover reports whether a snapshot includes an entry. It takes one if the last one is too old.
+// cover makes sure that a snapshot includes the entry at index, and takes a new snapshot if needed. It returns false if that
+// is not possible yet.
 func (c *compaction) cover(index uint64) (bool, error) {
-	// Before raft has delivered the entry, a snapshot does not include it. None is taken while the state is ahead.
+	// A snapshot can't include an entry that raft has not delivered yet. No snapshot can be taken while raft replays old entries.
 	if c.progress.delivered.Load() < index || c.progress.redelivers() {
 		return false, nil
 	}

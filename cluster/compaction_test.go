@@ -30,8 +30,8 @@ func (m hookedMachine) Restore(snapshot io.ReadCloser) error {
 	return m.Machine.Restore(snapshot)
 }
 
-// After a start, raft delivers entries that the state has already. A snapshot of that time would have more entries than its
-// index says, and a node that stops just after it has received one would find its state ahead of its log.
+// After a start, raft delivers entries that the state already contains. A snapshot taken meanwhile would contain more
+// entries than its index says. If another node received that snapshot and then stopped, its state would be ahead of its log.
 func TestStopAfterSnapshotOfRestartedNode(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -9,10 +9,9 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 )
 
-// configuration is the last committed configuration that this node knows, with the index
-// of its log entry. A change names that index, and raft refuses it if there is a newer
-// configuration. Raft does not give the index: that of GetConfiguration is always 0, and
-// in a change 0 means "any configuration".
+// configuration is the last committed configuration that this node knows, with the index of its log entry. A membership
+// change passes that index to raft, which refuses the change if there is a newer configuration. The index is tracked here
+// because raft's GetConfiguration always returns index 0, and passing 0 disables the check.
 type configuration struct {
 	mu      sync.Mutex
 	index   uint64
@@ -22,7 +21,7 @@ type configuration struct {
 
 func newConfiguration() *configuration { return &configuration{changed: wake.NewSignal()} }
 
-// update takes over a committed configuration unless a newer one is known.
+// update stores a committed configuration, unless a newer one is already known.
 func (c *configuration) update(index uint64, servers []raft.Server) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -33,7 +32,7 @@ func (c *configuration) update(index uint64, servers []raft.Server) {
 	c.changed.Changed()
 }
 
-// applyEntries takes over the configurations in committed log entries.
+// applyEntries calls update for each configuration in the given committed log entries.
 func (c *configuration) applyEntries(logs []*raft.Log) {
 	for _, l := range logs {
 		if l.Type == raft.LogConfiguration {

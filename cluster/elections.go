@@ -13,8 +13,9 @@ import (
 // maxElectionDoublings limits the election timeout to 8 times the configured one.
 const maxElectionDoublings = 3
 
-// elections doubles the election timeout while terms pass without a leader. Candidate and voters write the term and the vote,
-// eight syncs in a row. On slow disks that takes longer than the timeout, and no election would ever end.
+// elections doubles the election timeout while terms pass without a leader. An election needs eight sequential syncs,
+// because the candidate and the voters write the term and the vote. On slow disks these take longer than the configured
+// timeout, so no election would ever finish.
 type elections struct {
 	timeout time.Duration // the configured one
 	raft    interface {

@@ -59,7 +59,7 @@ func TestShutdownHandsLeadershipOver(t *testing.T) {
 		if err := c.Node(leader).Ready(); !errors.Is(err, cluster.ErrNotReady) {
 			t.Errorf("a draining node is ready: %v", err)
 		}
-		// It goes on to serve what is under way, through the new leader.
+		// The former leader still serves requests, by forwarding them to the new leader.
 		mustPropose(t, c.Node(leader), put("a", "1"))
 		t.Logf("first write %v after the hand-over began", time.Since(start))
 		if s := c.Node(leader).Status(); s.State == "Leader" {
@@ -100,7 +100,7 @@ func TestDeposedLeaderRefuses(t *testing.T) {
 		old := c.Leader()
 		mustPropose(t, c.Node(old), put("a", "before"))
 		c.Isolate(old)
-		// The other side goes on.
+		// The other two nodes still accept writes.
 		mustPropose(t, c.Node((old+1)%3), put("a", "after"))
 
 		ctx, cancel := context.WithTimeout(context.Background(), 700*time.Millisecond)
@@ -217,13 +217,13 @@ func TestSnapshotAndRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 		mustPropose(t, c.Node(leader), put("after", "1"))
-		// The entries that it lacks are gone: it gets the snapshot.
+		// The leader's log no longer has the entries that the stopped node lacks, so the node gets the snapshot.
 		c.StartNode(away)
 		c.WaitReady()
 		if got := mustRead(t, c.Node(away), "k49") + mustRead(t, c.Node(away), "after"); got != "11" {
 			t.Errorf("after the snapshot was installed: %q", got)
 		}
-		// The lost state machine of a node comes back from its own snapshot and log.
+		// A node that has lost its state rebuilds it from its own snapshot and log.
 		c.StopNode(away)
 		loseState(t, c.Dir(away))
 		c.StartNode(away)

@@ -146,8 +146,9 @@ func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	return 0, nil
 }
 
-// predates reports whether other belongs to a recovered cluster while node still has a log from before the recovery. A
-// log without a cluster id shows this, because a recovered cluster begins with a snapshot that contains its id.
+// predates reports whether other belongs to a recovered cluster while node still has a log from before the recovery. If node
+// has a log but no cluster id, its log must be that old, because a recovered cluster begins with a snapshot that contains
+// its id.
 func predates(node, other *Handshake) bool {
 	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
 }

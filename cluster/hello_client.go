@@ -31,8 +31,8 @@ func (c *helloClient) hello(ctx context.Context, id, address string, founders ..
 	return resp, err
 }
 
-// locate returns the first of several addresses at which a node responds. Each gets an equal share of the time to the
-// deadline, and one share is left for the caller.
+// locate tries the addresses in order, and returns the first one at which the node responds. It divides the time until the
+// deadline into equal shares: one for each address, and one for the caller.
 func (c *helloClient) locate(ctx context.Context, id string, addresses []string) (address string, err error) {
 	deadline, _ := ctx.Deadline()
 	share := time.Until(deadline) / time.Duration(len(addresses)+1)

@@ -17,8 +17,8 @@ func (v votersByHost) add(host, id string) {
 	}
 }
 
-// failureTolerance returns how many machines may fail, given the number of voters that may.
-// It assumes that the machines with the most voters fail first, and that each omitted voter has its own.
+// failureTolerance returns how many machines may fail if the cluster can lose spareVoters voters. It assumes that the
+// machines with the most voters fail first, and that each voter missing from v runs on a separate machine.
 func (v votersByHost) failureTolerance(spareVoters int) int {
 	var sizes []int
 	for _, ids := range v {

@@ -94,7 +94,7 @@ func TestGossipKeyRotation(t *testing.T) {
 		}
 		checkKeyrings(t, got, 3, keyID(1), keyID(0))
 
-		// A node that is down would be left behind.
+		// A key change is refused while a node is down, because that node would miss the change.
 		down := c.Follower()
 		c.StopNode(down)
 		asked := c.Node(c.Leader())
@@ -105,7 +105,7 @@ func TestGossipKeyRotation(t *testing.T) {
 				t.Errorf("%+v", k)
 			}
 		}
-		// What it has is kept, and counts more than what it is told.
+		// The restarted node keeps the keys in its keyring file, which take precedence over its configured key.
 		c.StartNode(down)
 		c.WaitReady()
 		seenByAll()

@@ -38,8 +38,7 @@ func TestLargeEntries(t *testing.T) {
 	})
 }
 
-// The log is cut by its size, long before it has TrailingLogs entries. Its end remains, and a snapshot
-// is not taken for each cut.
+// The log is truncated by size, long before it has TrailingLogs entries. The newest entries are kept, and not every truncation needs a snapshot.
 func TestLogIsCutBySize(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -61,7 +60,7 @@ func TestLogIsCutBySize(t *testing.T) {
 			}
 			return ""
 		})
-		// 100 entries have 2 MB, and 4 MB remain.
+		// The last 100 entries take 2 MB, so they are within the 4 MB that a truncation keeps.
 		if _, err := n.Committed(n.CommitIndex()-100, 1, 1); err != nil {
 			t.Errorf("the end of the log: %v", err)
 		}
@@ -71,7 +70,7 @@ func TestLogIsCutBySize(t *testing.T) {
 	})
 }
 
-// A start reads all entries since the last snapshot, however few they are.
+// A few large entries trigger a snapshot, because a node reads all entries since the last snapshot at startup.
 func TestFewLargeEntriesCauseASnapshot(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

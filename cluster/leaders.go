@@ -11,17 +11,17 @@ import (
 // maxLeaders is how many changes of the leader a node remembers.
 const maxLeaders = 20
 
-// So many elections within electionWindow are a problem. A node sees fewer during a rolling restart of seven voters.
+// A node reports a problem if it sees frequentElections elections within electionWindow. A rolling restart of seven voters stays below that.
 const frequentElections, electionWindow = 7, 30 * time.Minute
 
-// Leadership is the time from which on a node knew a leader. ID is "" if it knew none.
+// Leadership records a leader, and the time at which this node learned of it. ID is "" for a period without a known leader.
 type Leadership struct {
 	ID    string
 	Term  uint64
 	Since time.Time
 }
 
-// leaders are the last ones that this node has known since its start, the latest first.
+// leaders holds the most recent leaders that this node has known since its start, newest first.
 type leaders struct {
 	mu    sync.Mutex
 	known []Leadership

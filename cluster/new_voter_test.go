@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// Three of four voters run. The one with the longest log has just got its vote, and another one has missed that.
+// Three of four voters are running. The one with the longest log was just promoted to voter, and another one has missed that promotion.
 func TestVoterThatMissedAPromotionElectsTheNewVoter(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

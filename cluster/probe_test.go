@@ -78,14 +78,14 @@ func TestNobodyCanCallLeader(t *testing.T) {
 		if now := c.Node(c.Leader()).Status().Term; now != term {
 			t.Errorf("%d more elections", now-term)
 		}
-		// The former leader hears nobody, and can still ask who leads.
+		// No node can connect to the former leader, but it can still ask the others who leads.
 		if o, err := c.Node(leader).Overview(t.Context()); err != nil || o.Leader != clustertest.ID(c.Leader()) {
 			t.Errorf("the former leader says that %q leads (%v)", o.Leader, err)
 		}
 	})
 }
 
-// A firewall that keeps open connections and drops new ones must not leave a node ready that can read and not write.
+// A firewall may keep open connections but drop new ones. If a node can then read but not write, it must not report that it is ready.
 func TestOnlyOpenConnectionsWork(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestOnlyOpenConnectionsWork(t *testing.T) {
 	})
 }
 
-// If only the leader can call others, no other node can lead, and its attempts to hand over must become rare.
+// If only the leader can call other nodes, no other node can lead. The leader must then back off from its attempts to transfer leadership.
 func TestOnlyLeaderCanCall(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// awaitProblems waits until node i reports all codes, and none of those that begin with a minus.
+// awaitProblems waits until node i reports a problem for each of the given codes. A code with the prefix "-" must be absent instead.
 func awaitProblems(t *testing.T, c *clustertest.Cluster, i int, codes ...string) {
 	t.Helper()
 	c.Await(fmt.Sprintf("the problems %q", codes), func() string {

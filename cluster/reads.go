@@ -198,8 +198,8 @@ func (r *reads) cannotFollow(waited time.Duration) string {
 	return ""
 }
 
-// CurrentAt returns when this node's state was last known to be current: the state has everything that
-// was acknowledged before. It is zero if the node has not caught up with a leader since its start.
+// CurrentAt returns the last time at which this node's state was known to be current. The state contains every change that
+// was acknowledged before that time. The result is zero if the node has not caught up with a leader since its start.
 func (n *Node) CurrentAt() time.Time {
 	if p := n.reads.lastReadIndex(); p != nil {
 		return p.at

@@ -42,7 +42,8 @@ func identityOf(t *testing.T, dir string) string {
 	return id
 }
 
-// recoverNode creates a new cluster from the data of node i, with some voters. It moves the old directories to "old".
+// recoverNode creates a new cluster from the data of node i, with the nodes in others as additional voters. It moves the old
+// directories to "old".
 func recoverNode(t *testing.T, c *clustertest.Cluster, i int, others ...int) {
 	t.Helper()
 	must := func(err error) {

@@ -86,8 +86,7 @@ func TestRestoreThroughTheLog(t *testing.T) {
 				Writes: []*command.Write{command.PutValue(piece(i), stream[i*size:min((i+1)*size, len(stream))])},
 			})
 		}
-		// A restore keeps what the cluster is: without its id, nodes that start again would
-		// take the others for another cluster.
+		// The restore must preserve the cluster's id. Otherwise a restarted node would conclude that its peers belong to another cluster.
 		view, err := c.Machine(through).View()
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ func takeImage(t *testing.T, c *clustertest.Cluster, i int) (putBack func()) {
 	}
 }
 
-// Images that are seconds apart leave two old copies, and so no majority.
+// All nodes are reverted to disk images that were taken seconds apart. Two of the nodes are then old copies, so there is no quorum.
 func TestAdviceWithoutALeader(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// rounds requests a read index once for all reads that wait for one. A read that begins while a request is in progress
-// waits for the next request: the response to the first may be older than the read.
+// rounds batches concurrent reads, so that they share one request for a read index. A read that begins while a request is in
+// progress waits for the next request, because the response to the current one may predate the read.
 type rounds struct {
 	ask     func(context.Context) (uint64, error)
 	timeout time.Duration

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// The leader falls silent in the middle of a snapshot, and its connection stays open. The receiver's vote is needed.
-// In some runs, a second attempt of the leader reaches the receiver when that is a candidate already.
+// The leader stalls while it sends a snapshot, and its connection stays open. The next election needs the vote of the
+// snapshot's receiver. In some runs, the leader's retry arrives after the receiver has become a candidate.
 func TestElectionAfterAStalledSnapshot(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -17,7 +17,7 @@ func TestElectionAfterAStalledSnapshot(t *testing.T) {
 		identified(c)
 		leader := c.Leader()
 		receiver, other := (leader+1)%3, (leader+2)%3
-		// A hanging disk lets the snapshot's request arrive, and leaves its content in the network.
+		// With a hanging disk, the receiver accepts the snapshot request but does not read the snapshot's data from the connection.
 		c.HangDisk(receiver)
 		putMany(t, c.Node(leader), "a", 100)
 		if err := c.Node(leader).Snapshot(); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// awaitSuccessor waits until some nodes know a successor.
+// awaitSuccessor waits until each of the given nodes knows a successor cluster.
 func awaitSuccessor(c *clustertest.Cluster, nodes ...int) {
 	c.Await("a successor", func() string {
 		for _, i := range nodes {
@@ -22,7 +22,7 @@ func awaitSuccessor(c *clustertest.Cluster, nodes ...int) {
 	})
 }
 
-// keepOldCluster waits until a node has met its successor, and keeps its cluster.
+// keepOldCluster waits until node i knows a successor cluster, and then calls Keep on that node.
 func keepOldCluster(t *testing.T, c *clustertest.Cluster, i int) {
 	t.Helper()
 	awaitSuccessor(c, i)
@@ -112,7 +112,7 @@ func TestPredecessorStopsTakingChanges(t *testing.T) {
 	})
 }
 
-// A cluster that was not recovered from this one stops nothing, even at the address of a member.
+// An unrelated cluster does not make this cluster refuse changes, even if it runs at the address of a member.
 func TestUnrelatedClusterIsNoSuccessor(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

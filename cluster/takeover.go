@@ -52,7 +52,7 @@ func (t *takeover) votes() bool {
 	return err == nil && slices.Contains(votersOf(servers), t.self)
 }
 
-// replace gives up the leader of a term, and starts an election if the voters' status makes this node the successor.
+// replace makes this node forget the leader of the given term. It then polls the voters, and starts an election if this node is the successor.
 func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint64) {
 	t.lostTerm.Store(term)
 	t.transport.ForgetLeader(term)
@@ -60,7 +60,7 @@ func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint6
 		t.lostTerm.Store(0)
 		return
 	}
-	// The offer stays, so that no other voter starts an election while this node writes its new term.
+	// Leave lostTerm set, so that no other voter starts an election while this node writes its new term.
 	t.logger.Warn("a quorum has lost the leader; starting an election", "leader", leader, "term", term)
 	t.transport.Campaign()
 }
@@ -108,14 +108,16 @@ func (t *takeover) poll(ctx context.Context, voters []raft.Server) (statuses []*
 	return statuses
 }
 
-// mayBeRival reports whether a voter could start an election at the same time as the successor: it has yet to lose the
-// leader and make its offer, or the timer of its raft has fired.
+// mayBeRival reports whether a voter could start an election at the same time as the successor. That is possible if the
+// voter still knows a leader, and so has not offered to take over yet. It is also possible if raft's timeout has made it a
+// candidate.
 func mayBeRival(s *StatusResponse) bool {
 	return s.GetLeaderId() != "" || s.GetState() == raft.Candidate.String()
 }
 
-// successorAmong returns the voter that is to start the election: of those that offer it, the one with the newest log, and then
-// the smallest id. It returns "" if that voter would not get the needed votes, or if a later term has begun.
+// successorAmong returns the voter that should start the election. Among the voters that offer to take over, it picks the
+// one with the newest log, and breaks ties by the smallest id. It returns "" if that voter would not get the needed votes,
+// or if a later term has begun.
 func successorAmong(statuses []*StatusResponse, term uint64, needed int) string {
 	var leaderless, offers []*StatusResponse
 	for _, s := range statuses {

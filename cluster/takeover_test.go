@@ -33,7 +33,7 @@ func failOver(t *testing.T, c *clustertest.Cluster, limit time.Duration, fault f
 	}
 }
 
-// The later rounds meet idle streams to processes that have ended.
+// The leader crashes several times. After the first crash, elections must cope with idle streams to processes that no longer exist.
 func TestTakeoverAfterACrash(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -78,7 +78,7 @@ func TestTakeoverAfterSilence(t *testing.T) {
 	}
 }
 
-// With equal logs, the follower with the smallest id would lead.
+// The unfit follower has the smallest id, so it would normally take over. The other follower must be elected instead.
 func TestTakeoverPassesOverAnUnfitFollower(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(c *clustertest.Cluster, leader, follower int){

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/calendar"
 )
 
-// SteadyMs estimates steady time, which deadlines and the expiry of values use. It never goes back.
+// SteadyMs estimates steady time, which deadlines and the expiry of values use. It never goes back once this node has
+// learned the time from a leader, or has determined it as the leader.
 func (n *Node) SteadyMs() uint64 { return n.clock.now() }
 
 // Calendar returns the relation of replicated time to steady time in this node's state.
@@ -17,14 +18,14 @@ func (n *Node) Calendar() calendar.Calendar { return n.clock.calendar() }
 // NowMs estimates replicated time. Before a leader has stamped an entry, it is this machine's time.
 func (n *Node) NowMs() uint64 { return n.Calendar().Time(n.SteadyMs()) }
 
-// LeapMs returns the time of the clocks of most voters while it is a leap away from replicated time; otherwise 0.
+// LeapMs returns the time of most voters' clocks if it differs from replicated time by more than calendar.MaxStepMs (a leap); otherwise 0.
 func (n *Node) LeapMs() uint64 { return n.clock.leap() }
 
 // Time is the cluster's time as a node knows it.
 type Time struct {
-	// NowMs is replicated time. ClocksMs is the time of the clocks of most voters if it is a leap away; otherwise it equals NowMs.
+	// NowMs is replicated time. ClocksMs normally equals NowMs. After a leap it is the time of most voters' clocks; see Node.LeapMs.
 	NowMs, ClocksMs uint64
-	// Gaps count toward no delay that protects data.
+	// Gaps are the skipped intervals of replicated time. Delays that protect data from deletion are paused during them.
 	Gaps calendar.Gaps
 }
 
@@ -40,7 +41,7 @@ func (n *Node) Time() Time {
 	return Time{NowMs: now, ClocksMs: cmp.Or(n.LeapMs(), now), Gaps: dates.Gaps.At(now)}
 }
 
-// CompareClocks is Time after a look at the voters' clocks. It needs no leader, but a majority of the voters.
+// CompareClocks queries the voters' clocks, and then returns the same result as Time. It needs a quorum of voters, but no leader.
 func (n *Node) CompareClocks(ctx context.Context) (Time, error) {
 	servers, err := n.consensus.servers()
 	if err == nil {
@@ -49,7 +50,7 @@ func (n *Node) CompareClocks(ctx context.Context) (Time, error) {
 	return n.Time(), err
 }
 
-// SetTime sets replicated time to the clocks of most voters, if they are a leap away in either direction.
+// SetTime sets replicated time to the time of most voters' clocks, if those clocks have leaped forward or backward; see Node.LeapMs.
 func (m *Membership) SetTime(ctx context.Context) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_SET_TIME})
 }

@@ -41,10 +41,9 @@ func (h *handover) handOver(ctx context.Context, id string) (err error) {
 	return err
 }
 
-// handOverOnce must be called on the leader. It asks the successor for its status
-// first: during a transfer raft refuses all writes, and a transfer to a node that is
-// down takes long. Raft's own choice depends on what it sent last, which does not say
-// whether the node is up.
+// handOverOnce makes one attempt to transfer leadership, and must be called on the leader. It first asks the successor for
+// its status, because raft refuses all writes during a transfer, and a transfer to a node that is down takes long. It does
+// not let raft choose the successor: raft goes by the entries that it last sent, which doesn't show whether a node is up.
 func (h *handover) handOverOnce(ctx context.Context, id string) error {
 	to, err := h.successor(ctx, id)
 	if err != nil {
@@ -96,8 +95,8 @@ func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 // fitPoll is the pause between two status requests to a successor.
 const fitPoll = 5 * time.Millisecond
 
-// awaitFit waits briefly until a voter knows that an entry is committed, so replication to the voter works. Otherwise
-// a second transfer would block in raft until it works again, and raft refuses all writes meanwhile.
+// awaitFit waits briefly until the commit index of voter p reaches index, which shows that replication to p works. Without
+// this check, a second transfer would block in raft until replication works again, and raft refuses all writes meanwhile.
 func (h *handover) awaitFit(ctx context.Context, p Peer, index uint64) error {
 	for began := time.Now(); ; backoff.Sleep(ctx, fitPoll) {
 		asked, cancel := context.WithTimeout(ctx, h.timeout)

@@ -151,8 +151,8 @@ func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) 
 	return result, nil
 }
 
-// checksums asks all members for their checksum at an index. forgotten is set if a
-// member no longer knows it, and may know it at another index.
+// checksums asks all members for their checksum at index. forgotten is true if a member has applied that entry but has no
+// checksum for it. A retry at a later index may then succeed.
 func (v *Verifier) checksums(ctx context.Context, servers []raft.Server, index uint64) (responses []NodeVerification, forgotten bool) {
 	req := &VerifyRequest{Index: index, WaitMs: uint64(verifyWait.Milliseconds())}
 	for _, response := range v.ask(ctx, servers, req, verifyWait+calls.DialTimeout) {

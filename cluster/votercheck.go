@@ -7,11 +7,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// voterCheck finds out on the leader which voters could commit a change now.
+// voterCheck runs on the leader. It determines which voters could acknowledge a change now.
 type voterCheck struct {
 	self string
 	life *lifetime
-	// silence is how long a voter may have accepted no request.
+	// silence is the longest time since a voter's last accepted request for which the voter still counts as responding.
 	silence  time.Duration
 	term     func() uint64
 	statuses func(context.Context, []raft.Server) []memberStatus

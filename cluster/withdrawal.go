@@ -42,8 +42,8 @@ func (c *consensus) checkDisk() error {
 // CheckDisk returns ErrDiskHangs while this node refuses requests because its disk hangs.
 func (n *Node) CheckDisk() error { return n.consensus.checkDisk() }
 
-// awaitsSuccessor reports whether this node has withdrawn so recently that the next leader may not be elected yet.
-// A retry at the next leader gets the result of an open proposal.
+// awaitsSuccessor reports whether this node has withdrawn so recently that the next leader may not be elected yet. Waiting
+// for that leader is useful, because a retry there returns the result of a pending proposal.
 func (c *consensus) awaitsSuccessor() bool {
 	w := c.withdrawn.Load()
 	return w != nil && time.Since(w.since) < 4*c.silence

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// The cache of the tests' machines is as small as one table in memory, as on a node with little memory.
+// The cache must retain blocks even if it is configured as small as one memtable, as in these tests and on nodes with little memory.
 func TestSmallCacheKeepsBlocks(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

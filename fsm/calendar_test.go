@@ -71,7 +71,8 @@ func TestTimeLeapsAndGoesBack(t *testing.T) {
 	}
 }
 
-// A new cluster keeps its time, even if that of the backup was ahead. A value expires at the same replicated time as before.
+// A restore does not change the new cluster's time, even if the backup's time was ahead. A restored value expires at the
+// same replicated time as before.
 func TestRestoreKeepsTheTime(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

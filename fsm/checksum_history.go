@@ -2,15 +2,14 @@ package fsm
 
 import "sync"
 
-// keepMarks is how many checksums of past entries a machine keeps: some seconds of the busiest cluster, in a quarter
-// of a megabyte.
+// keepMarks is how many checksums of past entries a machine keeps. They cover a few seconds on the busiest cluster, and take 256 KB.
 const keepMarks = 8192
 
 // history holds the state's checksums after each of the last entries. It is in memory, so after a start it only
 // covers the entries applied since.
 type history struct {
 	mu sync.Mutex
-	// marks has the mark of an index at the index modulo keepMarks.
+	// marks is a ring buffer. The position after entry i is stored at i % keepMarks.
 	marks [keepMarks]position
 }
 

@@ -20,7 +20,7 @@ func (m *Machine) haltAsync(err error) {
 	}
 }
 
-// withHint adds the repair to the error of a damaged state.
+// withHint appends repair advice to err if it is an ErrCorrupt.
 func (m *Machine) withHint(err error) error {
 	if !errors.Is(err, ErrCorrupt) {
 		return err

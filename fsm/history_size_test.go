@@ -87,7 +87,7 @@ func TestSmallChangesOfALargeValueNeedLittleHistory(t *testing.T) {
 	}
 }
 
-// writeInTurn writes a large namespace of the warehouses a and b in turn, in the revisions 1 to 6.
+// writeInTurn writes a large namespace record six times, alternating between the warehouses a and b. The writes get revisions 1 to 6.
 func writeInTurn(t *testing.T, m *fsm.Machine) {
 	t.Helper()
 	for i := range uint64(6) {
@@ -126,7 +126,7 @@ func TestHorizonRefusesThePastOfOneWarehouse(t *testing.T) {
 	want("a", 5, "4", 0)
 	want("b", 2, "1", 0)
 
-	// The recovery moves the horizon with the revisions after 2.
+	// A recovery renumbers all revisions after 2, including the horizon.
 	if err := m.SkipRevisions(identity(9), 2); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestHorizonRefusesThePastOfOneWarehouse(t *testing.T) {
 	verify(t, m)
 }
 
-// Patches, the choice of whole values, and horizons are a part of the replicated format.
+// The replicated format includes the encoding of patches and horizons, and the choice between a patch and a full value.
 func TestGoldenHistory(t *testing.T) {
 	t.Parallel()
 	m := openWithPatches(t)

@@ -36,7 +36,7 @@ func (b *batch) shorten(s *command.Shorten) error {
 	if horizon, _, err := b.revision(key); err != nil || horizon > newest.Revision {
 		return err
 	}
-	// The horizon is the revision of its row, so a recovery moves it like all others.
+	// Store the horizon as the row's revision, so that a recovery renumbers it like any other revision.
 	return b.set(key, appendValue(nil, storedValue{revision: newest.Revision, data: newest.Horizon()}))
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// model is what the state machine does, said with plain maps.
+// model is a reference implementation of the state machine that uses plain maps.
 type model struct {
 	timeMs   uint64
 	revision uint64
@@ -39,11 +39,10 @@ func newModel() *model {
 	return &model{version: command.FirstVersion, rows: map[string]modelRow{}, known: map[string]modelIdentity{}}
 }
 
-// graceMs is how long past its deadline an identity is remembered at least.
+// graceMs is the minimum time for which a transaction's id is remembered after its deadline.
 const graceMs = 60_000
 
-// apply returns the outcomes that are allowed for a command: one, or two where
-// it depends on how far sweeping has come.
+// apply returns the allowed outcomes of a command. There are two if the outcome depends on whether the transaction's id was already swept.
 func (m *model) apply(index uint64, c *command.Command) []command.Result {
 	m.timeMs = max(m.timeMs, c.GetTimeMs())
 	m.version = max(m.version, c.GetRaiseVersion().GetVersion())
@@ -98,7 +97,7 @@ func (m *model) decide(index uint64, tx *command.Transaction) command.Result {
 	return command.Result{Outcome: command.Applied, Revision: m.revision, Index: index}
 }
 
-// restore takes the other state, if its stream is there in full.
+// restore replaces the model's state with otherState. It returns false unless the whole snapshot stream was uploaded.
 func (m *model) restore(id []byte) bool {
 	other := otherState()
 	if m.rows[string(key("stream 1"))].value+m.rows[string(key("stream 2"))].value != string(other.stream) {
@@ -158,14 +157,14 @@ func (m *model) contents() map[string]string {
 	return out
 }
 
-// other is a state to restore and the stream of it.
+// other holds a state that tests restore, and its snapshot stream.
 type other struct {
 	model
 	stream []byte
 }
 
-// otherState has a high revision, a time that a history reaches in its course, and
-// rows that are gone by then.
+// otherState returns the state that tests restore. It has a high revision, a time that the generated logs can reach, and
+// some rows that have expired by that time.
 func otherState() *other {
 	theOther.Do(func() { theOther.other = makeOther() })
 	return theOther.other

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// recent keeps the current values of some keys of a store in memory, because requests and transactions read the same
-// few records again and again. Each write to the store changes it too.
+// recent caches the current values of some keys of a store, because requests and transactions read the same few records
+// repeatedly. Each write to the store also updates the cache.
 type recent struct {
 	mu     sync.RWMutex
 	values map[string]recentValue
@@ -18,7 +18,7 @@ type recent struct {
 	newest uint64
 }
 
-// recentValue is the value under a key in each state from an entry on. Revision 0 stands for a missing value.
+// recentValue is a cached value. It is valid for all states whose log index is at least from. Revision 0 stands for a missing value.
 type recentValue struct {
 	storedValue
 	from uint64
@@ -40,7 +40,7 @@ func isRecent(key []byte) bool {
 	return false
 }
 
-// get returns the value under a key in the state after the entry at; ok is false if it is not known.
+// get returns the cached value of key as of the log index at. ok is false if the cache has no such value.
 func (r *recent) get(key []byte, at uint64) (v storedValue, ok bool) {
 	if !isRecent(key) {
 		return v, false
@@ -51,8 +51,8 @@ func (r *recent) get(key []byte, at uint64) (v storedValue, ok bool) {
 	return found.storedValue, ok && found.from <= at
 }
 
-// read returns the value under a key in the state after the entry at, which rows has. Revision 0 stands for a missing
-// value. The data must not be changed.
+// read returns the value of key as of the log index at. On a cache miss it reads from rows, which must hold the state at
+// that index. Revision 0 stands for a missing value. The caller must not modify the data.
 func (r *recent) read(rows pebble.Reader, key []byte, at uint64) (v storedValue, err error) {
 	if v, ok := r.get(key, at); ok {
 		return v, nil

@@ -17,7 +17,8 @@ func TestViewsBetweenWrites(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
 	const entries = 2000
-	// Each entry writes its index to the first key, and to the second one if it is even; otherwise it deletes that one.
+	// Each entry writes its index to the first key. An entry with an even index also writes it to the second key, and an odd
+	// one deletes that key.
 	check := func(v *state.View) {
 		for i, want := range []uint64{v.Index, v.Index * (1 - v.Index%2)} {
 			got, ok, err := v.Get(key(strconv.Itoa(i)))

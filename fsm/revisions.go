@@ -10,28 +10,28 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// A restore or a recovery continues an earlier state. The lost history went on from that state too, and so may other
-// restores and recoveries, of which the state knows nothing. Clients take equal revisions for equal content, so each
-// continuation skips a random number of revisions. These numbers are part of the replicated format.
+// A restore or a recovery continues from an earlier state. The lost history continued from the same state, and other
+// restores or recoveries may do so too, without this cluster knowing. Clients assume that equal revisions mean equal
+// content. So each continuation skips a random number of revisions. These constants are part of the replicated format.
 const (
-	// leastSkip is more than any history writes, with its restores before command.RandomSkipVersion.
+	// leastSkip is the minimum skip. It exceeds the number of revisions that any history uses, including the fixed skips of
+	// restores before command.RandomSkipVersion.
 	leastSkip = 1 << 40
-	// skipRange makes it unlikely that two continuations meet. Revisions still stay below 2^53, which every JSON
-	// library reads exactly, for more than a hundred skips in a row.
+	// skipRange is the range of a skip's random part. It is large enough that two continuations are unlikely to overlap.
+	// Even after a hundred skips, revisions stay below 2^53, so every JSON library reads them exactly.
 	skipRange = 1 << 46
 	// fixedSkip is the skip of a restore before command.RandomSkipVersion.
 	fixedSkip = 1 << 32
 )
 
-// revisionsToSkip returns how many revisions the continuation with a random id skips.
+// revisionsToSkip returns how many revisions a restore or a recovery skips. The number is derived from its random id.
 func revisionsToSkip(id []byte) uint64 { return leastSkip + xxh3.Hash(id)%skipRange }
 
-// SkipRevisions advances the revision for the recovery with a random id. committed is the last revision that a
-// majority is known to have had. Values with later ones move too, because the majority may have dropped their entries
-// and used these revisions for other changes.
+// SkipRevisions advances the revision during a recovery, by an amount derived from the random id. committed is the last
+// revision that is known to have reached a quorum. Values with later revisions are renumbered too, because the quorum may
+// have dropped their entries and reused these revisions for other changes.
 //
-// It changes the state without an entry, so no raft instance may use the machine, and other nodes must get the state
-// by a snapshot.
+// It changes the state without a log entry. So no raft instance may be using the machine, and other nodes must get the state from a snapshot.
 func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 	m.applying.Lock()
 	defer m.applying.Unlock()
@@ -52,7 +52,7 @@ func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 	return m.commit(s, b)
 }
 
-// skipRevisions advances all revisions after one.
+// skipRevisions renumbers all revisions greater than the argument after, and advances the current revision by the same amount.
 func (b *batch) skipRevisions(stored pebble.Reader, after uint64, id []byte) error {
 	skip := revisionsToSkip(id)
 	for row, err := range scan(stored, []byte{byte(state.SpaceHorizon)}, nil) { // the horizons and all records
@@ -81,8 +81,8 @@ func (b *batch) skipRevisions(stored pebble.Reader, after uint64, id []byte) err
 	return b.writeBookkeeping()
 }
 
-// continueAfterRevert advances the revision for the transaction with a random id. Values keep their revisions, because
-// clients may have seen them.
+// continueAfterRevert advances the revision by an amount derived from the transaction's random id. Existing values keep
+// their revisions, because clients may have seen them.
 func (b *batch) continueAfterRevert(id []byte) error {
 	was := b.pos
 	b.pos.revision += revisionsToSkip(id)

@@ -31,8 +31,8 @@ type snapshot struct {
 	once sync.Once
 }
 
-// Persist writes the snapshot. It flushes the store first: raft truncates its log when the sink is closed, and the
-// log is the only write-ahead log. By then nothing applied may be in memory only.
+// Persist writes the snapshot. It flushes the store first, so that all applied entries are durable before the sink is
+// closed. Raft then truncates its log, which is the store's only write-ahead log.
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	err := s.held.store.flush()
 	if err == nil {

@@ -45,7 +45,7 @@ func (m *Machine) openError(dir string, err error) error {
 	return fmt.Errorf("fsm: open the state in %s: %w; if a file there is missing or damaged, %s", dir, err, rebuildHint(m.opts.Dir))
 }
 
-// retain adds a reference. The caller must know that there is another one.
+// retain adds a reference. The caller must ensure that the store still has at least one.
 func (s *store) retain() { s.refs.Add(1) }
 
 func (s *store) release() {

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// The checksum after an entry is the same on every machine, whatever else was in
-// one batch with the entry there, and also where the machine was closed in between.
+// The checksum after an entry is the same on every machine, regardless of how the entries were batched or whether the
+// machine was closed in between.
 func TestChecksumAtDoesNotDependOnBatches(t *testing.T) {
 	t.Parallel()
 	const entries = 120
@@ -82,8 +82,7 @@ func TestChecksumAtForgets(t *testing.T) {
 	}
 }
 
-// What is in the engine's cache hides what became of the disk; VerifyDisk does
-// not look there.
+// VerifyDisk must bypass the engine's cache, because cached blocks would hide damage on the disk.
 func TestVerifyDiskReadsPastTheCache(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

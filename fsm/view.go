@@ -11,7 +11,8 @@ import (
 
 var _ state.Reader = (*pinnedState)(nil)
 
-// readable returns an error for the machine's own rows, which are not stored as values. Events and history are.
+// readable returns an error for a key of the machine's internal rows, because those are not encoded as values. Events and
+// history are encoded as values, so they can be read.
 func readable(key []byte) error {
 	if len(key) == 0 || key[0] < byte(state.SpaceEvent) {
 		return fmt.Errorf("%w: %x", ErrReservedKey, key)

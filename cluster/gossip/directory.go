@@ -71,8 +71,8 @@ func (g *Gossip) MayBeAbsent(node string) bool {
 	return false
 }
 
-// Addresses returns the possible cluster addresses of a node: the configured one, the one that it
-// gossips, and after a move the one that it gossips from its new place.
+// Addresses returns the possible cluster addresses of a node: the configured address and the gossiped one. If the node has
+// moved, the result also has the address that it announces from its new location.
 func (g *Gossip) Addresses(id, configured string) []string {
 	out := []string{configured}
 	if g == nil {

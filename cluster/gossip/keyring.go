@@ -167,9 +167,9 @@ func (k *Keyring) Remove(id string) error {
 		if at < 0 {
 			return nil
 		}
-		// memberlist removes a key from the list that its receivers are reading, unless it
-		// is the last key. UseKey moves a key to the front of a new list, so moving all
-		// later keys makes this one the last.
+		// memberlist's RemoveKey modifies the key list in place, which races with goroutines that decrypt messages. Only
+		// removing the last key is safe. UseKey moves a key to the front of a new list, so call it for all later keys to
+		// make this key the last.
 		for i := len(before) - 1; i > at; i-- {
 			if err := k.ring.UseKey(before[i]); err != nil {
 				return err
@@ -210,9 +210,9 @@ func ParseKey(text string) ([]byte, error) {
 	return key, nil
 }
 
-// keyMismatch returns how this node's keys differ from the others', by the error of a
-// join; "" if they don't. memberlist has only texts for these errors. A test fails if the
-// texts change.
+// keyMismatch inspects the error of a failed join, and describes how this node's keys differ from those of the other nodes.
+// It returns "" for any other error. It matches the error's text, because memberlist has no types for these errors. A test
+// fails if the texts change.
 func keyMismatch(err error) string {
 	switch text := err.Error(); {
 	case strings.Contains(text, "installed keys could decrypt"):
@@ -225,7 +225,7 @@ func keyMismatch(err error) string {
 	return ""
 }
 
-// PrimaryKey returns the key in a keyring file that encrypts, or nil if there is no such file.
+// PrimaryKey reads a keyring file and returns the key that is used for encryption. It returns nil if the file does not exist.
 func PrimaryKey(path string) ([]byte, error) {
 	keys, err := readKeyring(path)
 	if len(keys) == 0 {

@@ -67,7 +67,7 @@ func TestKeyring(t *testing.T) {
 	}
 	checkRing(t, k, keyIDs(0, 1, 2, 3))
 
-	// Receivers go through the ring while keys are taken out of it.
+	// Read the ring concurrently with the removal of keys, as memberlist does when it decrypts messages.
 	var wg sync.WaitGroup
 	stop := make(chan struct{})
 	wg.Go(func() {
@@ -114,7 +114,7 @@ func TestKeyring(t *testing.T) {
 	}
 	checkRing(t, k, keyIDs(3, 0, 2))
 
-	// The seed counts no more, and is told of only where it is none of them.
+	// The seed key is ignored once the file has keys. That is logged only if the seed is not one of those keys.
 	if _, err := openKeyring(path, testKey(2), logger); err != nil || log.String() != "" {
 		t.Errorf("%v, %s", err, log.String())
 	}

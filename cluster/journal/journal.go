@@ -1,5 +1,5 @@
-// Package journal makes values durable with one write and one sync for a batch. Its file has a fixed size, so the
-// values must move to a database soon. Until then they are also in memory.
+// Package journal makes a batch of values durable with a single write and a single sync. Its file has a fixed size, so the
+// caller must soon move the values to a database. Until they are moved, the journal also keeps them in memory.
 package journal
 
 import (
@@ -21,10 +21,10 @@ const (
 	maxBlocks = fileBlocks / 16
 )
 
-// ErrFull is returned if a batch can't be appended before all values have moved.
+// ErrFull is returned if a batch can't be appended until the pending values have been moved to the database.
 var ErrFull = errors.New("journal: full")
 
-// Batch is some values with consecutive indexes. They must not be changed.
+// Batch holds values with consecutive indexes. The values must not be modified.
 type Batch struct {
 	First  uint64 // the index of the first value
 	Values [][]byte
@@ -35,7 +35,7 @@ type Batch struct {
 // Sequence returns the number of a batch in its journal; 0 if it was not written to one.
 func (b Batch) Sequence() uint64 { return b.sequence }
 
-// Position names the last batch that has moved. The database stores it in the transaction that moves the values.
+// Position identifies the last batch that was moved to the database. The database stores it in the same transaction as the values.
 type Position struct {
 	Journal  uint64 // a random number, so that old content of the file never counts
 	Sequence uint64
@@ -47,21 +47,22 @@ type Journal struct {
 	file *os.File
 	// last is the last batch that was written, or whose write failed.
 	last Position
-	// ready is false until the database has the position of this journal. After a failure it is false until
-	// the database has a position behind it: the failed batch may be in the file.
+	// ready reports whether batches may be appended. It is false until the database has stored a position of this journal.
+	// After a failed write, it is false until the stored position covers the failed batch, because that batch may be in the
+	// file.
 	ready   bool
 	next    uint64 // the block after the last batch; it counts on at the end of the file
 	batches []Batch
 	frame   []byte // a buffer
 }
 
-// Create creates the file. The journal is full until the position from Pending is released.
+// Create creates the file. Append returns ErrFull until the caller has stored the position from Pending and passed it to Release.
 func (j *Journal) Create(path string) error {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
-	// The sync of a batch is fast if the file has all its blocks already, and not only their number.
+	// Write the whole file instead of only setting its size. Syncing a batch is faster if its blocks are already allocated.
 	unused := bytes.Repeat(filler, maxBlocks)
 	for at := 0; at < fileBlocks*blockBytes && err == nil; at += len(unused) {
 		_, err = file.WriteAt(unused, int64(at))
@@ -78,8 +79,9 @@ func (j *Journal) Create(path string) error {
 	return nil
 }
 
-// Append writes a batch. It returns ErrFull if the batch is too large, has a sector of zeros, does not continue the last
-// one, or must wait until others have moved. It must not be called concurrently.
+// Append writes a batch and syncs it. It returns ErrFull if the batch is too large, contains a sector of zeros, or does not
+// directly follow the last batch. It also returns ErrFull if earlier batches must be moved to the database first. It must
+// not be called concurrently.
 func (j *Journal) Append(first uint64, values [][]byte) error {
 	b := Batch{First: first, Values: values}
 	blocks := blocksOf(values)
@@ -123,15 +125,15 @@ func (j *Journal) place(b *Batch, blocks uint64) bool {
 	return blocks <= maxBlocks && b.block+blocks-j.batches[0].block <= fileBlocks && b.First == last.First+uint64(len(last.Values))
 }
 
-// Pending returns the batches that have not moved yet. The position is the zero value if the journal has no file.
-// moved is set if there is nothing to release.
+// Pending returns the batches that have not been moved to the database yet, and the position to pass to Release afterwards.
+// That position is the zero value if the journal has no file. moved is true if no call of Release is needed.
 func (j *Journal) Pending() (batches []Batch, last Position, moved bool) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	return j.batches, j.last, len(j.batches) == 0 && (j.ready || j.file == nil)
 }
 
-// Release removes the batches up to a position. The database must have them and the position.
+// Release discards the batches up to the given position. The database must already have stored these batches and the position.
 func (j *Journal) Release(to Position) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -141,7 +143,7 @@ func (j *Journal) Release(to Position) {
 	j.ready = j.ready || j.file != nil && to == j.last
 }
 
-// Suspend makes the journal full until everything has moved.
+// Suspend makes Append return ErrFull until all batches have been moved to the database and released.
 func (j *Journal) Suspend() {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// database is where values move to. It also knows what the journal has accepted.
+// database simulates the database to which the journal's values are moved. It also records the values that the journal has accepted.
 type database struct {
 	path     string
 	journal  journal.Journal
@@ -46,7 +46,7 @@ func open(t testing.TB) *database {
 
 func (d *database) move() { d.moveAfter(func() {}) }
 
-// moveAfter moves what is in the journal now, after something else has happened.
+// moveAfter gets the pending batches, calls meanwhile, and then moves only those batches.
 func (d *database) moveAfter(meanwhile func()) {
 	batches, last, _ := d.journal.Pending()
 	meanwhile()
@@ -69,7 +69,7 @@ func (d *database) append(values ...[]byte) (bool, error) {
 	return err == nil, err
 }
 
-// readFrom returns how many values there are after a crash with this content of the file.
+// readFrom simulates a crash that leaves the journal file with the given content. It returns how many values survive.
 func (d *database) readFrom(t rapid.TB, file []byte) (int, error) {
 	t.Helper()
 	if err := os.WriteFile(d.path+"-crashed", file, 0o600); err != nil {
@@ -78,7 +78,8 @@ func (d *database) readFrom(t rapid.TB, file []byte) (int, error) {
 	return d.read(t, d.path+"-crashed")
 }
 
-// read returns how many values there are with a file. It fails unless they have the accepted content.
+// read returns the total number of values in the database and in the journal file at path. It fails the test if a value in
+// the file differs from the accepted one.
 func (d *database) read(t rapid.TB, path string) (int, error) {
 	t.Helper()
 	batches, err := journal.Read(path, d.position)
@@ -106,8 +107,8 @@ func content(t rapid.TB, path string) []byte {
 	return data
 }
 
-// After a crash, any of the sectors of the last write may be on disk, in any order. All values that were accepted
-// before must be there, and those of the last write all or none.
+// A crash may persist any subset of the sectors of the last write. All values that were accepted earlier must survive. The
+// last write must survive completely or not at all.
 func TestInterruptedWrite(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -147,7 +148,7 @@ func TestInterruptedWrite(t *testing.T) {
 				written++
 			}
 		}
-		// It can be whole without the filler behind it.
+		// The batch can be complete even if sectors are missing, because its last sectors may contain only filler.
 		got, err := d.readFrom(t, torn)
 		if err != nil || got != accepted+2 && (got != accepted || written == len(changed)) {
 			t.Fatalf("%d of %d sectors written: %d values, %d were accepted before, %v", written, len(changed), got, accepted, err)

@@ -12,9 +12,11 @@ import (
 // ErrOtherJournal is returned if the file and the position are from different starts of a node.
 var ErrOtherJournal = errors.New("the position belongs to another journal")
 
-// Read returns the batches behind a position, after a crash. A batch counts only if it is whole. The last one may be
-// missing: its write was interrupted, so that nobody relies on it. Each was written after the sync of the one before.
-// So if one is missing in front of another, or the file is, acknowledged values are damaged. Then the error is no fs.PathError.
+// Read is used after a crash. It returns the complete batches that follow the position moved. The last batch may be missing
+// if the crash interrupted its write. That is harmless, because the batch was never acknowledged.
+//
+// Each batch is written only after the previous one was synced. So a gap between batches, or a missing file, means that
+// acknowledged values are damaged. The error for such damage is never an fs.PathError.
 func Read(path string, moved Position) ([]Batch, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -42,8 +44,8 @@ func Read(path string, moved Position) ([]Batch, error) {
 	return batches, nil
 }
 
-// ReadAll returns all whole batches in the order of their writes, also those that have moved, and despite damage.
-// It returns none if there is no file.
+// ReadAll returns all complete batches in the order in which they were written. Unlike Read, it includes batches that were
+// already moved to the database, and ignores damage. It returns no batches if the file is missing.
 func ReadAll(path string) ([]Batch, error) {
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -53,11 +55,12 @@ func ReadAll(path string) ([]Batch, error) {
 	return batches, nil
 }
 
-// parseFile returns the whole batches of a file in the order of their writes, and their journal.
+// parseFile returns the complete batches of a file in the order in which they were written, and the number of their journal.
 func parseFile(data []byte) (batches []Batch, journal uint64) {
 	for at := uint64(0); at < uint64(len(data)); {
 		b, of, ok := parseFrame(data[at:])
-		// Values could look like a frame. But no value begins in the first block.
+		// The bytes of a value could look like a frame, so skip frames with a different journal number than the first frame.
+		// The file's first block always begins with a real frame.
 		if !ok || len(batches) > 0 && of != journal {
 			at += blockBytes
 			continue

@@ -69,8 +69,8 @@ type Options struct {
 	Logger       *slog.Logger
 }
 
-// Port is the cluster port. It accepts connections with TLS and gives them to the listener
-// of their kind, and it dials other nodes the same way.
+// Port is the cluster port. It accepts TLS connections, and routes each one to the Listener for its kind of stream. It also
+// dials the cluster ports of other nodes.
 type Port struct {
 	listener  net.Listener
 	advertise string
@@ -91,7 +91,7 @@ type Port struct {
 	slots  chan struct{}
 }
 
-// Open begins to accept connections. They wait until the listener of their kind takes them.
+// Open begins to accept connections. Each connection waits until the Listener for its kind of stream accepts it.
 func Open(opts Options) (*Port, error) {
 	if opts.Dial == nil {
 		opts.Dial = DialTCP

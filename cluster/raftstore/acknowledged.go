@@ -16,10 +16,10 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// acknowledgedFile has the marks. Its name sorts first, so that a copy of a running node's folder takes it before the log.
+// acknowledgedFile stores the marks. Its name sorts first, so that a tool that copies a running node's directory copies it before the log.
 const acknowledgedFile = "acknowledged"
 
-// syncDelay is how long marks stay without a sync. A power cut loses only these; kill -9 loses none.
+// syncDelay is how long changed marks may stay unsynced. A power cut loses only these changes; kill -9 loses none.
 const syncDelay = 200 * time.Millisecond
 
 // position is the place of an entry in the log.
@@ -27,15 +27,16 @@ type position struct{ term, index uint64 }
 
 func positionOf(entry *raft.Log) position { return position{entry.Term, entry.Index} }
 
-// before reports whether a log that ends at p has less than one that ends at other, as in an election.
+// before reports whether a log that ends at p is less up to date than one that ends at other, by Raft's election rule.
 func (p position) before(other position) bool {
 	return p.term < other.term || p.term == other.term && p.index < other.index
 }
 
-// marks are the least that the other files must have. A mark is written after the sync of its term, vote or entry. So old
-// marks are still true, and no write needs to wait for their sync.
+// marks are lower bounds for the term, the vote and the entries that the other files must contain. A mark is written only
+// after its term, vote or entry was synced. So outdated marks are still valid lower bounds, and no write needs to wait until
+// the marks are synced.
 type marks struct {
-	// term is the newest term, and vote the newest one in which the node has voted.
+	// term is the newest term. vote is the newest term in which the node has voted.
 	term, vote uint64
 	// last is the end of the log.
 	last position
@@ -59,7 +60,8 @@ func (m *marks) encode() []byte {
 	return sealValue([]byte(acknowledgedFile), append(value, exact))
 }
 
-// readMarks returns the marks in a file. A missing or damaged file has none: it holds nothing that the node has promised.
+// readMarks reads the marks from a file. It returns zero marks if the file is missing or damaged. That is safe, because
+// Raft's guarantees don't depend on this file.
 func readMarks(path string, logger hclog.Logger) (marks, error) {
 	stored, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -110,7 +112,7 @@ func (a *acknowledged) open(path string, first marks) (err error) {
 	return errors.Join(a.file.Truncate(int64(marksBytes+sealBytes)), a.lower(func(m *marks) { *m = first }))
 }
 
-// raise changes the marks in a way that leaves the old ones true. So it needs no sync, and may fail.
+// raise advances the marks. The old marks are still valid lower bounds, so raise does not sync, and ignores a failed write.
 func (a *acknowledged) raise(change func(*marks)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -121,7 +123,7 @@ func (a *acknowledged) raise(change func(*marks)) {
 	}
 }
 
-// lower changes the marks before they become untrue, and syncs them.
+// lower changes the marks and syncs them. Call it before any operation that would make the current marks invalid.
 func (a *acknowledged) lower(change func(*marks)) error {
 	a.mu.Lock()
 	change(&a.marks)

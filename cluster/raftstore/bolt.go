@@ -23,7 +23,7 @@ var errNoKey = raftboltdb.ErrKeyNotFound
 func openBolt(path string) (*raftboltdb.BoltStore, *bbolt.DB, error) {
 	store, err := raftboltdb.New(raftboltdb.Options{
 		Path: path,
-		// The map makes finding free pages cheap in a file that was cut often.
+		// A freelist of the map type finds free pages quickly, even after many truncations of the log.
 		BoltOptions: &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType},
 	})
 	if err != nil {

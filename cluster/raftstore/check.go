@@ -75,9 +75,9 @@ func (s *Store) usable(machine State) (position, error) {
 	}
 }
 
-// resetBootstrap undoes a bootstrap that was interrupted. Raft writes the term and then the
-// configuration. With the term alone, it takes the node for a member, and the node could
-// never bootstrap again. No node votes or leads in that term, so it can be reset.
+// resetBootstrap undoes an interrupted bootstrap. Raft writes the term first, and then the configuration. If only the term
+// was written, raft treats the node as a member, and the node could never bootstrap again. Resetting the term is safe,
+// because no node votes or leads in bootstrapTerm.
 func (s *Store) resetBootstrap() error {
 	term, err := s.getUint64(keyTerm)
 	if errors.Is(err, errNoKey) || err == nil && term != bootstrapTerm {

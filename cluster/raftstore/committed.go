@@ -14,8 +14,8 @@ func (l *Log) MarkCommitted(entry *raft.Log) {
 	}
 }
 
-// Uncertain returns the last entry that the state machine may have applied before the start; 0 if it has applied none
-// after Committed.
+// Uncertain returns the index of the last entry that the state machine may have applied before the restart. It returns 0 if
+// the state machine has certainly applied no entry after Committed.
 func (s *Store) Uncertain() uint64 { return s.uncertain.index }
 
 // closeMarks records a clean stop. The marks are not exact while the entries from an earlier crash are unsettled.

@@ -16,7 +16,7 @@ import (
 // batches of them for the state machine. With large entries that would be gigabytes. So raft gets
 // large entries without their data, and Load reads the data just before it is sent or applied.
 const (
-	// largeData is the size from which raft does not get an entry's data.
+	// largeData is the entry size at or above which raft gets an entry without its data.
 	largeData = 64 << 10
 	// loadBytes is the size after which Load stops.
 	loadBytes = 4 << 20
@@ -28,8 +28,9 @@ var entryFormat codec.MsgpackHandle
 // checkBuffers hold the data of entries that are read only to check their seals.
 var checkBuffers = sync.Pool{New: func() any { return new([largeData]byte) }}
 
-// readForRaft leaves out the data that raft does not need. At a start, raft reads all entries since the last snapshot twice: to find
-// configurations, and to apply them again. The state has them already, so only the first pass reads their data, which finds damage.
+// readForRaft reads an entry, but omits data that raft does not need. At startup, raft reads all entries since the last
+// snapshot twice: first to find configurations, and then to apply the entries again. If the state already contains an entry,
+// only the first pass reads its data, to detect damage.
 func (l *Log) readForRaft(index uint64, entry *raft.Log) error {
 	if index > l.store.appliedBefore {
 		return l.readBelow(largeData, index, entry, nil)
@@ -47,7 +48,7 @@ func (l *Log) readForRaft(index uint64, entry *raft.Log) error {
 	return err
 }
 
-// decodeHeader returns a stored command without its data; nil if it is something else or damaged.
+// decodeHeader decodes a stored command entry without its data. It returns nil if the entry is damaged or is not a command.
 func decodeHeader(index uint64, value []byte) *raft.Log {
 	var found struct {
 		Index, Term uint64
@@ -59,7 +60,8 @@ func decodeHeader(index uint64, value []byte) *raft.Log {
 	return &raft.Log{Index: index, Term: found.Term}
 }
 
-// view calls use with an entry as it is stored, or with nil, and returns its error. The value is valid only then.
+// view calls use with the stored bytes of an entry, or with nil if the entry is missing. It returns the error from use. The
+// bytes are valid only during the call.
 func (l *Log) view(index uint64, use func(value []byte) error) error {
 	return l.store.guard(func() error {
 		if value := l.store.journal.Get(index); value != nil {
@@ -71,9 +73,11 @@ func (l *Log) view(index uint64, use func(value []byte) error) error {
 	})
 }
 
-// loadPages loads an entry from disk, and returns the buffer with room for it. Without the buffer, the
-// decoder copies large data many times. Copying pages that are not in memory would stop all
-// goroutines at the next garbage collection, for so long that the others elect a new leader.
+// loadPages touches each page of a memory-mapped value, so that the kernel loads it from disk. Otherwise the page faults
+// would happen during a copy, which blocks all goroutines at the next garbage collection. That pause can be long enough for
+// the other nodes to elect a new leader.
+//
+// It returns buffer, grown to fit the value. Without such a buffer, the decoder copies large data many times.
 func loadPages(value, buffer []byte) []byte {
 	var sum byte
 	for at := 0; at < len(value); at += 4096 {
@@ -83,8 +87,8 @@ func loadPages(value, buffer []byte) []byte {
 	return slices.Grow(buffer[:0], len(value))
 }
 
-// Load returns the first of the entries with their data, until they have loadBytes. Entries up to
-// applied stay as they are, because the state machine skips them.
+// Load fills in the omitted data of entries. It stops once the total size reaches loadBytes, so it may return only a prefix
+// of entries. It leaves entries up to the index applied unchanged, because the state machine skips them.
 func (l *Log) Load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
 	var loaded []*raft.Log
 	for size := 0; len(loaded) < len(entries) && size < loadBytes; {
@@ -105,7 +109,7 @@ func (l *Log) Load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
 	return loaded, nil
 }
 
-// LoadCommitted is Load for the state machine. An entry that it lacks is damage.
+// LoadCommitted is like Load, but for entries that the state machine is about to apply. It treats a missing entry as damage.
 func (l *Log) LoadCommitted(entries []*raft.Log, applied uint64) []*raft.Log {
 	loaded, err := l.Load(entries, applied)
 	if err != nil {

@@ -34,10 +34,11 @@ const moveInterval = 10 * time.Second
 // moveRetry is the pause after a move has failed.
 const moveRetry = time.Second
 
-// keyJournal has the position up to which the journal has moved. There is no such key if there is no journal.
+// keyJournal stores the journal position up to which entries were moved to bolt. The key is absent if there is no journal.
 var keyJournal = []byte("floeberg.journal")
 
-// keyWritten has the position of the last batch that has moved from the file. keyJournal also counts failed writes.
+// keyWritten stores the position of the last batch that was moved from the journal's file to bolt. keyJournal can be ahead
+// of it, because failed writes also advance keyJournal.
 var keyWritten = []byte("floeberg.journal-written")
 
 func encodePosition(p journal.Position) []byte {
@@ -53,7 +54,8 @@ var storedFormat = func() *codec.MsgpackHandle {
 
 func (s *Store) journalPath() string { return filepath.Join(s.dir, journalFile) }
 
-// readJournal returns the entries that a crash has left in the journal. crashed is set if bolt has a position in it.
+// readJournal returns the entries that a crash has left in the journal. crashed is true if bolt still stores a journal
+// position, which a clean stop deletes.
 func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	moved, err := s.get(keyJournal)
 	if errors.Is(err, errNoKey) {
@@ -78,14 +80,15 @@ func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	case errors.Is(err, journal.ErrOtherJournal):
 		err = lost(s.journalPath(), "and %s are from different starts of this node, so one is an older copy", s.path())
 	default:
-		// A journal is overwritten after its entries have moved, and removed at a clean stop.
+		// An older copy of the database gives the same error, because the journal is overwritten after its entries were
+		// moved, and is removed at a clean stop.
 		err = s.damage.report(s.journalPath(), fmt.Errorf("%w (or %s is an older copy)", err, s.path()))
 	}
 	return left, true, err
 }
 
-// checkWritten returns an error if the journal with this number ends before a batch that has moved from it. It is an
-// older copy then, and may lack later batches too.
+// checkWritten returns an error if the journal with the given number ends before a batch that was already moved from it to
+// bolt. The journal file is then an older copy, and may lack later batches too.
 func (s *Store) checkWritten(number []byte) error {
 	written, err := s.get(keyWritten)
 	if errors.Is(err, errNoKey) || err == nil && (len(written) != 16 || !bytes.HasPrefix(written, number)) {
@@ -101,7 +104,7 @@ func (s *Store) checkWritten(number []byte) error {
 	return err
 }
 
-// put writes batches of encoded entries to bolt, and the position up to which the journal has moved.
+// put writes batches of encoded entries to bolt. In the same transaction, it stores moved as the journal's position.
 func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 	total, largest := 0, 0
 	err := s.update(func() error {
@@ -132,7 +135,7 @@ func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 	return err
 }
 
-// move moves everything in the journal to bolt, and after it more entries that are not in the journal.
+// move moves all batches from the journal to bolt. It also writes the batches in more, which follow them and bypass the journal.
 func (s *Store) move(more ...journal.Batch) error {
 	s.moving.Lock()
 	defer s.moving.Unlock()
@@ -141,7 +144,7 @@ func (s *Store) move(more ...journal.Batch) error {
 		return nil
 	}
 	if err := s.put(append(batches[:len(batches):len(batches)], more...), last); err != nil {
-		// The next entry fails too, unless bolt can be written again.
+		// Suspend the journal, so that the next append also fails unless bolt is writable again.
 		s.journal.Suspend()
 		return err
 	}

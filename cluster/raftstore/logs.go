@@ -40,9 +40,9 @@ func (l *Log) LastIndex() (index uint64, err error) {
 	return max(index, inJournal), err
 }
 
-// GetLog implements raft.LogStore. It leaves out large data: see largeData. Raft handles an
-// error if it reads the entry to send it. If it reads the entry to apply it, it would panic, so
-// GetLog ends its goroutine.
+// GetLog implements raft.LogStore. It omits the data of large entries; see largeData. If the entry is damaged and raft reads
+// it for replication, GetLog returns an error. If raft reads it to apply it, an error would make raft panic, so GetLog ends
+// raft's goroutine instead.
 func (l *Log) GetLog(index uint64, entry *raft.Log) error {
 	err := l.readForRaft(index, entry)
 	if !errors.Is(err, ErrDamaged) {
@@ -66,7 +66,7 @@ func (l *Log) read(index uint64, entry *raft.Log) error {
 	return l.readBelow(math.MaxInt, index, entry, nil)
 }
 
-// readBelow reads an entry, without its data if that has a size or more. The data goes into the buffer if it fits.
+// readBelow reads an entry. It omits the data of a command whose stored length is at least size. It reuses buffer for the data if the data fits.
 func (l *Log) readBelow(size int, index uint64, entry *raft.Log, buffer []byte) error {
 	s := l.store
 	var found raft.Log

@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// Each transaction of bolt writes a list of all free pages, so there should be few. They have room for minSpare
-	// bytes, for spareEntries large entries, or for two transactions like the last one, whichever is the most.
+	// Each bolt transaction writes the whole list of free pages, so that list should be short. The target for free space is
+	// the largest of three sizes: minSpare bytes, spareEntries times the largest entry of the last transaction, and twice
+	// the size of that transaction.
 	minSpare     = 1 << 20
 	spareEntries = 20
 )
@@ -50,13 +51,13 @@ func (l *Log) Trim() error {
 	return l.deleteNow(0, last)
 }
 
-// Cut removes old entries when the log has three quarters of a size. Half of the size remains for nodes that are a
-// little behind. It first calls cover, which reports whether a snapshot includes the last entry to remove.
+// Cut removes old entries once the log reaches three quarters of size bytes. It keeps half of size, for nodes that are
+// slightly behind. It removes entries only if cover reports that a snapshot includes the last of them.
 func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
 	remove, limit := l.DeleteRange, size/4*3
 	if l.store.obsolete.Load() > 0 {
-		// After the last cut, Trim makes room for new entries. A large entry needs free pages in a row, so
-		// there may still be too few.
+		// Trim is still deleting the entries of the previous cut step by step. That may not free enough space, because a
+		// large entry needs contiguous free pages. So delete at once if the log reaches its full size.
 		remove, limit = l.deleteNow, size
 	}
 	var last uint64 // to remove

@@ -26,8 +26,8 @@ func storeEntries(tb testing.TB, l *Log, from, to uint64, size int) {
 	}
 }
 
-// Bolt writes a list of all free pages with each entry. So a cut deletes only as many entries as new
-// ones need space.
+// Bolt writes the whole list of free pages in each transaction. So after a cut, old entries are deleted only as fast as new
+// entries need their space.
 func TestCutLeavesFewFreePages(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

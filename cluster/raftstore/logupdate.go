@@ -35,8 +35,9 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// dropBeforeGap deletes all entries if the next one does not follow them. A snapshot from the leader has then replaced
-// them. Raft would keep them, although the last ones may never have been committed.
+// dropBeforeGap deletes the whole log if there is a gap between its last entry and the index next. Such a gap means that a
+// snapshot from the leader has replaced the log. Raft would keep the old entries, although the last ones may never have been
+// committed.
 func (l *Log) dropBeforeGap(next uint64) error {
 	last, err := l.LastIndex()
 	if err != nil || last == 0 || next <= last+1 {
@@ -45,10 +46,11 @@ func (l *Log) dropBeforeGap(next uint64) error {
 	return l.deleteNow(0, last)
 }
 
-// DeleteRange implements raft.LogStore. It deletes entries at the end at once, because others replace
-// them, and those at the beginning step by step: see Trim. The last one at the beginning stays: a follower with entries
-// after a snapshot refuses the leader's next ones if it can't look up the snapshot's last entry, and would get
-// the same snapshot forever.
+// DeleteRange implements raft.LogStore. It deletes a suffix of the log at once, because other entries replace it. It deletes
+// a prefix step by step; see Trim.
+//
+// It keeps the last entry of a prefix, which may be the last entry of a snapshot. If a follower has entries after a snapshot
+// but can't look up that entry, it refuses the leader's next entries and gets the same snapshot forever.
 func (l *Log) DeleteRange(low, high uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -86,8 +88,9 @@ func (l *Log) deleteNow(low, high uint64) error {
 	})
 }
 
-// update carries out a transaction of bolt. If it fails and takes effect, the node stops. The next transaction could
-// damage the file: bolt would reuse the pages of the state before, which may still be the state on disk.
+// update runs a bolt transaction. If the transaction returns an error but has taken effect anyway, the node stops. Another
+// transaction could then damage the file: bolt would reuse the pages of the previous state, which may still be the current
+// state on disk.
 func (s *Store) update(transaction func() error) error {
 	s.updating.Lock()
 	defer s.updating.Unlock()
@@ -110,8 +113,8 @@ func (s *Store) lastTransaction() (id int) {
 	return id
 }
 
-// unfinishedWrite is a failure in the last step of a transaction. It ends the use of the file as damage does, but the
-// next start can use the file again.
+// unfinishedWrite is a failure in the last step of a transaction. As after damage, the store refuses all further access.
+// Unlike a damaged file, the file is usable again after a restart.
 type unfinishedWrite struct {
 	path string
 	err  error

@@ -14,8 +14,8 @@ func (s *Store) Note(name string) ([]byte, error) {
 	return value, nil
 }
 
-// SetNote writes a value into the file of the log, with a checksum, and syncs it. So a note is never older than the
-// term, and a recovery leaves it behind with the old log.
+// SetNote stores a value with a checksum in the log's database, and syncs it. Notes share that file with the term, so a note
+// is never older than the term. A recovery does not copy notes to the new log.
 func (s *Store) SetNote(name string, value []byte) error {
 	err := s.opts.Watch(backgroundWrite, func() error { return s.set([]byte(notePrefix+name), value) })
 	if err != nil {

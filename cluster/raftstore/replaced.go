@@ -7,14 +7,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// ErrLostChanges is the reason of a node that stops because its leader lacks committed entries.
+// ErrLostChanges is the error with which a node stops if its leader lacks committed entries.
 var ErrLostChanges = errors.New("the cluster has lost acknowledged changes")
 
-// LostChangesPage names the steps after ErrLostChanges.
+// LostChangesPage refers operators to the manual's instructions for ErrLostChanges.
 const LostChangesPage = `see "Acknowledged changes were lost" in the manual`
 
-// checkReplace returns an error, and calls Options.Lost, if a leader must not replace the end of the log from an
-// entry on because that entry is committed.
+// checkReplace is called before a leader overwrites the log, starting at the index from. If that entry is committed, it
+// calls Options.Lost and returns an error.
 func (l *Log) checkReplace(from uint64) error {
 	s := l.store
 	applied := s.applied.Load()
@@ -26,8 +26,8 @@ func (l *Log) checkReplace(from uint64) error {
 		return err
 	}
 	if len(snapshots) > 0 && from <= snapshots[0].Index {
-		// The log may have entries from before a leader's snapshot that were never committed. If it has the
-		// snapshot's last entry, it has no such entries.
+		// After a snapshot from the leader, the log may still have older entries that were never committed, and those may be
+		// replaced. If the log contains the snapshot's last entry, it has no such entries.
 		var entry raft.Log
 		if err := l.read(snapshots[0].Index, &entry); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 			return err
@@ -41,11 +41,11 @@ func (l *Log) checkReplace(from uint64) error {
 	return err
 }
 
-// checkSnapshot is checkReplace for a leader's snapshot that ends after the last applied entry. Terms never fall within a log,
-// so a snapshot with a lower term than that entry belongs to another history.
+// checkSnapshot is like checkReplace, but for a leader's snapshot that ends after the last applied entry. Terms never
+// decrease within a log. So if the snapshot's term is lower than that entry's term, the snapshot belongs to a diverged log.
 func (l *Log) checkSnapshot(applied, term uint64) error {
 	var entry raft.Log
-	// Only a snapshot can repair a log that lacks the entry.
+	// Accept the snapshot if the entry can't be read, because only a snapshot can repair such a log.
 	hasEntry := l.readBelow(largeData, applied, &entry, nil) == nil
 	if !hasEntry || entry.Term <= term {
 		return nil

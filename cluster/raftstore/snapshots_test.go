@@ -137,7 +137,7 @@ func damageFile(t *testing.T, pattern string, change func([]byte) []byte) {
 	}
 }
 
-// Instead of a damaged snapshot the node restores the one before, if the log reaches back so far.
+// If the newest snapshot is damaged, the node restores the previous one, provided that the log still has all entries after it.
 func TestDamagedSnapshots(t *testing.T) {
 	t.Parallel()
 	flip := func(at int) func([]byte) []byte {
@@ -151,7 +151,7 @@ func TestDamagedSnapshots(t *testing.T) {
 	cases := map[string]struct {
 		file   string
 		change func([]byte) []byte
-		// applied is where the state stands.
+		// applied is the state machine's applied index.
 		applied uint64
 		want    []uint64
 	}{

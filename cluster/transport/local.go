@@ -9,8 +9,9 @@ import (
 // localHeader is the header of a request to this node's own raft. It names no sender.
 var localHeader = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
 
-// ForgetLeader makes this node a follower without a leader, so that it gives its vote to other candidates. The leader's next message
-// undoes that. ForgetLeader has no effect after the term. It returns when raft has also written the entries that came before.
+// ForgetLeader makes this node a follower without a leader, so that it can vote for other candidates. The leader's next
+// message undoes that. ForgetLeader has no effect if this node is already in a later term. It returns after raft has also
+// written the entries that arrived earlier.
 func (t *Transport) ForgetLeader(term uint64) {
 	t.callSelf(&raft.AppendEntriesRequest{RPCHeader: localHeader, Term: term})
 }
@@ -20,7 +21,7 @@ func (t *Transport) Campaign() {
 	t.callSelf(&raft.TimeoutNowRequest{RPCHeader: localHeader})
 }
 
-// callSelf gives a request to this node's raft, and waits until that has handled it or is too slow.
+// callSelf sends a request to this node's own raft. It waits until raft has handled the request, but no longer than Timeout.
 func (t *Transport) callSelf(request any) {
 	handled := make(chan raft.RPCResponse, 1)
 	t.toMainLoop(raft.RPC{Command: request, RespChan: handled})

@@ -36,8 +36,8 @@ type pipeline struct {
 	closed chan struct{}
 	once   sync.Once
 
-	// sending has a value while a request is sent. Take it before mu. It is no mutex, because a
-	// request can wait for a timeout, and virtual time stands still while a goroutine waits for a mutex.
+	// sending is a lock that is held while a request is sent. Acquire it before mu. It is a channel because its holder may
+	// wait for a timeout, and the virtual time in tests does not advance while a goroutine waits for a mutex.
 	sending chan struct{}
 
 	mu       sync.Mutex
@@ -48,7 +48,7 @@ type pipeline struct {
 	confirmed time.Time
 }
 
-// endOf returns the request without entries that would follow a request.
+// endOf returns an empty request that continues at the log position where args ends.
 func endOf(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	end := *args
 	if n := len(args.Entries); n > 0 {
@@ -64,7 +64,7 @@ type flight struct {
 	own  bool // an announcement, or not the last part of raft's request
 }
 
-// outRoom is more than a pipeline can have under way.
+// outRoom is the capacity of pipeline.out. It exceeds the number of requests that a pipeline can have in flight.
 const outRoom = 64
 
 // repeatInterval is how often an idle pipeline repeats its last request, to find a broken stream.
@@ -84,8 +84,8 @@ func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, last *raft.Appen
 	return p
 }
 
-// AppendEntries implements raft.AppendPipeline. It splits a request with much data. Raft only gets
-// the last response: the follower accepts that part only if it has accepted the ones before.
+// AppendEntries implements raft.AppendPipeline. It splits a large request into parts. Raft gets only the response to the
+// last part. That is enough, because the follower accepts the last part only if it has accepted the earlier ones.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
@@ -111,11 +111,12 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	}
 }
 
-// isRedundant reports whether a request only repeats the last one. Raft makes one after each CommitTimeout.
+// isRedundant reports whether a request only repeats the previous one. Raft sends such a request after each CommitTimeout.
 func (p *pipeline) isRedundant(args *raft.AppendEntriesRequest) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// A transfer of leadership repeats its request without a pause until the open ones have a response. Only sending slows it down.
+	// Never skip a request while others are in flight. A leadership transfer repeats its request in a tight loop until those
+	// have a response, and only sending slows that loop down.
 	idle := len(p.underWay) == 0 && time.Since(p.confirmed) < repeatInterval
 	if !idle || p.last == nil || len(args.Entries) > 0 {
 		return false

@@ -39,7 +39,7 @@ func (p *pipeStreams) Accept() (net.Conn, error) {
 func (p *pipeStreams) Close() error   { close(p.closed); return nil }
 func (p *pipeStreams) Addr() net.Addr { return &net.UnixAddr{Name: "follower"} }
 
-// unchanged loads entries that have their data.
+// unchanged is an Options.Load function for entries that already have their data.
 func unchanged(entries []*raft.Log, _ uint64) ([]*raft.Log, error) { return entries, nil }
 
 // connected returns a transport that receives its own requests.
@@ -92,7 +92,7 @@ func TestSendingEnd(t *testing.T) {
 	}
 }
 
-// appendRequest has the entries of a leader's log that come after an index. The log is given by the terms of its entries.
+// appendRequest returns a request that carries a leader's entries from index after+1 on. terms lists the term of each entry in the leader's log.
 func appendRequest(after int, terms ...uint64) *raft.AppendEntriesRequest {
 	req := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader")},
@@ -126,8 +126,8 @@ func callInPipeline(tr *Transport, req *raft.AppendEntriesRequest) (accepted boo
 	return (<-p.Consumer()).Response().Success, nil
 }
 
-// After many refusals, a leader sends entries from long before the place where the logs differ. The follower must not
-// take its own entries behind those for committed.
+// After many refusals, a leader sends entries from long before the index at which the logs differ. The follower must not
+// commit its own entries that come after those in the request.
 func TestFollowerCommitsOnlyComparedEntries(t *testing.T) {
 	t.Parallel()
 	for name, send := range map[string]func(*Transport, *raft.AppendEntriesRequest) (bool, error){"call": call, "pipeline": callInPipeline} {

@@ -6,9 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The library refuses a candidate whose id is no voter in the receiver's own configuration, which may be old. Then a majority
-// can stay without a leader. In Raft's paper only the logs decide, and the requests below are made so that they do.
-// The library records votes by address, and uses the id of a request only for that refusal.
+// The library refuses a candidate that is not a voter in the receiver's configuration. That configuration may be outdated,
+// so even a quorum can fail to elect a leader. In the Raft paper, a vote depends only on the logs. The requests below
+// restore that behavior by omitting or replacing the candidate's id. This is safe because the library records votes by
+// address, and uses the id only for that refusal.
 
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
@@ -22,14 +23,15 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 	return withFreshStream(func() error { return t.NetworkTransport.RequestVote(id, withID(id, target), &request, resp) })
 }
 
-// RequestPreVote implements raft.WithPreVote. A pre-vote must have an id, so a refused one is repeated with those of the other voters.
+// RequestPreVote implements raft.WithPreVote. A pre-vote can't omit the candidate's id. So if it is refused, it is retried
+// with the id of each other voter.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.withdrawal.abstains.Load() {
 		return errWithdrawn
 	}
 	if t.opts.CandidateFollows() {
-		// Raft takes the sender of a snapshot for its leader, but stays a candidate, and so never forgets that leader.
-		// It would refuse all other candidates until the sender is back.
+		// A candidate that receives a snapshot records the sender as its leader, but stays a candidate, and so never forgets
+		// that leader. It would refuse all other candidates until the sender is back.
 		t.ForgetLeader(args.Term - 1)
 	}
 	request := *args
@@ -44,8 +46,9 @@ func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 	return err
 }
 
-// withFreshStream repeats a request that fails at once. Followers send each other nothing, so their idle streams may lead to
-// a process that has ended long ago. Each failure closes one of them, and raft would only ask again in the next election.
+// withFreshStream retries a request that fails immediately. Followers send each other nothing, so their pooled streams may
+// lead to a process that exited long ago. Each failure closes one such stream. Without the retry, raft would not ask again
+// until the next election.
 func withFreshStream(send func() error) error {
 	began := time.Now()
 	err := send()

@@ -19,7 +19,8 @@ const (
 // stamp is the beginning of a delay, in replicated time and in the time that has really passed.
 type stamp struct{ atMs, realMs uint64 }
 
-// No delay ends before its time, however the time leaps. Without a step back, none lasts longer than the cluster has run.
+// A delay never ends early, however the time leaps. If the time never leaps back, a delay also ends as soon as the cluster
+// has run for its duration.
 func TestDelaysOutlastLeaps(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

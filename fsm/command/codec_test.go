@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// full is an entry with everything that there is.
+// full returns an entry with every kind of precondition and write.
 func full() *command.Entry {
 	k := func(s string) []byte { return append([]byte{0x11}, s...) }
 	span := func(a, b string) *command.Range { return &command.Range{Start: k(a), End: k(b)} }
@@ -45,8 +45,7 @@ func raise(version uint32) *command.Entry {
 	}}
 }
 
-// An entry of a version that is not known, or one that raises the version to such
-// a one, is refused as a whole, and the refusal says which version it takes.
+// Decode refuses a whole entry if it has an unknown version, or raises the version to an unknown one. The error names the required version.
 func TestDecodeRefusesNewerVersions(t *testing.T) {
 	t.Parallel()
 	const inUse, newest = 3, 4

@@ -2,13 +2,13 @@ package state
 
 import "time"
 
-// keyIDEntry follows the keyspace in the keys of entries. It separates them from KeysChangedKey.
+// keyIDEntry is the second byte of each KeyIDKey. It distinguishes these keys from KeysChangedKey.
 const keyIDEntry = 0x01
 
 // APIKeyKept is how long an API key's record is kept after the key has ended.
 const APIKeyKept = 30 * 24 * time.Hour
 
-// KeyIDKey returns the key of the entry that leads from an API key's id to its record.
+// KeyIDKey returns the state key of the index entry that maps an API key's id to its record.
 func KeyIDKey(id string) []byte {
 	return appendName([]byte{byte(SpaceKeyID), keyIDEntry}, id)
 }
@@ -16,7 +16,7 @@ func KeyIDKey(id string) []byte {
 // KeyIDs returns the range of all API keys' ids, in byte order.
 func KeyIDs() KeyRange { return prefixRange([]byte{byte(SpaceKeyID), keyIDEntry}) }
 
-// KeyID returns the API key's id in a key.
+// KeyID extracts the id of an API key from a KeyIDKey.
 func KeyID(key []byte) (string, error) {
 	if len(key) < 2 || Space(key[0]) != SpaceKeyID || key[1] != keyIDEntry {
 		return "", ErrBadKey

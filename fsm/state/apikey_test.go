@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// The keys as they stand in states that exist.
+// The key encodings must not change, because existing states contain them.
 func TestGoldenKeysOfAPIKeys(t *testing.T) {
 	t.Parallel()
 	for want, got := range map[string][]byte{

@@ -15,7 +15,8 @@ func NewCaches() Caches {
 	return Caches{Grants: &Cache{}, Namespaces: &Cache{}, Derived: &Derived{values: map[string]*derivedValue{}}}
 }
 
-// Invalidate must be called when the log entry with an index changes a key, before a view shows that. Copies of c keep their Cache.
+// Invalidate records that the log entry at index changes key. It must be called before any view shows the change. It
+// replaces the affected Cache instead of clearing it, so earlier copies of c keep their old Cache.
 func (c *Caches) Invalidate(key []byte, index uint64) {
 	if c.Derived != nil && isTracked(key) {
 		c.Derived.changes.add(key, index)
@@ -28,7 +29,7 @@ func (c *Caches) Invalidate(key []byte, index uint64) {
 	}
 }
 
-// Cache has the values of Cached. It is safe for concurrent use.
+// Cache stores the results of Cached. It is safe for concurrent use.
 type Cache struct {
 	mu     sync.RWMutex
 	values map[cacheKey]any
@@ -37,10 +38,12 @@ type Cache struct {
 
 type cacheKey struct{ warehouse, name string }
 
-// A cache starts again when its keys reach maxCacheBytes, because clients choose them. The state's size limits the values.
+// A cache is emptied when the total size of its keys exceeds maxCacheBytes, because clients can choose arbitrary keys. The
+// values need no limit: the size of the state bounds them.
 const maxCacheBytes, cacheEntryBytes = 4 << 20, 96
 
-// Cached returns the result of derive, which must read only the cache's keyspace. Callers must not change it. The cache may be nil.
+// Cached calls derive and caches its result in c, which may be nil. derive must read only the cache's keyspace. Callers must
+// not modify the result.
 func Cached[T any](c *Cache, warehouse, name string, derive func() (T, error)) (T, error) {
 	if c == nil {
 		return derive()

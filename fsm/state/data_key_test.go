@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
-// The keys as they stand in states that exist.
+// The key encodings must not change, because existing states contain them.
 func TestGoldenDataKeyKeys(t *testing.T) {
 	t.Parallel()
 	id := []byte("0123456789abcdef")

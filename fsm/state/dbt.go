@@ -5,13 +5,14 @@ import (
 	"strings"
 )
 
-// The suffixes of dbt's names for a table that it builds, and for one that it has replaced and is about to drop.
+// dbt adds these suffixes to the names of temporary tables. DbtBuildSuffix marks a table that is being built.
+// DbtBackupSuffix marks a replaced table that is about to be dropped.
 const (
 	DbtBuildSuffix  = "__dbt_tmp"
 	DbtBackupSuffix = "__dbt_backup"
 )
 
-// DbtModel returns the name for which one of dbt's temporary names stands, or "" for any other name.
+// DbtModel returns the model's name if name is a temporary dbt name, such as "orders" for "orders__dbt_tmp". Otherwise it returns "".
 func DbtModel(name string) string {
 	for _, suffix := range []string{DbtBuildSuffix, DbtBackupSuffix} {
 		if model, ok := strings.CutSuffix(name, suffix); ok {
@@ -21,5 +22,5 @@ func DbtModel(name string) string {
 	return ""
 }
 
-// LastingName returns the model of one of dbt's temporary names, and any other name unchanged.
+// LastingName removes dbt's temporary suffix from a name. It returns any other name unchanged.
 func LastingName(name string) string { return cmp.Or(DbtModel(name), name) }

@@ -10,10 +10,10 @@ type GrantName struct {
 	Entry string
 }
 
-// entryMark follows an escape before the name of a table or view. No name begins with these two bytes.
+// entryMark is the byte after the escape byte that precedes a table or view name in a key. No encoded name begins with these two bytes.
 const entryMark = 0x02
 
-// GrantCountKey returns the key of the number of a warehouse's records of grants.
+// GrantCountKey returns the key that stores how many grant records a warehouse has.
 func GrantCountKey(warehouse string) []byte {
 	return appendName(append(make([]byte, 0, 128), byte(SpaceGrant)), warehouse)
 }
@@ -37,16 +37,16 @@ func (n GrantName) Key() []byte {
 	return key
 }
 
-// Tree returns the range of the holder's records on the name and on all below it.
+// Tree returns the key range of the holder's grant records for the object n and everything inside it.
 func (n GrantName) Tree() KeyRange { return prefixRange(n.Key()) }
 
-// Below returns the range of the holder's records below the name.
+// Below is like Tree, but excludes the record for n itself.
 func (n GrantName) Below() KeyRange { return n.Tree().withoutStart() }
 
 // Entries returns the range of the holder's records on the tables and views directly in a namespace.
 func (n GrantName) Entries() KeyRange { return prefixRange(append(n.Key(), escape, entryMark)) }
 
-// Children returns the range of the holder's records on the namespaces in a namespace, and on all below those.
+// Children returns the key range of the holder's grant records for the child namespaces of n and everything inside them.
 func (n GrantName) Children() KeyRange { return KeyRange{Start: n.Entries().End, End: n.Tree().End} }
 
 // ParseGrantKey reverses GrantName.Key.

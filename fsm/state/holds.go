@@ -5,7 +5,8 @@ func (v *View) HoldsMaintenance(settings *MaintenanceSettings) bool {
 	return settings.GetResumed() < v.History.Continued
 }
 
-// UsesMaintenance reports whether a pause matters: a warehouse has scheduled maintenance, or a table waits for a run.
+// UsesMaintenance reports whether any warehouse has scheduled maintenance, or any table waits for a run. If not, pausing
+// maintenance has no effect.
 func (v *View) UsesMaintenance() (bool, error) {
 	for e, err := range All[Warehouse](v, SpaceRange(SpaceWarehouse)) {
 		if err != nil || e.Record.Maintenance != "" {
@@ -20,7 +21,7 @@ func (v *View) UsesMaintenance() (bool, error) {
 	return false, nil
 }
 
-// HoldsPurges reports whether no operator has released the purges since the last restore, recovery or revert.
+// HoldsPurges reports whether purges are paused. A restore, a recovery or a revert pauses them until an operator releases them.
 func (v *View) HoldsPurges() (bool, error) {
 	settings, _, err := v.HistorySettings()
 	return settings.GetPurgesReleased() < v.History.Continued, err

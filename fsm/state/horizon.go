@@ -6,11 +6,11 @@ import (
 	"fmt"
 )
 
-// HorizonKey returns the key of a warehouse's horizon: the newest timeline entry that was deleted from its history alone.
-// The row has the revision of that entry.
+// HorizonKey returns the key of a warehouse's horizon, the point at which its shortened history begins. The horizon is the
+// newest timeline entry that was deleted for this warehouse only. The row has the revision of that entry.
 func HorizonKey(warehouse string) []byte { return appendName([]byte{byte(SpaceHorizon)}, warehouse) }
 
-// Horizon returns the value of a horizon at the entry. It is a part of the replicated format:
+// Horizon encodes the entry as the value of a HorizonKey. The encoding is part of the replicated format:
 //
 //	time_ms 8 | id 8
 func (e *TimelineEntry) Horizon() []byte {
@@ -29,8 +29,8 @@ func (h History) from(warehouse string, horizon Value) (History, error) {
 	return h, nil
 }
 
-// In returns the view with the History of one warehouse, which may begin later than the cluster's. The result lives as long
-// as v, and closing it closes v.
+// In returns a view whose History is that of the given warehouse, which may begin later than the cluster's. The result is
+// valid as long as v is open, and closing the result closes v.
 func (v *View) In(warehouse string) (*View, error) {
 	horizon, _, err := v.Get(HorizonKey(warehouse))
 	if err != nil || horizon.Revision <= v.History.Oldest {
@@ -42,7 +42,7 @@ func (v *View) In(warehouse string) (*View, error) {
 	return &in, err
 }
 
-// Horizons returns the histories of the warehouses that have a horizon, by name. These may have been deleted.
+// Horizons returns the history of each warehouse that has a horizon, sorted by name. The result may include deleted warehouses.
 func (v *View) Horizons() (all []History, failed error) {
 	horizons := SpaceRange(SpaceHorizon)
 	err := v.Scan(horizons, func(key []byte, horizon Value) bool {
@@ -82,7 +82,7 @@ func (e *ForgottenError) Error() string {
 	return fmt.Sprintf("state: the history of warehouse %s begins at revision %d", e.History.Warehouse, e.History.Oldest)
 }
 
-// checkHorizon refuses a key whose warehouse has lost the revision.
+// checkHorizon returns a ForgottenError if the history of the key's warehouse no longer reaches back to p.revision.
 func (p past) checkHorizon(key []byte) error {
 	warehouse, ok := KeyWarehouse(key)
 	if !ok {

@@ -32,7 +32,7 @@ func (v *View) Labels(warehouse string, namespace []string, name string) (*Label
 	return rec, rev, err
 }
 
-// HasLabel reports whether there is a label. Policies name it as KEY, or as KEY=VALUE.
+// HasLabel reports whether labels contains the given label. As in policies, name has the form KEY or KEY=VALUE.
 func HasLabel(labels map[string]string, name string) bool {
 	key, value, withValue := strings.Cut(name, "=")
 	got, ok := labels[key]
@@ -45,7 +45,8 @@ func (l *Labels) IsEmpty() bool { return len(l.GetObject()) == 0 && !l.HasColumn
 // HasColumns reports whether a column has a label.
 func (l *Labels) HasColumns() bool { return len(l.GetFields())+len(l.GetColumns()) > 0 }
 
-// MergeLabels returns a deep copy with the labels of all records. A key gets its last value. No map of the result is nil.
+// MergeLabels merges the labels of all records into a new record. If several records have the same key, the last one wins.
+// The maps of the result are never nil.
 func MergeLabels(records ...*Labels) *Labels {
 	out := &Labels{Object: map[string]string{}, Fields: map[int32]*FieldLabels{}, Columns: map[string]*FieldLabels{}}
 	for _, rec := range records {
@@ -60,7 +61,7 @@ func MergeLabels(records ...*Labels) *Labels {
 	return out
 }
 
-// With returns a copy with the labels of another column, whose values win. Both may be nil.
+// With merges the labels of f and other into a new value. If both have the same key, other wins. Either may be nil.
 func (f *FieldLabels) With(other *FieldLabels) *FieldLabels {
 	labels := map[string]string{}
 	maps.Copy(labels, f.GetLabels())

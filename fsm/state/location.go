@@ -19,8 +19,8 @@ func LocationsAt(location string) KeyRange {
 	return KeyRange{Start: LocationKey(location), End: append(LocationKey(location), escape+1)}
 }
 
-// FolderKey returns the key that marks a folder as one of a table. Several tables may have the same folder. The byte
-// before the id is in no location.
+// FolderKey returns the key that marks a directory as belonging to a table. Several tables may share a directory. The
+// separator before the table id is a byte that no location contains.
 func FolderKey(folder string, tableID []byte) []byte {
 	return append(append(LocationKey(folder), escape), tableID...)
 }

@@ -6,7 +6,7 @@ func LoginCodeKey(userCode string) []byte { return appendName([]byte{byte(SpaceL
 // LoginTokenKey returns the key of the login token with this hash.
 func LoginTokenKey(hash []byte) []byte { return append([]byte{byte(SpaceLoginToken)}, hash...) }
 
-// LoginCutoffKey returns the key of the cutoff for the id of a principal or of a verified name.
+// LoginCutoffKey returns the key of a LoginCutoff. id identifies a principal or a verified name.
 func LoginCutoffKey(id string) []byte { return appendName([]byte{byte(SpaceLoginCutoff)}, id) }
 
 // LoginCode returns a started login and its revision.

@@ -62,7 +62,7 @@ func MaintenanceDue(key []byte) (dueMs uint64, tableID []byte, err error) {
 	return binary.BigEndian.Uint64(key[1:]), bytes.Clone(key[1+8:]), nil
 }
 
-// MaintenanceSweepKey returns the key of a warehouse's MaintenanceSweep. An empty value starts one.
+// MaintenanceSweepKey returns the key of a warehouse's MaintenanceSweep. Writing an empty value to this key starts a sweep.
 func MaintenanceSweepKey(warehouse string) []byte {
 	return KeyIn(MaintenanceSweeps(), warehouse)
 }

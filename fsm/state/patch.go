@@ -10,16 +10,15 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// patchBlock is the length of the shortest text that a patch takes from its base.
+// patchBlock is the minimum length of a byte range that a patch copies from its base.
 const patchBlock = 32
 
-// MakePatch describes a value by the parts that it shares with a base. The result is a part of the replicated format, so
-// it must never change, which rules out a library:
+// MakePatch encodes value as a delta against base. The result is part of the replicated format and must never change, so no library can be used:
 //
 //	xxh3 of the value 8 | steps
 //	step: length of a text, offset in the base, length in the base (each a uvarint) | the text
 //
-// The value consists of the text and then the part of the base of each step.
+// To rebuild the value, each step appends its literal text, and then its range of the base.
 func MakePatch(value, base []byte) []byte {
 	blocks := make(map[[patchBlock]byte]int, len(base)/patchBlock)
 	for at := (len(base)/patchBlock - 1) * patchBlock; at >= 0; at -= patchBlock { // The first of equal blocks remains.
@@ -35,7 +34,7 @@ func MakePatch(value, base []byte) []byte {
 	for at, misses := 0, 0; at+patchBlock <= len(value); {
 		from, found := blocks[[patchBlock]byte(value[at:])]
 		if !found {
-			// Unrelated text is passed in growing strides. A match extends backwards over them.
+			// Skip unmatched text in growing strides. The next match is extended backwards over the skipped bytes.
 			if at, misses = at+1, misses+1; misses%patchBlock == 0 {
 				at += (at - done) / 8
 			}
@@ -55,7 +54,7 @@ func MakePatch(value, base []byte) []byte {
 	return patch
 }
 
-// piece is a part of a value: a text, or else a part of the base.
+// piece is a part of a value. It is either literal text or a range of the base.
 type piece struct {
 	start, end int
 	text       []byte
@@ -84,15 +83,16 @@ func parsePatch(patch []byte) (pieces []piece) {
 	return pieces
 }
 
-// patchChain builds a value from its patch and its successors. It copies each byte once, however long the chain is.
+// patchChain rebuilds an old value from its patch and the key's newer values, which may be patches too. It copies each byte
+// once, however long the chain is.
 type patchChain struct {
 	value []byte
 	sum   uint64
-	// missing are the parts of the value that the next successor has.
+	// missing are the parts of the value that must still be copied from the next newer value.
 	missing []piece
 }
 
-// add takes the patch of the value, and then each successor. It reports whether the next one is needed.
+// add must be called first with the value's patch, and then with each newer value in order. It reports whether it needs another value.
 func (c *patchChain) add(v Value) bool {
 	pieces := []piece{{end: len(v.Data), text: v.Data}}
 	if v.Patch {

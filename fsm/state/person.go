@@ -1,6 +1,6 @@
 package state
 
-// PersonKey returns the key of the person with the id of a principal.
+// PersonKey returns the key of a Person record. id is the person's principal id.
 func PersonKey(id string) []byte { return appendName([]byte{byte(SpacePerson)}, id) }
 
 // Person returns a person who has signed in.

@@ -38,7 +38,7 @@ func TestPolicyKeys(t *testing.T) {
 	}
 }
 
-// The keys as they stand in states that exist.
+// The key encodings must not change, because existing states contain them.
 func TestGoldenPolicyKeys(t *testing.T) {
 	t.Parallel()
 	for want, got := range map[string][]byte{

@@ -2,15 +2,15 @@ package state
 
 import "slices"
 
-// RuleScope is the name that masks and filters are on: a warehouse, a namespace, or a table or view.
+// RuleScope names the object to which column masks and row filters apply: a warehouse, a namespace, a table or a view.
 type RuleScope struct {
 	Warehouse string
 	Namespace []string
 	Entry     string
 }
 
-// RulesMarkKey returns the key that marks a warehouse that has, or had, rules. Each transaction that puts a record of rules must
-// also put this key, with any value: decisions read no rules without it.
+// RulesMarkKey returns a key whose presence shows that a warehouse has, or once had, rules. Each transaction that writes
+// rules must also write this key, with any value. If the key is missing, authorization ignores the warehouse's rules.
 func RulesMarkKey(warehouse string) []byte {
 	return appendName([]byte{byte(SpaceRule)}, warehouse)
 }
@@ -25,7 +25,8 @@ func (s RuleScope) Key() []byte {
 // Tree returns the range of the records on the scope and on all below it.
 func (s RuleScope) Tree() KeyRange { return prefixRange(s.Key()) }
 
-// Path returns the scopes from the warehouse down to this one. dbt's temporary tables are below their model, because they have its rows.
+// Path returns the scopes from the warehouse down to s. For a temporary dbt table, the path also includes the model's table,
+// because the temporary table holds the model's rows.
 func (s RuleScope) Path() []RuleScope {
 	out := make([]RuleScope, 0, len(s.Namespace)+2)
 	for depth := range len(s.Namespace) + 1 {
@@ -56,7 +57,8 @@ func (v *View) Rules(s RuleScope) (*Rules, uint64, error) {
 	return rec, revision, err
 }
 
-// RulesOver returns the rules on a scope and on all that contains it, with their copies for renamed columns.
+// RulesOver returns the rules of scope s and of all enclosing scopes. It adds copies of the rules for renamed columns; see
+// RenamedColumns.Extend.
 func (v *View) RulesOver(s RuleScope) (rules []*Rule, _ error) {
 	if _, marked, err := v.Get(RulesMarkKey(s.Warehouse)); err != nil || !marked {
 		return nil, err
@@ -73,12 +75,12 @@ func (v *View) RulesOver(s RuleScope) (rules []*Rule, _ error) {
 	return renamed.Extend(rules...), nil
 }
 
-// DeniesDefinerViews reports whether views that run as their creator may not read what the rule covers.
+// DeniesDefinerViews reports whether the rule denies access through definer views, which run with their creator's permissions.
 func (r *Rule) DeniesDefinerViews() bool {
 	return r.GetDefinerViews() == DefinerViews_DEFINER_VIEWS_DENIED
 }
 
-// RestrictsLike reports whether two rules have the same effect on their columns. Their lists are sorted.
+// RestrictsLike reports whether two rules have the same effect on their columns. The lists in both rules must be sorted.
 func (r *Rule) RestrictsLike(other *Rule) bool {
 	return r.Mask == other.Mask && r.Tenant == other.Tenant &&
 		slices.Equal(r.Values, other.Values) && slices.Equal(r.For, other.For) && slices.Equal(r.Except, other.Except)

@@ -7,17 +7,17 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// RenamedColumns are the restricted columns that the earlier tables of a name have renamed, the oldest first.
+// RenamedColumns lists the renames of restricted columns that happened in earlier tables of the same name, oldest first.
 type RenamedColumns []*RenamedColumn
 
-// RenamedColumns returns those of a table's name. dbt's temporary names have those of their model.
+// RenamedColumns returns the column renames that are recorded for a table's name. For a temporary dbt name, it returns the model's renames.
 func (v *View) RenamedColumns(table RuleScope) (RenamedColumns, error) {
 	table.Entry = LastingName(table.Entry)
 	rec, _, err := v.Rules(table)
 	return rec.GetRenamed(), err
 }
 
-// Extend returns the rules, each followed by a copy for each later name of its column.
+// Extend returns the given rules, plus copies for renamed columns. Each rule is followed by one copy for each new name of its column.
 func (renamed RenamedColumns) Extend(rules ...*Rule) []*Rule {
 	if len(renamed) == 0 {
 		return rules

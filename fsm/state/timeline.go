@@ -8,8 +8,8 @@ import (
 
 // History describes the earlier states that can still be read.
 type History struct {
-	// Oldest is the first revision that can be read, and OldestMs the time from which on the state was that one. OldestID is
-	// the id of its timeline entry, which is deleted.
+	// Oldest is the oldest revision that can be read, and OldestMs is the time at which it became current. OldestID is the
+	// id of that revision's timeline entry, which has been deleted.
 	Oldest, OldestMs, OldestID uint64
 	// Bytes is the size of the timeline and the old values, before compression.
 	Bytes uint64
@@ -26,13 +26,14 @@ type History struct {
 // A list is its length and its elements, each with its length. Lengths have four bytes.
 type TimelineEntry struct {
 	Revision, TimeMs uint64
-	// ID is a part of the transaction's identity. It tells the entry from those of other histories.
+	// ID is a part of the transaction's id. It distinguishes this entry from entries of other histories.
 	ID uint64
-	// LostFrom is not 0 for a restore or a recovery: the revisions from this one up to the entry are not of this history.
+	// LostFrom is nonzero if the entry records a restore or a recovery. The revisions from LostFrom up to this entry don't
+	// belong to this history.
 	LostFrom uint64
 	// Events are encoded records of the type Event.
 	Events [][]byte
-	// Replaced are the keys that got an old value, and OldBytes is the size of those.
+	// Replaced lists the keys whose old values this revision added to the history. OldBytes is the total size of those values.
 	Replaced [][]byte
 	OldBytes uint64
 }
@@ -117,7 +118,7 @@ func (v *View) Timeline(after uint64, fn func(*TimelineEntry) bool) error {
 		return nil
 	}
 	var failed error
-	// The start at Oldest saves the way over deleted rows.
+	// Start after Oldest at the earliest, to avoid iterating over deleted rows.
 	entries := KeyRange{Start: TimelineKey(max(after, v.History.Oldest) + 1), End: TimelineKey(math.MaxUint64)}
 	err := v.Scan(entries, func(_ []byte, value Value) bool {
 		var e *TimelineEntry
@@ -136,8 +137,8 @@ func (v *View) EntryAfter(revision uint64) (first *TimelineEntry, err error) {
 	return first, err
 }
 
-// RevisionAt returns the revision that was the newest at a time, which must not be before History.OldestMs. Later
-// revisions that changed nothing with a history don't count.
+// RevisionAt returns the revision that was current at timeMs, which must not be before History.OldestMs. It ignores
+// revisions that have no timeline entry, which changed no record with a history.
 func (v *View) RevisionAt(timeMs uint64) (uint64, error) {
 	low, high := v.History.Oldest, v.Present().Revision
 	for low < high {

@@ -33,7 +33,7 @@ func TestRepeatedWarningsAreDropped(t *testing.T) {
 	}
 }
 
-// Warnings about a node that was stopped in order are no warnings. All others stay.
+// Expected warnings, such as those about a gracefully stopped node, are logged at the debug level. All others keep their level.
 func TestExpectedWarningsAreDebug(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder

@@ -52,7 +52,7 @@ func (w *lineWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// NewStandard returns a standard logger for a component. Lines with one of the expected texts report no fault.
+// NewStandard returns a standard logger for a component. Lines that contain one of the expected texts are treated as harmless.
 func NewStandard(to *slog.Logger, component string, expected ...string) *log.Logger {
 	return log.New(&lineWriter{to: to.With("component", component), repeats: NewRepeats(), expected: expected}, "", 0)
 }
