@@ -8,8 +8,8 @@ import (
 // ErrDenied is returned when a principal lacks the permission to perform an action.
 var ErrDenied = errors.New("authz: denied")
 
-// Denial is an ErrDenied that names the missing right. Clients get its text, so the resource must
-// be one that the principal may see, or that its request names.
+// Denial is an ErrDenied that names the missing permission. Clients receive its text, so it must name only a resource that the
+// principal may see, or that appears in the principal's request.
 type Denial struct {
 	Action   Action
 	Resource Resource

@@ -10,7 +10,7 @@ import (
 // maxCachedGrants limits the records of one holder that are scanned after each change of grants.
 const maxCachedGrants = 256
 
-// holdersAround returns the principal's holders, without those known to have no grant above, in or below a resource's namespace.
+// holdersAround returns the principal's holders. It omits a holder if the cache shows that it has no grant above, in or below r's namespace.
 func (g *GrantReader) holdersAround(p *Principal, r Resource) []string {
 	cache := g.View.Caches.Grants
 	if cache == nil {
@@ -27,7 +27,7 @@ func (g *GrantReader) holdersAround(p *Principal, r Resource) []string {
 	})
 }
 
-// grantedNamespaces returns namespaces that contain all grants of a holder. An empty one is the whole warehouse.
+// grantedNamespaces returns a list of namespaces that together contain all grants of a holder. An empty namespace means the whole warehouse.
 func grantedNamespaces(v *state.View, warehouse, holder string) (namespaces [][]string, _ error) {
 	reader := GrantReader{View: v}
 	reader.scan(state.GrantName{Warehouse: warehouse, Holder: holder}.Tree(), func(n state.GrantName, _ state.Value) bool {

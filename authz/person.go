@@ -6,7 +6,7 @@ import "strings"
 const (
 	// SubjectPrefix starts the id of a principal.
 	SubjectPrefix = "oidc:"
-	// NamePrefix starts the id by which a grant names whoever has a verified name. No principal has such an id.
+	// NamePrefix starts an id that identifies a user by verified name, as grants do. No principal has such an id.
 	NamePrefix = "name:"
 )
 

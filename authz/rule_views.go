@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// ClosedRulesOver returns the rules over a name that deny definer views, whomever they reach. A definer view is one that Trino
-// runs as its creator.
+// ClosedRulesOver returns the rules on r and its ancestors that deny definer views, regardless of which principals they restrict. A
+// definer view is a view that Trino runs as its creator.
 func ClosedRulesOver(v *state.View, r Resource) (Rules, error) {
 	rules, _, err := RulesOver(v, r)
 	return slices.DeleteFunc(rules, func(r Rule) bool { return !r.DeniesDefinerViews() }), err

@@ -7,9 +7,9 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// MapGroups returns the groups of a principal that another system has listed, and the groups that names maps them or the
-// principal's id to. A listed group with the name of a built-in one was created for another purpose, so it is left out. It
-// calls omit for each group whose name is unusable.
+// MapGroups returns a principal's groups. These are the groups that another system has listed, plus the groups that the map names
+// assigns to a listed group or to the principal's id. A listed group with the name of a built-in group is left out, because it was
+// created for another purpose. MapGroups calls omit for each group whose name is unusable.
 func MapGroups(id string, listed []string, names map[string][]string, omit func(group string, reason error)) []string {
 	var out []string
 	seen := make(map[string]bool, len(listed))

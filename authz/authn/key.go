@@ -78,8 +78,8 @@ func IsKeyID(text string) bool {
 	return ok && err == nil && len(raw) == keyIDBytes
 }
 
-// IsID reports whether text has the form of the id of a key or of another principal. Such a text never stands for
-// a name, because the creator of a key chooses its name freely.
+// IsID reports whether text has the form of a key id or a principal id. Such a text is never looked up as a name, because the creator
+// of a key could choose a name that equals another principal's id.
 func IsID(text string) bool {
 	source, _, found := strings.Cut(text, ":")
 	return IsKeyID(text) || text == AnonymousID || found && (source == "oidc" || source == "cert" || source == "trino")

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// MaxTokenBytes is the longest accepted token. Identity providers include long lists of groups;
-// HTTP servers accept no longer headers.
+// MaxTokenBytes is the size limit for a token. It is large because identity providers include long lists of groups. HTTP servers don't
+// accept headers above this size.
 const MaxTokenBytes = 16 << 10
 
 // TokenError is returned when a token is invalid. It is an ErrUnauthenticated.

@@ -21,9 +21,8 @@ func deepNamespace(i int) string {
 	return strings.Join(levels, "/")
 }
 
-// manyPolicies are n policies of the usual kinds: of each team of five policies
-// four name its group and its namespace, one of them with a condition; the fifth is
-// about a table. A twentieth of all name no principal.
+// manyPolicies returns n typical policies, five for each team. Four of the five apply to the team's namespaces, some with a condition,
+// and the fifth applies to one table. One policy in twenty has no principal in its head.
 func manyPolicies(n int) string {
 	var b strings.Builder
 	for i := range n {
@@ -48,8 +47,8 @@ func manyPolicies(n int) string {
 	return b.String()
 }
 
-// BenchmarkDecide is one decision about a table in a deep namespace, of a user in
-// eight groups, together with the policies of the warehouse.
+// BenchmarkDecide measures one decision about a table in a deep namespace, for a user in eight groups. Both the cluster and the
+// warehouse have policies.
 func BenchmarkDecide(b *testing.B) {
 	for _, n := range []int{10, 100, 1_000, 10_000} {
 		b.Run(fmt.Sprintf("policies=%d", n), func(b *testing.B) {
@@ -79,8 +78,7 @@ func BenchmarkDecide(b *testing.B) {
 	}
 }
 
-// report tells medians as well as means: of a decision that is made for each
-// request the slow ones matter.
+// report adds the median and the 99th percentile to the benchmark's results. Tail latency matters, because every request needs a decision.
 func report(b *testing.B, took []time.Duration) {
 	b.Helper()
 	slices.Sort(took)
@@ -92,9 +90,8 @@ func report(b *testing.B, took []time.Duration) {
 	}
 }
 
-// BenchmarkFilter is one listing of 10,000 tables for a caller who may see ten of
-// them, each of which is asked about: by name, by a condition on the name, or by one
-// that only the library understands.
+// BenchmarkFilter measures filtering a listing of 10,000 tables, of which the caller may see ten. The policies select these ten by
+// name, by a condition on the name, or by a condition that only the Cedar library can evaluate.
 func BenchmarkFilter(b *testing.B) {
 	var named strings.Builder
 	for i := range 10 {

@@ -164,8 +164,8 @@ func Load(text, scope string) (*Set, error) {
 	return s, nil
 }
 
-// normalize returns a text without a byte-order mark and the line ends of old editors. The parser
-// knows neither, so a comment would include all lines after it.
+// normalize removes a byte-order mark, and converts CR and CRLF line endings to LF. The parser supports neither the mark nor CR line
+// endings, so a comment would extend over all following lines.
 func normalize(text string) string {
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
 }

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// The policies in the documentation can be put as they stand there, and the first
-// are those that a cluster has from the start.
+// Each example in docs/policies.md compiles as written, and the first example matches the default policies.
 func TestPoliciesInTheDocumentation(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/policies.md")

@@ -29,7 +29,7 @@ type PolicyError struct {
 	wrong string
 }
 
-// locate moves the place to the wrong part of a policy's text.
+// locate points the error at the faulty part of the policy.
 func (e *PolicyError) locate(policy string) {
 	before, _, found := strings.Cut(policy, e.wrong)
 	if e.wrong == "" || !found {
@@ -38,7 +38,7 @@ func (e *PolicyError) locate(policy string) {
 	e.advance(before)
 }
 
-// advance moves the place past a text.
+// advance moves the error's line and column to the end of the text before.
 func (e *PolicyError) advance(before string) {
 	if lines := strings.Count(before, "\n"); lines > 0 {
 		e.Line, e.Column = e.Line+lines, 1

@@ -39,8 +39,7 @@ func aName() *rapid.Generator[string] {
 	)
 }
 
-// No two resources have one id, whatever their names are, and each name can be
-// read back.
+// Different resources have different ids, whatever their names are. Each name can be decoded from the id.
 func TestIDsAreUnambiguous(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -66,8 +65,8 @@ func TestIDsAreUnambiguous(t *testing.T) {
 	})
 }
 
-// A text that is no id's own form is read as nothing: of two spellings a policy
-// would name one that never comes.
+// unescapeName rejects any spelling that EscapeName does not produce. Otherwise a policy could use a second spelling of a name, which
+// no request would ever match.
 func TestNamesHaveOneSpelling(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"%2f", "%61", "%", "%2", "a b%", "%GG", "\"", "\x01", "\u200b", "\xff"} {

@@ -41,7 +41,8 @@ func (p *policy) addTestedLabels(tested map[string]bool) {
 	})
 }
 
-// labelCanPermit reports whether a condition uses labels, other than to forbid if a fixed label is present.
+// labelCanPermit reports whether adding a label could give access through this policy. It returns true if a condition uses labels,
+// unless that condition only forbids access when a fixed label is present.
 func (p *policy) labelCanPermit() bool {
 	for _, c := range p.syntaxTree().Conditions {
 		onlyForbids := p.Forbid && c.Condition == ast.ConditionWhen && testsOnlyPresence(c.Body)

@@ -18,8 +18,8 @@ import (
 type nameSet struct {
 	// match reports whether a name is in the set; nil matches all names.
 	match func(name string) bool
-	// exact is true if the expression holds for all names in the set and fails for no
-	// name at all. Otherwise the library must evaluate it for each name in the set.
+	// exact is true if the expression is true for every name in the set, and can't cause an evaluation error for any name. Otherwise
+	// the library must evaluate it for each name in the set.
 	exact bool
 	// ranges contain all names in the set.
 	ranges []state.NameRange
@@ -65,7 +65,7 @@ func (a nameSet) not() nameSet {
 // listing evaluates expressions for all entries of a listing at once.
 type listing struct {
 	entries child
-	// env has one entry as the resource, which stands for all of them.
+	// env has one sample entry as its resource. That entry represents all entries of the listing.
 	env eval.Env
 }
 
@@ -111,7 +111,7 @@ func (l listing) names(n ast.IsNode) nameSet {
 		if v == nil || !isResource(n.Left) {
 			break
 		}
-		// An entry is in what its place is in, and in itself.
+		// "entry in X" is true if the entry's parent is in X, or if the entry itself is X.
 		n.Left = ast.NodeValue{Value: parentOf(l.env.Resource.(types.EntityUID))}
 		if set, ok := v.(types.Set); ok {
 			return l.names(n).or(l.namesEqualTo(ast.NodeTypeVariable{Name: "resource"}, set.Slice()...))
@@ -171,8 +171,7 @@ func isResource(n ast.IsNode) bool {
 	return ok && v.Name == "resource"
 }
 
-// isName reports whether an expression is the resource's name. The top-level namespace
-// of a top-level namespace is itself.
+// isName reports whether an expression evaluates to the resource's name. In a listing of top-level namespaces, resource.top does so too.
 func (l listing) isName(n ast.IsNode) bool {
 	a, ok := n.(ast.NodeTypeAccess)
 	return ok && isResource(a.Arg) && (a.Value == "name" ||

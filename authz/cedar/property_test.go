@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// What is drawn from is small, so that policies and requests meet often.
+// The pools of random values are small, so that the generated policies often match the generated requests.
 var (
 	drawnUsers  = []string{"u", "v"}
 	drawnGroups = []string{"g", "h", "u"}
@@ -94,8 +94,7 @@ func drawnRequest(t *rapid.T) authz.Request {
 	return r
 }
 
-// spelledOut are all entities that a request touches, each written out at once,
-// as the library's own documentation has it.
+// spelledOut builds all entities of a request in advance, in the way that the Cedar library's documentation describes.
 func spelledOut(r authz.Request) types.EntityMap {
 	out := types.EntityMap{}
 	put := func(uid types.EntityUID, attrs types.RecordMap, parents ...types.EntityUID) {
@@ -144,7 +143,7 @@ func spelledOut(r authz.Request) types.EntityMap {
 	return out
 }
 
-// everything asks the library with all policies, and with all entities written out.
+// everything is the reference implementation. It passes all policies and all entities to the Cedar library, without an index.
 func everything(r authz.Request, sets ...*Set) (allowed bool, policies, failures []string) {
 	all := policyList{}
 	for _, s := range sets {
@@ -187,7 +186,7 @@ func drawnSet(t *rapid.T, scope string) *Set {
 	return s
 }
 
-// With the index it is decided as the library decides with all policies.
+// A decision that uses the index equals the Cedar library's decision with all policies.
 func TestTheIndexLeavesOutWhatDoesNotMatter(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -214,8 +213,8 @@ func TestTheIndexLeavesOutWhatDoesNotMatter(t *testing.T) {
 	})
 }
 
-// drawnEntryCondition looks at the entries of a place in ways that differ from entry
-// to entry, or fail, alone or with each other.
+// drawnEntryCondition generates a random condition on the entries of a listing. Its result may differ between entries, and its
+// evaluation may fail. Conditions are nested up to deep levels.
 func drawnEntryCondition(t *rapid.T, in authz.Resource, kind authz.Kind, deep int) string {
 	name := rapid.SampledFrom(entryNames[1:]).Draw(t, "name")
 	one := in
@@ -286,15 +285,14 @@ func textOf(s *Set) string {
 	return b.String()
 }
 
-// labelsOfName are the labels of an entry with this name, or nil as if they could not be read.
+// labelsOfName returns the labels of the entry with this name. For some names it returns nil, to simulate labels that can't be read.
 func labelsOfName(name string) *state.Labels {
 	return map[int]*state.Labels{
 		0: {}, 1: {Object: map[string]string{"pii": "yes"}}, 2: {Object: map[string]string{"pii": "", "tier": "gold"}},
 	}[len(name)%4]
 }
 
-// A filter decides of each entry what would be decided of it alone, whatever fails,
-// and all that it allows is where it says.
+// A filter gives the same result for each entry as Decide does, even if policies fail to evaluate. Every allowed entry is within the filter's Ranges.
 func TestAFilterDecidesAsOneByOne(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -334,8 +332,7 @@ func TestAFilterDecidesAsOneByOne(t *testing.T) {
 	})
 }
 
-// What a listing looks at is where something can be allowed, as policies of the
-// usual kinds say it.
+// For typical policies, Ranges limits a listing to the names that can be allowed.
 func TestRangesOfAFilter(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {

@@ -13,8 +13,8 @@ import (
 
 // Permit is a policy that permits reading or changing the contents of a warehouse.
 type Permit struct {
-	// Holders are the user, group or tenant of its head. If that has none, they are those of its conditions and one
-	// without a type, which stands for everybody else.
+	// Holders has the user, group or tenant in the policy's head. If the head names none, Holders has those that the conditions name,
+	// followed by a Mention without a type that represents all other principals.
 	Holders []Mention
 	// On is the resource of its head. Its kind is "" if the head names nothing in a warehouse.
 	On authz.Resource
@@ -92,9 +92,9 @@ func reachesWarehouses(scope ast.IsScopeNode) bool {
 	return true
 }
 
-// ShallowForbids returns the namespaces and warehouses that policies of a compiled text forbid with "resource ==",
-// although their actions show that the contents are meant: they apply to tables or views, or hide them from listings.
-// It leaves out a place whose tables another policy forbids to the same principals.
+// ShallowForbids finds forbid policies that match a namespace or warehouse with "resource ==", but are probably meant to cover its
+// contents, because their actions apply to tables or views, or hide them from listings. It returns those namespaces and warehouses. It
+// omits one if another policy forbids its tables to the same principals. text is the source of the set.
 func (s *Set) ShallowForbids(text string) iter.Seq[Mention] {
 	meant := actionsWhere(func(a authz.Action) bool {
 		return appliesTo(a, typeTable, typeView) && !appliesTo(a, typeWarehouse, typeNamespace)
@@ -126,8 +126,7 @@ func (s *Set) ShallowForbids(text string) iter.Seq[Mention] {
 	}
 }
 
-// equalResources returns the entities that the resource must equal, by a policy's head or as an alternative of a
-// condition "when".
+// equalResources returns the entities that a policy matches with "resource ==", either in its head or in a "when" condition.
 func equalResources(tree *ast.Policy) (out []types.EntityUID) {
 	if s, ok := tree.Resource.(ast.ScopeTypeEq); ok {
 		return []types.EntityUID{s.Entity}

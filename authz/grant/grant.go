@@ -74,15 +74,15 @@ func locate(v *state.View, r authz.Resource) (Place, error) {
 	return readings[0], nil
 }
 
-// Reading is one meaning of a path. A namespace and a table may have the same one.
+// Reading is one interpretation of a path. A path is ambiguous, because a namespace and a table may have the same path.
 type Reading struct {
 	Place
 	// Held is true if the holder has a grant on it.
 	Held bool
 }
 
-// Readings returns the meanings of a path in a warehouse: first the namespace, or the warehouse if the path is empty.
-// A holder that can't be found holds nothing.
+// Readings returns the interpretations of a path in a warehouse. The first is the namespace, or the warehouse if the path is empty. If
+// the holder can't be found, Held is false in all of them.
 func (g *Grants) Readings(ctx context.Context, read ledger.Read, by authz.Principal, warehouse string, path []string, holder string) ([]Reading, error) {
 	v, err := g.Ledger.View(ctx, read)
 	if err != nil {

@@ -17,11 +17,11 @@ type Query struct {
 	// Holder is group:NAME, key:NAME or user:NAME; "" selects all.
 	Holder string
 	By     authz.Principal
-	// Around is a namespace such that all wanted grants are on, above or below its top level. Optional.
+	// Around optionally narrows the scan. If it is set, every wanted grant must be on, above or below the top-level namespace of this path.
 	Around []string
 	// Wanted reports whether the grants of a stored holder on a name belong to the listing.
 	Wanted func(holder string, on authz.Resource) bool
-	// Visible is asked after Wanted, with the kind of the object that has the name.
+	// Visible is a second filter, which is called after Wanted. Its Place has the kind of the object that has the name.
 	Visible func(holder string, on Place) bool
 }
 

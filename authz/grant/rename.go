@@ -64,7 +64,8 @@ func (g *Grants) accessTo(v *state.View, on authz.Resource) (access, error) {
 	return a, err
 }
 
-// beyond names or counts the grantees that have a higher level than in another access. It returns "" if there are none.
+// beyond describes the grantees that have a higher level in a than in other. It lists them if named is true, and otherwise gives only
+// their number. It returns "" if there are none.
 func (a access) beyond(other access, named bool) string {
 	var texts []string
 	for to, level := range a {

@@ -69,7 +69,8 @@ func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, ware
 	return out, nil
 }
 
-// usersMeant returns the known users that a holder may stand for. An unverified address counts, because it can only take access away.
+// usersMeant returns the known users that a holder may refer to. It also matches unverified email addresses. That is safe, because the
+// result is used only to revoke access.
 func (g *Grants) usersMeant(v *state.View, by authz.Principal, h Holder) (meant []*state.Person, warnings []string, err error) {
 	if h.Kind != KindUser {
 		return nil, nil, nil
@@ -111,7 +112,8 @@ func (h *Holdings) addGrants(v *state.View, holder Holder, warehouse string) err
 	return nil
 }
 
-// RevokeAll revokes the grants and tokens of holdings in one transaction. The caller removes those that it may not revoke.
+// RevokeAll revokes the grants and tokens in h in one transaction. It checks no permissions, so the caller must first remove from h
+// everything that the principal may not revoke.
 func (g *Grants) RevokeAll(ctx context.Context, ch ledger.Change, h *Holdings) (ledger.Result, error) {
 	return g.Ledger.Transact(ctx, ch.On(state.PersonKey(h.Aliases[0].ID)), func(_ context.Context, p *ledger.Plan) error {
 		byWarehouse, planned := map[string][]*record{}, map[string]bool{}

@@ -32,7 +32,7 @@ func (g *Grants) CheckHolder(v *state.View, by authz.Principal, h Holder, listsK
 	return strings.Join(warnings, "; "), cmp.Or(g.checkNewHolder(v, by, h), err)
 }
 
-// trinoUser returns the holder, as people write it, that a user of Trino is with --trino-issuer.
+// trinoUser returns the holder that identifies a Trino user when --trino-issuer is set, in the form that users type.
 func (g *Grants) trinoUser(name string) string {
 	switch {
 	case len(g.Issuers) == 1:

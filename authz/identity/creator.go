@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Creator is the principal that created a key, or that rotated the key before it. KeyID is the API key that it used, if any.
+// Creator is the principal that created a key, either directly or by rotating its predecessor. KeyID is the API key that this
+// principal authenticated with, if any.
 type Creator struct{ Principal, Name, KeyID string }
 
 func creatorRecord(by authz.Principal) *state.KeyCreator {
@@ -26,8 +27,8 @@ func visibleCreator(rec *state.APIKey, by authz.Principal) *state.KeyCreator {
 	return rec.Creator
 }
 
-// CreatedBy returns the keys that a creator has made, those that were made with them, and so on. The creator is the
-// id of a key, or the id or name of a principal. Untraced is the number of valid keys without a recorded creator.
+// CreatedBy returns the keys that a creator has created, and recursively the keys that were created with those keys. creator is a key
+// id, a principal id or a principal name. untraced is the number of valid keys without a recorded creator.
 func (k *Keys) CreatedBy(ctx context.Context, read ledger.Read, by authz.Principal, creator string, page ledger.Page) (list *List, untraced int, err error) {
 	v, err := k.ledger.View(ctx, read)
 	if err != nil {

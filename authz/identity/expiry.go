@@ -18,7 +18,8 @@ const (
 	temporaryLifetime = 24 * time.Hour
 )
 
-// expiresSoon reports whether a key is due for rotation. The notice is at most a third of the lifetime, so that a rotation ends it.
+// expiresSoon reports whether a key is due for rotation. The warning period is at most a third of the key's lifetime, so that a
+// freshly rotated key is not due again at once.
 func expiresSoon(rec *state.APIKey, nowMs uint64) bool {
 	lifetime, left := state.Time(rec.ExpiresMs).Sub(state.Time(rec.CreatedMs)), state.Time(rec.ExpiresMs).Sub(state.Time(nowMs))
 	return willExpire(rec, nowMs) && lifetime > temporaryLifetime && left < min(expiryNotice, lifetime/3)
@@ -29,7 +30,7 @@ func willExpire(rec *state.APIKey, nowMs uint64) bool {
 	return rec.ExpiresMs != 0 && rec.RotatedMs == 0 && IsValid(rec, nowMs)
 }
 
-// Expiring returns the active keys that have an expiry by this node's state, the first to expire first.
+// Expiring returns the active keys that have an expiry time, the earliest first. It reads this node's local state.
 func (k *Keys) Expiring() (keys []Key, _ error) {
 	v, err := k.ledger.Local()
 	if err != nil {

@@ -50,7 +50,7 @@ type Key struct {
 	Renewable bool
 	// Revoked is zero if the key was not revoked.
 	Revoked time.Time
-	// LastUsed is an hour late at most, see Uses. It is zero if the key was never used.
+	// LastUsed lags behind the key's last use by at most an hour; see Uses. It is zero if the key was never used.
 	LastUsed time.Time
 	// Index is the log index that this reflects.
 	Index uint64
@@ -144,7 +144,7 @@ type stored struct {
 	*state.APIKey
 	hash []byte // of the secret
 	use  *state.KeyUse
-	// revision is the revision of the record, entry that of the entry for the id.
+	// revision is the revision of the key's record. entry is the revision of the index entry that maps the key's id to that record.
 	revision, entry uint64
 }
 
@@ -189,8 +189,8 @@ func (s *stored) put(p *ledger.Plan, event string) error {
 	return p.PutExpiring(state.KeyUseKey(s.Id), s.use, s.KeptUntilMs())
 }
 
-// writes returns the writes of a key's record, of the entry for its id, and of the key
-// that changes with every API key.
+// writes returns three writes: the key's record, the index entry for its id, and state.KeysChangedKey, which is rewritten whenever any
+// API key changes.
 func (s *stored) writes(dates calendar.Calendar) ([]*command.Write, error) {
 	data, err := state.Encode(s.APIKey)
 	if err != nil {

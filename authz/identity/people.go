@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxUnstored bounds the people who wait for their record.
+// maxUnstored limits the queue of users whose records have not been written yet.
 const maxUnstored = 256
 
 // maxFormerNames bounds the record of a person.
@@ -33,7 +33,7 @@ func NewPeople(l *ledger.Ledger, logger *slog.Logger) *People {
 	return &People{ledger: l, logger: logger, unstored: make(chan *state.Person, maxUnstored)}
 }
 
-// Record has Run store a user. It does not wait.
+// Record queues a user for Run to store. It never blocks, and drops the user if the queue is full.
 func (d *People) Record(p authz.Principal) {
 	select {
 	case d.unstored <- &state.Person{Id: p.ID, DisplayName: p.Name, VerifiedName: p.VerifiedName, Email: p.Email, Tenant: p.Tenant, Groups: slices.Sorted(slices.Values(p.Groups))}:
@@ -77,7 +77,8 @@ func (d *People) store(ctx context.Context, rec *state.Person) error {
 	return err
 }
 
-// updated returns the record of a person after a token. Access tokens often lack the name and the address that the ID token has.
+// updated merges the data from a token (seen) into a person's stored record (old). It keeps the stored name and email address if the
+// token has none, because access tokens often lack these claims of the ID token.
 func updated(old, seen *state.Person) *state.Person {
 	next := proto.CloneOf(seen)
 	next.FormerNames = formerNames(old, seen.GetVerifiedName())

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// RepairTimes moves keys and signing keys back that were created or rotated in the future, so that they and the tokens end in time.
+// RepairTimes corrects the API keys and signing keys whose creation or rotation time is in the future. It moves their times back, so
+// that the keys and their tokens expire on schedule.
 func (k *Keys) RepairTimes(ctx context.Context) (int, error) {
 	keys, errKeys := ledger.RepairTimes(ctx, k.ledger, state.SpaceRange(state.SpaceAPIKey), repairKey)
 	signers, errSigners := ledger.RepairTimes(ctx, k.ledger, state.SpaceRange(state.SpaceSigningKey), repairSigningKey)
@@ -23,7 +24,7 @@ func repairKey(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
 		return nil
 	}
 	if rec.ExpiresMs > setMs && setMs > now {
-		// The record expires in steady time, so its expiry gives the size of the step back.
+		// The record's own expiry is stored in steady time (see Calendar.Steady), so it shows how far the time was set back.
 		kept := rec.KeptUntilMs()
 		back := max(setMs-now, kept-min(p.View.Calendar.Time(e.ExpiresMs), kept))
 		rec.ExpiresMs -= min(back, rec.ExpiresMs-1)
@@ -34,7 +35,7 @@ func repairKey(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
 	return err
 }
 
-// repairSigningKey leaves the key's tokens one more lifetime. Its node signs with a new key by now.
+// repairSigningKey makes a signing key from the future expire after one more token lifetime. The key's node has already switched to a new key.
 func repairSigningKey(p *ledger.Plan, e state.Entry[*state.SigningKey], now uint64) error {
 	rec := e.Record
 	if !ledger.InFuture(rec.CreatedMs, now) {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// A leap that is taken back neither ends a key nor prolongs one.
+// If the time jumps forward and is then set back, keys neither expire early nor stay valid for longer.
 func TestKeysAfterALeap(t *testing.T) {
 	t.Parallel()
 	const year = 365 * 24 * time.Hour

@@ -127,7 +127,8 @@ func planUses(p *ledger.Plan, uses []use) error {
 		if key == nil {
 			continue
 		}
-		// The entry changes when the key ends, and then its last use must expire with it.
+		// Require that the key's index entry is unchanged. It changes when the key is revoked or rotated, and the record of the last
+		// use must expire together with the key.
 		p.Require(command.KeyUnchanged(state.KeyIDKey(u.id), key.entry))
 		if _, err := p.RequireUnchanged(state.KeyUseKey(u.id)); err != nil {
 			return err

@@ -151,8 +151,8 @@ func (l *Logins) Logout(ctx context.Context, ch ledger.Change, by authz.Principa
 	return res.Index, err
 }
 
-// EndTokens plans the revocation of a person's login tokens, confirmed codes, and provider tokens issued until now.
-// An id is that of a principal or an authz.NameID. It returns the number of login tokens. The caller checks the permission.
+// EndTokens plans the revocation of a person's login tokens, confirmed codes, and provider tokens issued until now. Each of ids is a
+// principal id or an authz.NameID. EndTokens returns the number of revoked login tokens. The caller checks the permission.
 func EndTokens(l *ledger.Ledger, p *ledger.Plan, ids ...string) (int, error) {
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" })
 	tokens, err := tokensOf(p.View, ids...)

@@ -36,7 +36,7 @@ type AccessQuery struct {
 	Applies func(authz.Rule) bool
 }
 
-// AccessList is a page of holders: groups, users and keys, each by name.
+// AccessList is a page of holders. Groups come first, then users, then keys, each sorted by name.
 type AccessList struct {
 	Accesses []Access
 	// Everyone is the access of a principal without groups and grants; nil if it has none.
@@ -63,7 +63,7 @@ type candidate struct {
 	onlyInPolicies bool
 }
 
-// Access returns a page of the holders that have permissions on a resource, or a grant that a policy overrides.
+// Access returns a page of the holders that have permissions on a resource. It also lists holders whose grant is overridden by a policy.
 func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, page ledger.Page) (*AccessList, error) {
 	after, err := base64.RawURLEncoding.DecodeString(page.Token)
 	if err != nil {

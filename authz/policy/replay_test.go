@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// What would change is told, and nothing is changed.
+// Replay reports the decisions that would change, and does not modify the policies.
 func TestReplay(t *testing.T) {
 	t.Parallel()
 	o := newHarness(t)

@@ -14,7 +14,7 @@ type ValidationResult struct {
 	// Problems has the first problems, More counts the others.
 	Problems []Problem
 	More     int
-	// Refusal is the error for a change to this text, with the suggestions; nil if the text is valid.
+	// Refusal is the error that an attempt to store this text would return, including the suggested fixes. It is nil if the text is valid.
 	Refusal  error
 	Warnings Warnings
 	Index    uint64

@@ -24,10 +24,10 @@ type keyIndex struct {
 	// listed is true if the viewer may list keys.
 	listed bool
 	exists map[entity]bool
-	// byWord has the entities by the words that people know them by, such as a key's name.
+	// byWord maps a familiar name, such as the name of an API key, to the entities that it may refer to.
 	byWord map[string][]entity
 	words  []string // sorted
-	// members has keys of each entity that differ in their groups.
+	// members maps each entity to sample API keys that belong to it. Each sample has a different list of groups.
 	members map[entity][]*cedar.Probe
 }
 
@@ -40,7 +40,7 @@ func (x *keyIndex) add(e entity, words ...string) {
 	}
 }
 
-// addMember records that a key is a user, or in a group or tenant.
+// addMember records that an API key belongs to e, which is the key's user, its tenant or one of its groups.
 func (x *keyIndex) addMember(key *cedar.Probe, e entity, words ...string) {
 	x.add(e, words...)
 	alike := func(other *cedar.Probe) bool { return slices.Equal(other.Groups, key.Groups) }
@@ -105,7 +105,7 @@ func (l *lookup) principal(entityType, id string) finding {
 	return f
 }
 
-// user explains a user that is the principal of no visible key.
+// user returns the finding for a user id that matches none of the API keys that the viewer may see.
 func (l *lookup) user(written entity) finding {
 	source, rest, _ := strings.Cut(written.id, ":")
 	switch {
@@ -139,7 +139,7 @@ func (l *lookup) user(written entity) finding {
 	return f
 }
 
-// alike returns the entities that people know by a word like the written id.
+// alike suggests entities for a mistyped id. It returns those whose familiar name (see keyIndex.byWord) is most similar to the id.
 func (l *lookup) alike(written entity) (meant []string) {
 	best, lowest := written.id, maxCost+1
 	if l.keys.byWord[best] == nil {

@@ -184,7 +184,8 @@ func wayTo(target authz.Resource) (steps []step) {
 	return steps
 }
 
-// may reports whether the text, the other set in force or a grant can permit a step.
+// may reports whether a step can be permitted by the policies under validation, by a grant, or by the other active policy set (the
+// cluster's or the warehouse's).
 func (r *reach) may(probe *cedar.Probe, s step) bool {
 	key := stepOf{probe, s.action, cedar.ID(s.on)}
 	result, known := r.permitted[key]
@@ -195,7 +196,7 @@ func (r *reach) may(probe *cedar.Probe, s step) bool {
 	if r.scope != "" {
 		own, otherScope = cedar.Sets{Warehouse: r.set}, ""
 	}
-	// The other set is compiled only if the text is not enough.
+	// Compile the other set only if the policies under validation don't permit the step.
 	if result = own.MayPermit(probe, s.action, s.on, &r.budget); !result {
 		set, ok := r.otherSet(otherScope)
 		if otherScope == "" {

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/authz/cedar"
 )
 
-// checkRestricting returns a warning if a permit with a row filter or a mask is all that lets a holder read, or "".
+// checkRestricting returns a warning if a holder can read only because of a permit that has a row filter or a mask. Otherwise it returns "".
 func (r *reach) checkRestricting(permit cedar.Permit, holder cedar.Mention) string {
 	if !permit.Restricts() {
 		return ""

@@ -12,8 +12,8 @@ func (r *Restriction) UsesLabels() bool {
 	return slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Label != "" })
 }
 
-// Resolve returns the restriction for a table with the labels of some records: each mask by a label becomes one for each
-// column that has it.
+// Resolve applies a table's labels, given as records, to the restriction. It expands each mask that selects by label into one mask for
+// each column with that label.
 func (r *Restriction) Resolve(records ...*state.Labels) *Restriction {
 	if !r.UsesLabels() {
 		return r
@@ -59,7 +59,7 @@ func (m *Mask) forLabelledColumns(records []*state.Labels) (out []Mask) {
 	return out
 }
 
-// Restricts reports whether a resolved restriction has an effect. One without does not: no column has its labels.
+// Restricts reports whether a resolved restriction has an effect. It has none if it consists only of masks by label, and no column has those labels.
 func (r *Restriction) Restricts() bool {
 	return r.Unreadable != "" || r.Filter != nil || slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Column != "" || m.Field != 0 })
 }

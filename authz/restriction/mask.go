@@ -31,8 +31,7 @@ const (
 	SHA256QueryLocal Action = "sha-256-query-local"
 )
 
-// nextStricter maps each action to the one that reveals the next less: its result can be
-// computed from the action's result.
+// nextStricter maps each action to the next stricter one. An action is stricter than another if its output can be computed from the other's output.
 var nextStricter = map[Action]Action{
 	ReplaceWithNull:  "",
 	MaskToFixedValue: ReplaceWithNull,

@@ -40,8 +40,8 @@ type Restriction struct {
 	staging bool
 }
 
-// ForStaging returns the restriction for the table or view in which dbt stages new rows. It denies reading, because dbt copies
-// values into columns of its own, such as the key of a snapshot.
+// ForStaging returns a copy of the restriction for a table or view in which dbt stages new rows. The copy denies all reading, because
+// dbt copies values into additional columns, such as the key of a dbt snapshot.
 func (r *Restriction) ForStaging() *Restriction {
 	out := *r
 	out.staging = true

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// toCreate returns the rule that a request describes or selects by its id, with the request's choice for definer views.
-// Older members would ignore that choice, so it is left out until they are gone.
+// toCreate returns the rule that a request describes, or that it selects by id. The rule includes the request's setting for definer
+// views only after all members are upgraded, because older members would ignore that setting.
 func (s *Rules) toCreate(v *state.View, q *Change) (Rule, error) {
 	r, err := s.resolve(v, q)
 	switch {

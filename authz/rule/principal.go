@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Restricting returns the rules of a warehouse that restrict a principal, on the names on which the caller has ShowGrants.
-// It loads no table, so the rules have no coverage.
+// Restricting returns the rules of a warehouse that restrict a principal. It includes only rules on resources for which the caller has
+// ShowGrants. It loads no table, so the rules have no coverage.
 func (s *Rules) Restricting(v *state.View, warehouse string, p *authz.Principal) (rules []Rule, _ error) {
 	for e, failed := range state.All[state.Rules](v, state.RuleScope{Warehouse: warehouse}.Tree()) {
 		scope, err := state.ParseRuleKey(e.Key)

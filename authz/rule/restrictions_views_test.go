@@ -42,7 +42,7 @@ func newViewsBeforeUpgrade(t *testing.T) fixture {
 	return m
 }
 
-// wantOpenViews checks the only warning for the cluster's status, or that there is none.
+// wantOpenViews fails the test unless OpenViews reports exactly one warning, which contains all parts. If parts is empty, it expects no warning.
 func (m fixture) wantOpenViews(parts ...string) {
 	m.T.Helper()
 	finder := &rule.OpenViews{Ledger: m.Ledger(), TableSchemaHistory: func(ctx context.Context, on authz.Resource) (*types.SchemaHistory, error) {

@@ -10,8 +10,8 @@ import (
 // release is the version under which this source will be released. It matches the first section of CHANGELOG.md.
 const release = "0.7"
 
-// version has the commit, its time and the version of the source. The linker sets it if the binary is built with make.
-// In an archive of the source, git replaces the placeholders.
+// version holds the source's commit, the commit's time and the version name. The linker sets it if the binary is built with make. In a
+// source archive, git replaces the placeholders.
 var version = "$Format:%H %ct %h %(describe:tags=true)$"
 
 // binaryVersion returns the version of the binary: its tag, or the number of the next release with the commit.

@@ -59,7 +59,7 @@ func TestSealed(t *testing.T) {
 	is(t, "longer", err, ErrDamaged)
 }
 
-// The form as it stands in logs and backups that exist.
+// The format of an encrypted secret must not change, because existing logs and backups contain it.
 func TestGoldenSealed(t *testing.T) {
 	t.Parallel()
 	_, _, open := testKey(t)
@@ -78,7 +78,7 @@ func TestGoldenSealed(t *testing.T) {
 	}
 }
 
-// FuzzSealed: whatever is in the state, it was sealed for the purpose, or is damaged.
+// FuzzSealed checks that decrypting any bytes either returns a plaintext of the expected length, or fails with ErrDamaged.
 func FuzzSealed(f *testing.F) {
 	_, seal, open := testKey(f)
 	f.Add("note/a", seal("note/a", "the secret"))

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxCandidates bounds the tasks of one kind that a search collects. A node begins fewer between two searches.
+	// maxCandidates limits how many tasks of one kind a search collects. A node starts fewer tasks than this between two searches.
 	maxCandidates = 256
 	// maxRepairs bounds the entries of the index that one transaction repairs.
 	maxRepairs = 500
@@ -39,8 +39,7 @@ type candidate struct {
 	dueMs uint64
 }
 
-// search replaces the candidates. It reads the state only if that has changed or the time of a task has come,
-// so an idle cluster costs nothing.
+// search replaces the candidates. It scans the state only if the state has changed or a task has become due, so an idle cluster costs nothing.
 func (f *finder) search(ctx context.Context) error {
 	v, err := f.queue.ledger.Local()
 	if err != nil {
@@ -63,7 +62,7 @@ func (f *finder) search(ctx context.Context) error {
 		f.repair(ctx, stale)
 	}
 	for entries := range slices.Chunk(missing, maxRepairs) {
-		// Without preconditions: if a task has changed meanwhile, its entry is only stale.
+		// The transaction needs no preconditions. If a task has changed meanwhile, the new entry is merely stale, and a later search repairs it.
 		tx := &command.Transaction{}
 		for _, entry := range entries {
 			tx.Writes = append(tx.Writes, command.PutValue(entry, nil))
@@ -88,7 +87,7 @@ func (f *finder) repair(ctx context.Context, tx *command.Transaction) bool {
 	return revision != 0
 }
 
-// readFronts reads the front of each kind's part of the index.
+// readFronts calls readFront for each known kind of task in the index.
 func (f *finder) readFronts(v *state.View, now uint64, stale *command.Transaction) (failed error) {
 	for rest := state.SpaceRange(state.SpaceTaskDue); ; {
 		var first []byte
@@ -111,8 +110,8 @@ func (f *finder) readFronts(v *state.View, now uint64, stale *command.Transactio
 	}
 }
 
-// readFront adds the due tasks of one kind to the candidates, and the repair of their wrong entries to stale. It
-// goes on after a record that it can't read.
+// readFront adds the due tasks of one kind to the candidates. If it finds incorrect index entries, it adds the writes that repair them
+// to stale. It continues after a record that it can't read.
 func (f *finder) readFront(v *state.View, entries state.KeyRange, now uint64, stale *command.Transaction) (failed error) {
 	limit := len(f.candidates) + maxCandidates
 	err := v.Scan(entries, func(key []byte, _ state.Value) bool {
@@ -146,7 +145,7 @@ func (f *finder) readFront(v *state.View, entries state.KeyRange, now uint64, st
 	return errors.Join(failed, err)
 }
 
-// due removes candidates until one is due, and returns its record with the revision, or nil.
+// due pops candidates until it finds one that is due, and returns that task's record and revision. It returns nil if none is due.
 func (f *finder) due() (*state.Task, uint64, error) {
 	if len(f.candidates) == 0 {
 		return nil, 0, nil
@@ -171,12 +170,13 @@ func (f *finder) due() (*state.Task, uint64, error) {
 	return nil, 0, nil
 }
 
-// mayTake reports whether this node may take a task now. If it is too early, the finder searches again in time.
+// mayTake reports whether this node may acquire a task now. If it is too early, mayTake schedules a search for the time when the task is due.
 func (f *finder) mayTake(task *state.Task, now uint64) bool {
 	if task.FinishedMs != 0 || f.isActive(task.Id) {
 		return false
 	}
-	// A lease of this node for a task that is not active is from its creation, or from before a restart.
+	// If this node holds the lease but is not running the task, it need not wait for the lease to expire. It got the lease when it
+	// created the task, or before a restart.
 	at := task.RetryMs
 	if lease := task.Lease; lease != nil && lease.Node != f.queue.node {
 		at = lease.UntilMs

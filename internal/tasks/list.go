@@ -16,7 +16,8 @@ type Status string
 
 // The statuses.
 const (
-	// Waiting is a task that no node works on, maybe after a failed attempt, or that is only some seconds old.
+	// Waiting means that no node is working on the task, possibly after a failed attempt. A task that is only a few seconds old can
+	// also have this status.
 	Waiting Status = "waiting"
 	// Running is a task that a node works on.
 	Running Status = "running"

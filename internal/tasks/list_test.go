@@ -43,8 +43,7 @@ func TestTasksSortByAge(t *testing.T) {
 	})
 }
 
-// Pages of all tasks, and of those of one status, show each once: also where
-// tasks between them are left out.
+// Paging returns each task once, with or without a status filter, even if the filter skips tasks between the matches.
 func TestTaskPages(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// RepairTimes moves the times of unfinished tasks back that would wait for too long.
+// RepairTimes corrects unfinished tasks whose creation, retry or lease time is too far in the future. Such tasks would wait for too long.
 func (q *Queue) RepairTimes(ctx context.Context) (int, error) {
 	return ledger.RepairTimes(ctx, q.ledger, state.SpaceRange(state.SpaceTask), func(p *ledger.Plan, e state.Entry[*state.Task], now uint64) error {
 		task, entry := e.Record, dueKey(e.Record)

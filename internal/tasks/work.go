@@ -145,7 +145,7 @@ func (r *Runner) end(kind Kind, a *Attempt, failure error) Result {
 		}
 	}
 	for {
-		// Only this worker's own record may be replaced, even if the lease has ended.
+		// Replace the record only if it still has this worker's lease. That lease may have expired.
 		if _, err := a.reload(); errors.Is(err, errLost) {
 			return Lost
 		}

@@ -118,7 +118,7 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 	return p, nil
 }
 
-// lacking returns the names of the missing claims among those that supply the groups and the verified name.
+// lacking checks the claims that supply the groups and the verified name, and returns the names of those that are missing.
 func (m Mapping) lacking(all claims) []string {
 	return all.lacking(m.Groups, cmp.Or(m.Name, "email"), cmp.Or(m.Name, "email_verified"))
 }

@@ -147,7 +147,7 @@ func (k *keySet) cached() []jose.JSONWebKey {
 	return k.keys
 }
 
-// refreshed returns the keys after the pending or the next fetch. The last one is not enough, however recent: the issuer
+// refreshed waits for the pending fetch or a new one, and returns the keys. Even a recently completed fetch is not enough: the issuer
 // may have changed its key since then, and clients don't retry a refused token.
 func (k *keySet) refreshed(ctx context.Context) ([]jose.JSONWebKey, error) {
 	k.mu.Lock()

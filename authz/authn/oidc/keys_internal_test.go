@@ -2,8 +2,7 @@ package oidc
 
 import "testing"
 
-// FuzzKeys: whatever an issuer says that its keys are, those that are taken could
-// have signed something, and there are not too many.
+// FuzzKeys checks that readKeys returns at most maxKeys keys for any input, and that each of them can verify signatures.
 func FuzzKeys(f *testing.F) {
 	for _, seed := range []string{
 		``, `{}`, `{"keys":[]}`, `{"keys":[{"kty":"RSA","n":"AQAB","e":"AQAB"}]}`,

@@ -190,7 +190,7 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	case err != nil:
 		return authz.Principal{}, refusal(wordSignature, "%w", err)
 	case token.Issuer != name:
-		// The library makes an exception for some issuers, which is not wanted here.
+		// The library tolerates a mismatch for some issuers, so check for an exact match here.
 		return authz.Principal{}, refusal(wordIssuer, "issuer %q is not %q", token.Issuer, name)
 	}
 	var all claims

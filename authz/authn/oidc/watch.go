@@ -9,8 +9,9 @@ import (
 // outageInterval limits the time between two tests of an issuer that has failed.
 const outageInterval = 3 * time.Second
 
-// Watch tests the issuers at an interval until the context ends. Cached keys hide an outage from this node, but clients get no
-// new tokens. It leaves out an issuer until the first of its tokens has arrived, or CheckedSince asks for it.
+// Watch probes the issuers at an interval until the context ends. Without probes, the cached keys would hide an outage from this node,
+// while clients can't get new tokens. An issuer is probed only after its first token has arrived, or if CheckedSince has requested a
+// probe.
 func (t *Tokens) Watch(ctx context.Context, interval time.Duration) {
 	var all sync.WaitGroup
 	for _, issuer := range t.issuers {
@@ -44,7 +45,8 @@ func (k *keySet) isUsed() bool {
 	return !k.tried.IsZero() || !k.probed.IsZero()
 }
 
-// probe does not count as a fetch, which would delay the next one for an unknown key.
+// probe tests whether the issuer's keys can be fetched. It is not recorded as a fetch, because that would delay the next fetch for a
+// token with an unknown key.
 func (k *keySet) probe(ctx context.Context) error {
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, fetchTimeout)

@@ -71,7 +71,8 @@ func kindForAccess(ctx context.Context, r *cli.Remote, name client.Name) (string
 	return string(client.KindNamespace), err
 }
 
-// accessRows ends with the permits that no row explains, such as those for a tenant or an address.
+// accessRows returns a row for each holder. It then adds a row for each permit policy that no holder's row mentions, such as a policy
+// for a tenant or an IP address.
 func accessRows(list *management.AccessList) (rows [][]string) {
 	shown := map[management.PolicyRef]bool{}
 	add := func(who string, h *management.HolderAccess) {

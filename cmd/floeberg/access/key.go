@@ -133,7 +133,7 @@ func showNewKey[B any](cmd *cobra.Command, r *cli.Remote, op management.Operatio
 	})
 }
 
-// secretLost adds the next step to an error that leaves open whether a key was created.
+// secretLost adds advice to an error after which it is unknown whether the key was created.
 func secretLost(err error) error {
 	var refusal *client.Error
 	if errors.As(err, &refusal) && refusal.Status < 500 {

@@ -22,7 +22,7 @@ func namesKey(holder string, stored management.GrantHolder) bool {
 	return strings.HasPrefix(holder, keyPrefix) && (holder == stored.String() || holder == exactHolder(stored))
 }
 
-// isUnlistedKey reports whether the list of valid keys lacks a holder. It returns false if the caller may not list keys.
+// isUnlistedKey reports whether a holder is an API key that is not among the valid keys. It returns false if the caller may not list keys.
 func (l *live) isUnlistedKey(ctx context.Context, holder string) bool {
 	name, isKey := strings.CutPrefix(holder, keyPrefix)
 	if !isKey || l.validKeys(ctx) == nil {
@@ -46,7 +46,8 @@ func (p *plan) warnEnded(at value, holder string) {
 	p.warnf("%v", at.errorf("API key %s has ended: remove it here, or create it again", strings.TrimPrefix(holder, keyPrefix)))
 }
 
-// endedGrantees returns the exact holders of the ended keys with a name, among the grants around a place. Grants outlive a key's record.
+// endedGrantees finds the expired or revoked keys that match holder and have grants on, above or below a place. It returns them as
+// exact holders. It searches the grants because they outlive a key's record.
 func (l *live) endedGrantees(ctx context.Context, on place, holder string) []string {
 	exact := map[string]bool{}
 	for _, g := range l.grants(ctx, on) {
@@ -71,7 +72,7 @@ func (l *live) endedKeys(ctx context.Context, on place, r rule) (ended []string)
 	return ended
 }
 
-// previewHolder lets a node resolve one holder of a rule. It returns the exact holder, or "" for a key that is not valid.
+// previewHolder asks a node to resolve one holder of a rule. It returns the exact holder, or "" if the holder is an invalid key.
 func (l *live) previewHolder(ctx context.Context, on place, r rule, holder string) string {
 	if l.isUnlistedKey(ctx, holder) {
 		return ""

@@ -74,7 +74,7 @@ func (e *exporter) addSettings(on place, wh *management.Warehouse) {
 	if wh.HostStyle {
 		all["path-style"] = false
 	}
-	// The root keeps other clusters from taking the settings of this store.
+	// Keep the root if any exported setting is specific to this store. The root prevents other clusters from applying such settings.
 	if wh.FromSettings && !slices.ContainsFunc(sortedKeys(all), func(key string) bool { return ofStore(key, all[key]) && key != "root" }) {
 		delete(all, "root")
 		e.add(on, "# The root and the store are in the nodes' configuration.")
@@ -160,7 +160,8 @@ func (e *exporter) addPolicies(ctx context.Context, on place) {
 	}
 }
 
-// checkSeesWarehouses fails if the cluster's policies hide a warehouse that they name, or all others.
+// checkSeesWarehouses fails if the cluster's policies hide warehouses from the caller. It tests each warehouse that the policies name,
+// and the name "*", which represents all other warehouses.
 func (e *exporter) checkSeesWarehouses(ctx context.Context) {
 	current, names := e.policies(ctx, ""), map[string]bool{"*": true}
 	for mention := range current.set.Mentions(current.text) {
@@ -181,7 +182,7 @@ func (e *exporter) checkSeesWarehouses(ctx context.Context) {
 	}
 }
 
-// checkSeesContents fails if policies hide an object or its grants. Listings leave those out without a sign.
+// checkSeesContents fails if policies hide an object or its grants from the caller. Listings omit hidden entries silently.
 func (e *exporter) checkSeesContents(ctx context.Context, warehouse place, namespaces []place) {
 	if e.err != nil {
 		return

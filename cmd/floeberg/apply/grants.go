@@ -45,10 +45,10 @@ func readHolder(v value) string {
 	return text
 }
 
-// exactHolder returns a text that means only this holder.
+// exactHolder returns the holder as KIND:ID. Unlike a name, this form is unambiguous.
 func exactHolder(h management.GrantHolder) string { return h.Kind + ":" + h.ID }
 
-// portableHolder returns a holder by its name, unless that could mean another key or account.
+// portableHolder returns a holder's name. If that name could refer to another key or account, it returns the exact holder instead.
 func (l *live) portableHolder(ctx context.Context, h management.GrantHolder) string {
 	if h.Kind == "user" && !strings.HasPrefix(h.ID, authz.NamePrefix) {
 		return exactHolder(h)
@@ -62,7 +62,8 @@ func (l *live) portableHolder(ctx context.Context, h management.GrantHolder) str
 	return h.String()
 }
 
-// resolveHolder returns the exact holders that a text means, among those with grants around a place. It refuses an unknown one.
+// resolveHolder resolves a holder from a file to the matching exact holders that have grants on, above or below a place. It fails if
+// the holder is unknown.
 func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder string) []string {
 	if strings.HasPrefix(holder, authz.HolderGroup) {
 		return []string{holder}
@@ -94,14 +95,16 @@ func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder str
 	})
 }
 
-// checkTenant refuses a grant or restriction for the groups of another tenant. A copy would reach the groups of all tenants.
+// checkTenant refuses a grant or restriction that is limited to a tenant other than own. A file can't express this limit, so a copy
+// would apply to the groups of all tenants.
 func (l *live) checkTenant(on place, tenant, own string) {
 	if tenant != "" && tenant != own {
 		l.fail(fmt.Errorf("%s has a grant or exemption only for tenant %s, which a file can't express: write that section by hand, and apply it with a key of that tenant", on, tenant))
 	}
 }
 
-// planGrants compares the grants that a section claims with it and with the sections below it.
+// planGrants plans the changes to the grants that the section top manages. It compares the cluster's grants with the grants declared
+// in claimed, which lists top and the sections below it.
 func (p *plan) planGrants(ctx context.Context, top *section, claimed []*section) {
 	current, held, wanted := p.grants(ctx, top.place), map[string]bool{}, map[string][]grant{}
 	for _, g := range current {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// checkMissing looks at a section with masks or filters whose place does not exist.
+// checkMissing warns about a section that has masks or filters for a place that does not exist. If a similar object exists, the
+// section is probably mistyped, and the plan fails.
 func (p *plan) checkMissing(ctx context.Context, s *section) {
 	similar := p.willExist(ctx, place{kindNamespace, s.warehouse, s.path})
 	if s.kind == kindTable && p.exists(ctx, s.parent()) {

@@ -64,7 +64,7 @@ func (p place) covers(other place) bool {
 	return p.kind == kindCluster || (p.warehouse == other.warehouse && p.resource().Covers(other.resource()))
 }
 
-// claims reports whether a place's section decides about the grants and restrictions on another one.
+// claims reports whether the section for p manages the grants and restrictions on other.
 func (p place) claims(other place) bool {
 	return p.is(other) || (p.kind == kindNamespace && p.covers(other))
 }
@@ -83,7 +83,7 @@ func (p place) resource() authz.Resource {
 	return r
 }
 
-// requestKind returns the kind for requests, in which a warehouse has none.
+// requestKind returns the place's kind as API requests write it, which is "" for a warehouse.
 func (p place) requestKind() string { return strings.TrimPrefix(p.kind, kindWarehouse) }
 
 func (p place) query() url.Values {

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// phase orders the steps. Those before phaseSwapPolicies give nobody access, and those after it take none away.
+// phase determines the order of the steps. Steps before phaseSwapPolicies never add access, and steps after it never remove access.
 type phase int
 
 const (
@@ -51,7 +51,7 @@ type step struct {
 	at    value
 	phase phase
 	rank  int // the order within the phase
-	// identity replaces Change in the plan's id, if that text is incomplete or depends on the caller.
+	// identity is used instead of Change to compute the plan's id. It is set if Change is incomplete or depends on the caller.
 	identity string
 	// holder is set for a grant, and policies for their update.
 	holder   string
@@ -114,7 +114,7 @@ func (p *plan) add(on place, at value, in phase, change string) *step {
 	return s
 }
 
-// needsPrune marks a removal.
+// needsPrune marks a step that removes something as kept, unless --prune is set.
 func (p *plan) needsPrune(s *step) {
 	if !p.prune {
 		s.Status, s.Risk = kept, ""
@@ -127,7 +127,7 @@ func (p *plan) warnf(format string, args ...any) {
 	}
 }
 
-// warn prints the warnings from an index on. It leaves out that a mask still applies, if the plan drops that mask.
+// warn prints p.warnings[from:]. It omits a warning that a mask still applies if the plan drops that mask.
 func (p *plan) warn(out *cli.Printer, from int) {
 	out.Warn(slices.DeleteFunc(slices.Clone(p.warnings[from:]), func(text string) bool {
 		return slices.ContainsFunc(p.dropped, func(r management.Restriction) bool { return strings.Contains(text, r.ID) })

@@ -12,7 +12,8 @@ import (
 // planIDBytes is the length of a plan's id before its encoding.
 const planIDBytes = 16
 
-// id identifies the changes of a plan. Waiting grants count, so that a table may appear after the review.
+// id returns a hash of the plan's changes. It includes the grants that wait for their table, so the id stays the same if that table is
+// created after the review.
 func (p *plan) id() string {
 	var lines []string
 	for _, s := range p.steps {

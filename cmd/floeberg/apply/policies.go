@@ -25,7 +25,7 @@ type policies struct {
 	// file is the file that contains the text, and linesBefore is the number of lines before the text.
 	file        string
 	linesBefore int
-	// hasEscapes is true if the file spells the text with escapes, so that their lines may differ.
+	// hasEscapes is true if the text is a TOML string with escape sequences. Its line numbers may then differ from those of the file.
 	hasEscapes bool
 }
 

@@ -59,7 +59,7 @@ var keyName = regexp.MustCompile(`(?i)(api|sse)[-_.]?key`)
 // namesSecret reports whether the value of a property or a client setting should stay out of Git.
 func namesSecret(key string) bool { return usertext.NamesSecret(key) || keyName.MatchString(key) }
 
-// checkProperty has those checks of the nodes that need no state.
+// checkProperty validates a property as the nodes do, except for the checks that need the cluster's state.
 func checkProperty(key, text string) (err error) {
 	if key != inherit.EraseWithin {
 		return inherit.Chain{Warehouse: map[string]string{key: text}}.Check(nil, []string{key})
@@ -90,7 +90,8 @@ func (p *plan) changeProperty(ctx context.Context, s *section, at value, key str
 	}
 	before, after := p.inherited(ctx, s.place, key)
 	change.orderByRetention(key, before, after)
-	// Set from the leaves up, and then remove from the root down. Otherwise a table could inherit a third value meanwhile.
+	// Set values from the leaves up, and then remove values from the root down. Otherwise a table could temporarily inherit a value
+	// that is neither its old one nor its new one.
 	if to == nil {
 		change.rank += 1 + len(s.path)
 	} else {
@@ -104,7 +105,7 @@ func (p *plan) changeProperty(ctx context.Context, s *section, at value, key str
 	return change
 }
 
-// inherited returns the value that the tables in a place inherit now, and by the files.
+// inherited returns the value of a property that the tables in a place inherit, before and after the files are applied.
 func (p *plan) inherited(ctx context.Context, on place, key string) (before, after string) {
 	s := p.section(on)
 	if on.kind == kindNamespace {
@@ -119,7 +120,7 @@ func (p *plan) inherited(ctx context.Context, on place, key string) (before, aft
 	return cmp.Or(current, before), cmp.Or(s.properties[key].text(), after)
 }
 
-// orderByRetention puts a change that keeps less data after those that keep more.
+// orderByRetention sets the step's phase, so that changes that retain less data run after changes that retain more.
 func (s *step) orderByRetention(key, from, to string) {
 	s.phase = phaseKeepData
 	for i, before := range retention(key, from) {
@@ -132,7 +133,8 @@ func (s *step) orderByRetention(key, from, to string) {
 	}
 }
 
-// retention returns measures that grow with the data that a value keeps, or nil if the property deletes nothing.
+// retention converts a property's value to numbers that can be compared: a larger number means that more data is retained. It returns
+// nil if the property never causes deletions.
 func retention(key, text string) []int64 {
 	text = strings.ToLower(cmp.Or(text, inherit.Chain{}.Get(key).Value))
 	unless := func(deletes ...string) int64 {

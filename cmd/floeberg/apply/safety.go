@@ -69,7 +69,8 @@ func (p *plan) refuseWithoutPrune(at value, removal *step) {
 	}
 }
 
-// checkLockout refuses a plan that takes a section away from the caller, who then could neither finish nor revert it.
+// checkLockout refuses a plan that would remove the caller's permission to manage a section. The caller could then neither finish nor
+// revert the plan.
 func (p *plan) checkLockout(ctx context.Context) {
 	caller, steps := p.caller(ctx), p.with(pending)
 	for _, s := range p.sections {

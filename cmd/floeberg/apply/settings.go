@@ -30,7 +30,7 @@ var settings = map[string]func(value) any{
 // storeOrAddress matches the client settings that could lead to another cluster's store or services.
 var storeOrAddress = regexp.MustCompile(`"(s3|gcs|adls|client)\.|://`)
 
-// ofStore reports whether a setting fits only a warehouse with the same root.
+// ofStore reports whether a setting is specific to the warehouse's store, and so is valid only for a warehouse with the same root.
 func ofStore(key string, v any) bool {
 	if strings.HasPrefix(key, "client-") {
 		return isEmpty(v) || storeOrAddress.MatchString(format(v))

@@ -39,7 +39,7 @@ func (p *plan) planWarehouse(ctx context.Context, s *section) {
 	p.planProperties(ctx, s)
 }
 
-// hasOtherRoot reports whether the files describe a warehouse's storage in another cluster.
+// hasOtherRoot reports whether the files give a warehouse a different root than it has here. They then describe another cluster's storage.
 func (p *plan) hasOtherRoot(ctx context.Context, name string) bool {
 	root, wh := p.section(place{kindWarehouse, name, nil}).settings["root"], p.warehouse(ctx, name)
 	return root != nil && wh != nil && root != wh.Root

@@ -122,7 +122,7 @@ func compareBench(r *cli.Remote, files []string) error {
 	return printBench(r, t, t, nil)
 }
 
-// printBench prints a table, or the value that it shows as JSON. Results are plotted in HTML.
+// printBench prints t in the selected format, or prints value if that format is JSON. The HTML format also has plots of the results.
 func printBench(r *cli.Remote, value any, t *Table, results []Result) error {
 	return r.Print(value, func(w io.Writer) error {
 		switch r.Format {

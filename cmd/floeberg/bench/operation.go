@@ -161,7 +161,7 @@ func (w *worker) rename(ctx context.Context) error {
 	return err
 }
 
-// leave leaves a created table or namespace to the drop requests.
+// leave queues a newly created table or namespace for the drop requests, unless err is set. It returns err.
 func (w *worker) leave(path string, err error) error {
 	if err == nil {
 		w.mu.Lock()

@@ -21,7 +21,8 @@ import (
 // hintTimeout bounds the requests that only improve an error.
 const hintTimeout = 3 * time.Second
 
-// CommandOn returns a command for a name that can be pasted, in the warehouse of the running command.
+// CommandOn returns a command line that the user can paste into a shell. It consists of words, the name, and the running command's
+// --warehouse flag if that is set.
 func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
 	line := "floeberg " + words + " " + ShellWord(name.String())
 	if warehouse := cmd.Flag("warehouse"); warehouse != nil && warehouse.Changed {
@@ -30,7 +31,8 @@ func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
 	return line
 }
 
-// withWayBack adds the object's rename, drop or kind to an error about a missing name, if the caller may see the object.
+// withWayBack adds a hint to a "not found" error: the object was renamed, was dropped, or is a view instead of a table. It adds the
+// hint only if the caller may see the object.
 func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error {
 	kind := client.MissingKind(err)
 	if kind == "" || len(args) == 0 {
@@ -74,7 +76,8 @@ func (r *Remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Ki
 	return fmt.Sprintf("%s dropped it at %s, and until %s it comes back with: %s", d.By, TimeText(d.DroppedAt), TimeText(d.Until), CommandOn(cmd, string(kind)+" undrop", name))
 }
 
-// WithLoginHint is the function of that name for the errors of the nodes. An import's source has other credentials.
+// withLoginHint adds advice about logging in or missing access to an error from the nodes; see WithLoginHint. It leaves errors from
+// other servers unchanged, because an import's source has its own credentials.
 func (r *Remote) withLoginHint(cmd *cobra.Command, err error) error {
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
 		if fmt.Sprint("http://", failed.Addr) == DefaultAddr && slices.Equal(r.Addresses(), []string{DefaultAddr}) {

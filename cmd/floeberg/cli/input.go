@@ -26,8 +26,7 @@ func ReadText(cmd *cobra.Command, path string) (text []byte, err error) {
 	return text, err
 }
 
-// SecretFile returns a file:// URL for the path of a file that exists. Other texts stay, because a token may begin
-// with a slash.
+// SecretFile converts the path of an existing file to a file:// URL. It returns any other text unchanged, because a token may begin with a slash.
 func SecretFile(text string) string {
 	if info, err := os.Stat(text); err == nil && !info.IsDir() {
 		return usertext.LocalLocation(text)

@@ -20,7 +20,7 @@ const (
 	OutputJSON  = "json"
 )
 
-// formatsAnnotation is the key below which --output has its formats, for completion.
+// formatsAnnotation is the key of the flag annotation that lists the formats of --output, for shell completion.
 const formatsAnnotation = "formats"
 
 // Printer writes the results of a command.

@@ -54,7 +54,7 @@ func Connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 	}
 }
 
-// ofWarehouse has the groups that use --warehouse. The others accept it, but don't show it.
+// ofWarehouse lists the command groups that use --warehouse. The other groups accept the flag, but hide it in their help.
 var ofWarehouse = []string{"connect", "namespace", "table", "view", "undo", "events", "search", "usage", "reclaim", "import", "export", "grant", "revoke", "grants", "mask", "filter", "policy", "audit", "bench"}
 
 // RemoteCommand returns a group of commands that call a node. They print tables, JSON and the
@@ -120,7 +120,7 @@ func ClientFor(cmd *cobra.Command, c contexts.Context) (*client.Client, error) {
 	return client.New(opts)
 }
 
-// TimeoutOf returns the value of --timeout, or 0 if the command only accepts the flag.
+// TimeoutOf returns the value of --timeout, or 0 if the command accepts that flag but does not use it.
 func TimeoutOf(cmd *cobra.Command) time.Duration {
 	if timeout, ok := cmd.Flag("timeout").Value.(*durationValue); ok {
 		return time.Duration(*timeout)
@@ -136,7 +136,7 @@ func DefaultTimeout(cmd *cobra.Command, timeout string) error {
 	return cmd.Flags().Set("timeout", timeout)
 }
 
-// WithTimeout returns a connect with another default of --timeout.
+// WithTimeout returns a Connect that uses a different default for --timeout.
 func (c Connect) WithTimeout(timeout string) Connect {
 	return func(cmd *cobra.Command) (*Remote, error) {
 		if err := DefaultTimeout(cmd, timeout); err != nil {

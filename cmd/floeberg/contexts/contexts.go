@@ -49,7 +49,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// directory is the same on Linux and macOS, as that of kubectl or gh is.
+// directory returns the directory of the saved contexts. Its path is the same on Linux and macOS, as with kubectl and gh.
 func directory() (string, error) {
 	if base := os.Getenv("XDG_CONFIG_HOME"); filepath.IsAbs(base) {
 		return filepath.Join(base, "floeberg"), nil
@@ -91,22 +91,22 @@ func List() ([]Context, error) {
 	return all, nil
 }
 
-// Find returns the context that has all of the addresses, or one without a name. It prefers the current context, and takes no other
-// one without addresses.
+// Find returns the current context if it has all of the addresses. Otherwise, if addresses is not empty and exactly one context has
+// all of them, Find returns that context. In all other cases it returns the zero Context.
 func Find(addresses []string) (Context, error) {
 	all, err := List()
 	all = slices.DeleteFunc(all, func(c Context) bool { return !c.Has(addresses) })
 	if i := slices.IndexFunc(all, func(c Context) bool { return c.Current }); i >= 0 {
 		return all[i], nil
 	}
-	// Several contexts are several users, and a guess could pick the admin.
+	// Don't choose among several matching contexts. They belong to different users, and a guess could pick the admin.
 	if len(all) == 1 && len(addresses) > 0 {
 		return all[0], nil
 	}
 	return Context{}, err
 }
 
-// Named returns the context with a name, or one without a name.
+// Named returns the context with the given name, or the zero Context if there is none.
 func Named(name string) (Context, error) {
 	all, err := List()
 	if i := slices.IndexFunc(all, func(c Context) bool { return c.Name == name }); i >= 0 {

@@ -56,7 +56,7 @@ clients can't read it.`)
 			return cli.AsUsage(err)
 		}
 		defer job.Source.Close()
-		// The first signal lets the begun moves end, so that no table stays locked or in neither catalog.
+		// After the first signal, the moves in progress still finish, so that no table stays locked or is missing from both catalogs.
 		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
 		context.AfterFunc(ctx, stop)

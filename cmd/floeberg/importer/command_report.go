@@ -17,11 +17,11 @@ import (
 type ImportInfo struct {
 	Counts map[Status]int `json:"counts"`
 	Items  []ImportedInfo `json:"items"`
-	// AllowLocations is the value of --allow-locations that the warehouse needs, if it has another one.
+	// AllowLocations is the value of --allow-locations that the warehouse needs. It is empty if the current value is sufficient.
 	AllowLocations []string `json:"allow_locations,omitempty"`
 }
 
-// ImportedInfo is a table or a view, or a namespace without a name.
+// ImportedInfo is the result for a table, a view or a namespace. For a namespace, Name is empty.
 type ImportedInfo struct {
 	tables.EntryInfo
 	Kind           client.Kind `json:"kind"`

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// warnOfDatabases names the databases whose drop would delete the files of a moved table. A table that was renamed into
-// another database keeps its folder, and only a fenced entry keeps the metastore from dropping a database.
+// warnOfDatabases warns about each database whose drop would delete the files of a moved table. This can happen because a table that
+// was renamed into another database keeps its directory. The metastore refuses to drop a database only if it contains a fenced entry.
 func (i *Import) warnOfDatabases(ctx context.Context, all []*Item) error {
 	if !i.Fence {
 		return nil

@@ -79,7 +79,8 @@ func (e *export) add(ctx context.Context, c *client.Client, namespace client.Nam
 	return nil
 }
 
-// metadataFile also works for a table with a mask or filter that the caller may drop, which the caller can't load.
+// metadataFile returns the location of an object's metadata file. It also works if a mask or filter prevents the caller from loading
+// the table, provided that the caller may drop that mask or filter.
 func metadataFile(ctx context.Context, c *client.Client, kind client.Kind, name client.Name) (string, error) {
 	doc, err := client.Load[struct{}](ctx, c, kind, name)
 	if err == nil {

@@ -43,8 +43,8 @@ func (i *Import) adopt(ctx context.Context, it *Item, dryRun bool) (needed bool,
 	return needed, err
 }
 
-// checkMayAdopt returns an error if the cluster would refuse the last step of a move. It also refuses while a node may
-// be too old to check the metadata file that a change expects.
+// checkMayAdopt returns an error if the cluster would refuse to adopt the table, which is the last step of a move. It also returns an
+// error while some node may be too old to check a request's expected metadata file.
 func (i *Import) checkMayAdopt(ctx context.Context, it *Item) error {
 	if _, err := i.adopt(ctx, it, true); err != nil && client.MissingKind(err) == "" {
 		return fmt.Errorf("it can't be adopted for maintenance: %w", err)

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// An imported object that nobody has changed here follows its source. Each replacement and removal names the metadata
-// file that it expects, so it fails after a concurrent commit.
+// If an imported object was not changed in the warehouse, a repeated import replaces or removes it to match the source. Each such
+// request names the metadata file that it expects, so it fails after a concurrent commit.
 
 // loaded is a table or view as one of the two catalogs has it.
 type loaded = client.Document[metadata]
@@ -82,7 +82,8 @@ func (i *Import) readSource(ctx context.Context, it *Item, e *entry) (_ *loaded,
 	return e.document(raw)
 }
 
-// compare returns errBehind if the object here follows the source, and nil if it is a view with the source's definition.
+// compare compares the warehouse's object (have) with the source's. It returns errBehind if the source's version may replace the
+// object, and nil if the object is a view with the source's definition. Any other error means that the object can't be imported.
 func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) error {
 	theirs, ours := &source.Metadata, &have.Metadata
 	switch {
@@ -140,7 +141,8 @@ func isAsCreated(view *loaded) bool {
 	return len(versions) == 1 && versions[0].Summary[createdByImport] != "" && iceberg.MetadataVersion(view.MetadataLocation) == 0
 }
 
-// hasViewOf reports whether a view has had the source's query, and has its properties. With exact, it has no other properties.
+// hasViewOf reports whether some version of the view m has the source's current query, and m has all of the source's properties. If
+// exact is set, m must have no other properties.
 func (m *metadata) hasViewOf(source *metadata, exact bool) bool {
 	wanted := map[string]string{}
 	if !exact {

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
-// guardedPass is the pass that changes the items. It guards them before their fences, because it may be interrupted.
-// Afterwards only the fenced ones stay guarded.
+// guardedPass is the pass that changes the items. It guards the items against drops before it fences them, because the pass may be
+// interrupted. After the pass, only the fenced items stay guarded.
 func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *Item) error) error {
 	const what = "tables and views"
 	moving := i.movingByDatabase()
@@ -49,8 +49,8 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 	return nil
 }
 
-// guard protects the fenced entries of a database and the moving ones from drops. It also repairs all sealed fences,
-// because one that the import skips would still break the listing.
+// guard protects a database's fenced entries, and the entries in moving, from drops. If moving is nil, it also repairs all sealed
+// fences (see hive.Table.Sealed), because even one that the import skips would break the listing of the database.
 func (i *Import) guard(ctx context.Context, database string, moving map[string]bool) error {
 	names, err := i.metastore().TableNames(ctx, database)
 	if err != nil {

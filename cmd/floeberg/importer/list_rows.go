@@ -26,11 +26,11 @@ type Row struct {
 // columns are the positions of the cells that a list needs. A missing one is -1.
 type columns struct {
 	namespace, table, file, kind, catalog int
-	// The cells before first and from count on must be empty.
+	// Only the cells in the range [first, count) may have a value.
 	first, count int
 }
 
-// listHeadBytes of a list are checked before the rest is read.
+// listHeadBytes is the size of the first part of a list, which is checked before the rest is read.
 const listHeadBytes, maxListBytes = 1 << 20, 128 << 20
 
 // ReadList is ParseList for a stream. It refuses a wrong file before it has read all of it.
@@ -68,8 +68,8 @@ func checkHead(head []byte) error {
 	return err
 }
 
-// ParseList reads a list as SQL clients and spreadsheets save it. If its rows name their catalog, as those of a JDBC
-// catalog do, the argument selects one. An error names the line.
+// ParseList parses a list of tables in the formats that SQL clients and spreadsheets save. If the rows have a catalog name, as in a
+// JDBC catalog, the catalog argument selects which rows to return. Errors include the line number.
 func ParseList(raw []byte, catalog string) ([]Row, error) {
 	records, err := readRecords(raw)
 	if err != nil {

@@ -96,7 +96,7 @@ func decodeList(raw []byte) (text []byte, err error) {
 	return usertext.Decode(bytes.TrimSuffix(bytes.ReplaceAll(raw, []byte("\n\ufeff"), []byte("\n")), []byte("\x1a")))
 }
 
-// guessSeparator returns the separator with which most lines are a header, or have names and a location.
+// guessSeparator tries each separator, and returns the one that splits the most lines into either a header, or names and a location.
 func guessSeparator(lines []string) rune {
 	lines = filled(lines)
 	best, most := ',', 0

@@ -29,8 +29,8 @@ func (i *Import) checkLocation(location string) error {
 	return err
 }
 
-// checkLocations returns an error if an item can't be registered, as far as its entry shows it. It records the
-// locations that the warehouse lacks.
+// checkLocations returns an error if a location in the source's entry would prevent the item's registration. It also records the
+// locations that the warehouse must additionally allow.
 func (i *Import) checkLocations(it *Item, e *entry) (first error) {
 	var named []iceberg.NamedLocation
 	if it.Kind == client.KindTable && e.metadata != nil {
@@ -54,8 +54,8 @@ func (i *Import) checkLocations(it *Item, e *entry) (first error) {
 	return first
 }
 
-// warnOfFolderRoot warns if tables in an object store come into a warehouse in a folder. Only the warehouse's root
-// decides which settings and credentials its clients get.
+// warnOfFolderRoot warns if the tables are in an object store, but the warehouse's root is a local directory. The root alone
+// determines which settings and credentials the warehouse's clients get.
 func (i *Import) warnOfFolderRoot() {
 	isFolder := func(location string) bool { return strings.HasPrefix(location, "file:") }
 	inStore := func(it *Item) bool { return tableFolderOf(it.file) != "" && !isFolder(tableFolderOf(it.file)) }
@@ -65,7 +65,7 @@ func (i *Import) warnOfFolderRoot() {
 	}
 }
 
-// warnOfSourceLocation warns of a namespace to which an older import has given the source's location.
+// warnOfSourceLocation warns if a namespace in the warehouse uses the source's location, which an older import has copied to it.
 func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, location string) {
 	if location == storepath.Join(i.Warehouse.Root, name...) {
 		return
@@ -80,13 +80,13 @@ func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, loc
 // refusedLocation matches a node's refusal of a location that only the metadata file names.
 var refusedLocation = regexp.MustCompile(`Invalid location "([^"]+)": it is not below`)
 
-// need records that the warehouse must include a table's folder, or a file in its folder "metadata".
+// need records that the warehouse must allow a location. The location is either a table's directory, or a file in its "metadata" subdirectory.
 func (i *Import) need(location string) {
 	root := parentOf(tableFolderOf(location))
 	if root == "" {
 		return
 	}
-	// The databases of a metastore lie side by side, and one location serves all. A whole bucket would be too much.
+	// A metastore's databases usually share a parent directory, so allowing that parent covers all of them. Don't widen it to a whole bucket.
 	if above := parentOf(root); strings.HasSuffix(root, ".db") && parentOf(above) != "" {
 		root = above
 	}
@@ -101,8 +101,8 @@ func (i *Import) need(location string) {
 // maxLocations is the number of allowed locations that a warehouse can have.
 const maxLocations = 32
 
-// NeededLocations returns the allowed locations that the warehouse needs for the import, with those that it has.
-// It returns nil if it lacks none. If there are too many, the directory that contains most of them replaces those.
+// NeededLocations returns the warehouse's allowed locations plus those that the import needs, or nil if none are missing. While there
+// are more than maxLocations, it replaces the largest group of sibling directories with their parent.
 func (i *Import) NeededLocations() []string {
 	if len(i.needed) == 0 || i.Warehouse.Root == "" {
 		return nil
@@ -130,8 +130,8 @@ func (i *Import) NeededLocations() []string {
 	}
 }
 
-// tableFolderOf returns the canonical folder that has a file in its folder "metadata". Another location is only made
-// canonical. It returns "" for an invalid one.
+// tableFolderOf returns the canonical table directory for a file in a "metadata" subdirectory. For any other location it returns the
+// canonical form of that location, or "" if the location is invalid.
 func tableFolderOf(location string) string {
 	canonical, _ := storepath.CanonicalFile(location)
 	if parent := parentOf(canonical); strings.HasSuffix(parent, "/metadata") {

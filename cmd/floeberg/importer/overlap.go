@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// A node compares a table only with registered tables. So it would accept the first of two tables of the import that
-// share a folder, and refuse the other. The import finds these pairs before it registers one.
+// A node checks a new table for overlaps only against registered tables. If two tables of the import share a directory, it would
+// accept the first and refuse the second. So the import finds such pairs before it registers either table.
 
 // use says how a table uses a directory.
 type use int

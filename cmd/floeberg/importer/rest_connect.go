@@ -88,7 +88,7 @@ func parseHeaders(list []string) (http.Header, error) {
 	return header, nil
 }
 
-// explain returns the text of an error of the source. The client's own texts are about nodes.
+// explain formats an error from the source catalog. The client's own messages would be misleading, because they refer to floeberg nodes.
 func explain(err error) string {
 	var refusal *client.Error
 	if !errors.As(err, &refusal) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// trinoPrimitives are the Iceberg types for Trino's types without parameters that matter. Trino accepts a view
-// whose columns are wider than those of its query.
+// trinoPrimitives maps Trino's types to Iceberg's, for the types whose parameters can be ignored. An Iceberg type may be wider,
+// because Trino accepts a view whose columns are wider than those of its query.
 var trinoPrimitives = map[string]string{
 	"boolean": "boolean", "tinyint": "int", "smallint": "int", "integer": "int", "int": "int", "bigint": "long",
 	"real": "float", "double": "double", "varchar": "string", "varbinary": "binary", "date": "date", "uuid": "uuid",

@@ -11,9 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Returning an item to the metastore has three steps: save the current metadata file in the fenced entry, remove the
-// item here if it still has that file, and lift the fence. So the two catalogs never both accept commits, and one of
-// them always has the last one.
+// Returning an item to the metastore has three steps: save the current metadata file in the fenced entry, remove the item from the
+// warehouse if it still has that file, and lift the fence. So the two catalogs never both accept commits, and one of them always has
+// the latest commit.
 
 // maxReturns limits the attempts to return an item to the metastore while writers are still committing to it.
 const maxReturns = 20

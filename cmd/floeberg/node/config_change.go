@@ -56,7 +56,8 @@ a file may have one item on each line. A change that would break clients needs a
 	return cmd
 }
 
-// settingSyntax matches a text that could be the name of a setting. Another text may be a secret, because base64 can end with "=".
+// settingSyntax matches a text that could be the name of a setting. An argument that doesn't match must not be quoted in errors: it
+// may be a base64 secret that ends with "=", and so only looks like an assignment.
 var settingSyntax = regexp.MustCompile(`^[a-z0-9._-]+$`)
 
 // parseAssignments returns the values by the names of their settings. Its errors quote no value.
@@ -87,7 +88,8 @@ func parseAssignments(cmd *cobra.Command, args []string) (map[string]string, err
 	return values, nil
 }
 
-// readValue reads the file of @FILE. A setting that names a file needs no @.
+// readValue returns the contents of the file if value has the form @FILE, and otherwise the value itself. The @ is optional for a
+// setting whose value is always a file.
 func readValue(cmd *cobra.Command, setting config.Setting, value string) (string, error) {
 	rest, marked := strings.CutPrefix(value, "@")
 	if value == "" || !setting.File && (!marked || strings.HasPrefix(rest, "@")) {
@@ -129,7 +131,7 @@ func reportChange(ctx context.Context, r *cli.Remote, changed *management.Config
 	if err != nil {
 		return err
 	}
-	// init --restore has flags for new credentials, and the nodes warn of another backup-store.
+	// Don't warn about the credentials, because init --restore has flags to replace them. Don't warn about backup-store, because the nodes do.
 	if slices.ContainsFunc(changed.Changed, func(name string) bool {
 		return bundle.ReachesBackups(name) && name != "backup-store" && !slices.Contains(credentialSettings, name)
 	}) {

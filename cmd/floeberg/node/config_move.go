@@ -119,7 +119,7 @@ func responds(state *management.ConfigState, id string) bool {
 	return slices.ContainsFunc(state.Nodes, func(n management.NodeConfig) bool { return n.Node == id && n.Responds })
 }
 
-// nodesToMove returns the nodes that may have cluster settings of their own, besides those that replicas keep.
+// nodesToMove returns the nodes that set cluster settings locally, or that don't respond. It ignores the settings that a read replica may override.
 func nodesToMove(state *management.ConfigState) []string {
 	ids := []string{}
 	for _, n := range state.Nodes {
@@ -133,7 +133,7 @@ func nodesToMove(state *management.ConfigState) []string {
 	return ids
 }
 
-// awaitReturn waits until a restarted node responds, and the next one may restart.
+// awaitReturn waits until a restarted node responds, and the cluster's failure tolerance is high enough to restart the next node.
 func awaitReturn(ctx context.Context, c *client.Client, id string, tolerance int) (*management.ConfigState, error) {
 	ctx, cancel := context.WithTimeout(ctx, rolloutTimeout)
 	defer cancel()

@@ -34,7 +34,8 @@ applied as by config set. So a second rollback without a version undoes the firs
 	return cmd
 }
 
-// rollbackRequest names the last change by its version, so that the request can't undo a later one.
+// rollbackRequest builds the request from the arguments. Without an argument, it looks up the version of the last change and names it
+// in the request, so that a concurrent later change is not undone instead.
 func rollbackRequest(ctx context.Context, c *client.Client, args []string) (request management.ConfigRollback, err error) {
 	if len(args) > 1 {
 		return request, cli.Usagef("name at most one version from floeberg config history")

@@ -32,8 +32,8 @@ func ServeCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		// Subscribe before the node starts, so that no signal is missed. The second place
-		// is for a signal that arrives while the first one is handled.
+		// Subscribe before the node starts, so that no signal is missed. The second slot in the buffer is for a signal that arrives
+		// while the first one is handled.
 		signals := make(chan os.Signal, 2)
 		signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 		defer signal.Stop(signals)

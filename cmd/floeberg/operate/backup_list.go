@@ -20,7 +20,7 @@ type listedBackup struct {
 	Problem *string `json:"problem"`
 }
 
-// abandonedText returns "" for a backup of the current line.
+// abandonedText returns a note for a backup whose line of history was abandoned by a revert. It returns "" for any other backup.
 func abandonedText(m *management.Backup) string {
 	if !m.Abandoned {
 		return ""

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// deepTimeout is the default of --timeout with --deep. The nodes get a little less.
+// deepTimeout is the default of --timeout with --deep. The nodes' own time limit is a little shorter.
 const deepTimeout = "5m"
 
 var errVerifyFailed = errors.New("not all nodes have the same state: see RESULT")

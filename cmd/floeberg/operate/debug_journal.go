@@ -22,7 +22,7 @@ const (
 
 var journalUnits = []string{"floeberg", "floeberg-worker", "floeberg-proxy", "haproxy", "keepalived"}
 
-// queryString matches the query of a URL. HAProxy logs it, and that of a sign-in has an authorization code.
+// queryString matches the query string of a URL. HAProxy logs query strings, and a sign-in's query string contains an authorization code.
 var queryString = regexp.MustCompile(`\?[^\s"]+`)
 
 // localJournal returns the logs of this machine's services, or nothing if the machine has no installation. The command

@@ -66,7 +66,7 @@ type labelTarget struct {
 	name   client.Name
 }
 
-// nameLabels are the labels of a name, which outlast its table or view and its columns.
+// nameLabels are the labels that are attached to a name. They remain after the table, the view or a column is dropped.
 type nameLabels struct {
 	*client.Labels
 	AbsentColumns map[string]map[string]string `json:"absent_columns,omitempty"`
@@ -119,7 +119,7 @@ func (l *nameLabels) columnChange(column string, change map[string]*string) (*ma
 	return &management.ChangeLabels{RemoveAbsent: map[string][]string{column: slices.Sorted(maps.Keys(change))}}, nil
 }
 
-// keptOnColumns warns of the labels that a change removes from the name, and that a column still has.
+// keptOnColumns returns a warning for each column that still has a label that the change removes from the table or view.
 func (l *nameLabels) keptOnColumns(change map[string]*string) (warnings []string) {
 	for _, columns := range []map[string]map[string]string{l.ColumnLabels, l.AbsentColumns} {
 		for column, labels := range columns {

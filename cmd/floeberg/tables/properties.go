@@ -55,7 +55,8 @@ func propertiesCommand(connect cli.Connect, kind client.Kind, argument, example 
 
 type propertiesChange = func(r *cli.Remote, name client.Name, change map[string]*string) error
 
-// withRetentionPreview adds --yes. A change of a table's row retention then shows its consequences, and asks.
+// withRetentionPreview adds --yes and wraps send. Before it changes a table's row retention, the returned function prints the
+// consequences and asks for confirmation.
 func withRetentionPreview(cmd *cobra.Command, send propertiesChange) propertiesChange {
 	confirm := cli.YesFlag(cmd)
 	cmd.Example += "\n  floeberg table update logs.events --property floeberg.retain-rows=400d --property floeberg.retain-by=event_time"

@@ -33,7 +33,8 @@ type Adoption struct {
 	needed bool
 }
 
-// adoptionScope reports whether the arguments mean many tables: a warehouse, or a namespace whose name no table has.
+// adoptionScope reports whether the arguments select many tables. They do if they are empty, which selects the warehouse, or if they
+// name a namespace and no table has the same name.
 func adoptionScope(ctx context.Context, r *cli.Remote, args []string) (top client.Name, many bool, err error) {
 	if len(args) == 0 {
 		return nil, true, nil
@@ -50,8 +51,8 @@ func adoptionScope(ctx context.Context, r *cli.Remote, args []string) (top clien
 	return top, client.IsNotFound(err), nil
 }
 
-// adoptBelow adopts the tables in a namespace and in all below it, or with nil those of the warehouse. Each table has a request
-// of its own, with its own right and audit record.
+// adoptBelow adopts the tables in the namespace top and its descendants, or in the whole warehouse if top is nil. It sends one request
+// for each table, so each table gets its own permission check and audit record.
 func adoptBelow(ctx context.Context, r *cli.Remote, top client.Name, dryRun bool) error {
 	names, unlisted, err := listBelow(ctx, r, client.KindTable, top)
 	if err != nil {

@@ -117,7 +117,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 	return cmd
 }
 
-// refused reports whether a request can't be carried out. With --by, the objects that others have changed too stop nothing.
+// refused reports whether a request can't be carried out. With --by, objects that other principals have also changed don't cause a refusal.
 func (o *undoOutput) refused(req *management.UndoRequest) bool {
 	if req.Partial {
 		return false
@@ -125,7 +125,7 @@ func (o *undoOutput) refused(req *management.UndoRequest) bool {
 	return req.By == "" && !o.Whole() || o.HiddenDrops || slices.ContainsFunc(o.Steps, func(s management.UndoStep) bool { return s.Problem != nil })
 }
 
-// lastLine joins an outcome, all that is left out or kept, and advice.
+// lastLine returns the final line of the output: the outcome, remarks about the objects that were left out or kept, and advice.
 func (o *undoOutput) lastLine(outcome string, advice ...string) string {
 	remarks := o.Remarks(func(path []string) string { return client.Name(path).String() })
 	return cli.Printable(strings.Join(slices.Concat([]string{outcome}, remarks, advice), "; "))

@@ -35,7 +35,7 @@ func writePreview(w io.Writer, p *management.UndoPreview) error {
 	return nil
 }
 
-// writeUndoWarnings prints each warning once, behind the objects that it concerns.
+// writeUndoWarnings prints each warning once, after the names of the objects that it concerns.
 func writeUndoWarnings(w io.Writer, steps []management.UndoStep) {
 	var texts []string
 	objects := map[string][]string{}

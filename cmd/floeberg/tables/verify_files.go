@@ -34,7 +34,7 @@ func (v *Verification) damage() string {
 	return text
 }
 
-// repair returns a line for a shell that makes a damaged table readable without its lost files.
+// repair returns a shell command that makes a damaged table readable without its lost files, or a shell comment with advice.
 func (v *Verification) repair(cmd *cobra.Command) string {
 	intact := v.Files.Intact
 	switch {

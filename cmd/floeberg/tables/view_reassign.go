@@ -91,8 +91,8 @@ func reassignViews(ctx context.Context, r *cli.Remote, views []*client.View, use
 	return errors.Join(failed, r.Print(done, func(w io.Writer) error { return cli.WriteTable(w, []string{header}, rows) }))
 }
 
-// reassignView also sets the loaded version, because the protocol can't require it. Otherwise a query that another user
-// has written since would run as the new user.
+// reassignView changes the user that a view runs as. It also makes the loaded version the current one, because the protocol has no
+// requirement that asserts a view's version. Otherwise a query that someone has written since the load would run as the new user.
 func reassignView(ctx context.Context, r *cli.Remote, name client.Name, view *client.View, user string) error {
 	type object = map[string]any
 	err := r.PostCatalog(ctx, object{

@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// reclaimRows bounds each list without --verbose, and reclaimRequests the purges that are requested at a time.
+// reclaimRows limits the rows of each list unless --verbose is set. reclaimRequests limits the concurrent purge requests.
 const reclaimRows, reclaimRequests = 50, 4
 
 // ReclaimCommand returns "floeberg reclaim".
@@ -129,7 +129,7 @@ func (c *reclaim) find(cmd *cobra.Command, r *cli.Remote, below client.Name) err
 	return err
 }
 
-// shown returns the beginning of a list, and a line about the rest or "".
+// shown returns the entries of a list to print. If it truncates the list, rest is a line that says how many entries are omitted.
 func (c *reclaim) shown(list []reclaimed) (first []reclaimed, rest string) {
 	if c.verbose || len(list) <= reclaimRows {
 		return list, ""
@@ -159,7 +159,8 @@ func (c *reclaim) write(w io.Writer) (err error) {
 	return err
 }
 
-// writeTables adds the sums of the namespaces to a list that it cuts, so that the reader still sees the extent of the purge.
+// writeTables prints the tables to purge. If the list is truncated, it also prints totals for each namespace, so that the user still
+// sees the extent of the purge.
 func (c *reclaim) writeTables(w io.Writer) error {
 	first, rest := c.shown(c.Tables)
 	err := cli.WriteTable(w, []string{"TABLE", "SIZE", "DROPPED", "BY", "CAN UNDROP"}, cli.RowsOf(first, func(t *reclaimed) []string {
@@ -208,7 +209,8 @@ func sizesText(s management.TableSizes) string {
 	return fmt.Sprintf("%s with %s", cli.Counted(s.Tables, "table"), cli.SizeText(s.Bytes))
 }
 
-// purge goes on after an error that concerns one table. After any other, it only waits for the requests that it has sent.
+// purge requests the purge of each table. It continues after an error that concerns only one table. After any other error, it sends no
+// more requests and waits for those in flight.
 func (c *reclaim) purge(ctx context.Context, r *cli.Remote) error {
 	var mu sync.Mutex
 	bar, done := cli.NewProgress(r.Err), 0

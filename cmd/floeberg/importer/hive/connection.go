@@ -39,7 +39,8 @@ func connect(ctx context.Context, address string, timeout time.Duration) (*conne
 		return nil, fmt.Errorf("can't connect to the metastore %s: %w", address, err)
 	}
 	c := &connection{Conn: socket, address: address, reader: bufio.NewReader(socket)}
-	// The second field is for an HTTP server, which responds only after the end of a line. A metastore ignores it.
+	// Field 99 contains line breaks, because an HTTP server at this address would not respond before the end of a line. A metastore
+	// ignores the field.
 	greeting := request{method: "get_database", args: thrift.Struct{1: thrift.Text("default"), 99: thrift.Text("\r\n\r\n")}}
 	if _, err := c.call(ctx, greeting, timeout); err != nil && !IsRefusal(err) {
 		c.Close()

@@ -35,7 +35,7 @@ const (
 	savedLocationKey = savedPrefix + "location"
 	savedTypeKey     = savedPrefix + "type"
 
-	// movedText begins the format and the pointer of a fenced entry.
+	// movedText is the prefix of the text that a fenced entry has in place of its table format and its metadata pointer.
 	movedText = "moved to floeberg"
 )
 
@@ -68,14 +68,14 @@ func (e *entry) clone() *entry {
 	return &entry{maps.Clone(e.fields), maps.Clone(e.storage), maps.Clone(e.parameters)}
 }
 
-// isFenced reports whether the pointer is moved away. If it was set again by hand, writers can
-// commit, and the saved values are out of date.
+// isFenced reports whether the metadata pointer has been replaced with the fence's text. If someone has restored the pointer by hand,
+// the entry is not fenced: writers can commit, and the saved values are out of date.
 func (e *entry) isFenced() bool {
 	return strings.HasPrefix(e.parameters[pointerKey], movedText) && e.parameters[savedPrefix+pointerKey] != ""
 }
 
-// isSealed reports whether a fence has the empty location or the index type with which release 0.4 prevented drops.
-// Both make Spark's SHOW TABLE EXTENDED fail for the whole database.
+// isSealed reports whether the entry has a fence from release 0.4, which prevented drops with an empty location or the index table
+// type. Either of these makes Spark's SHOW TABLE EXTENDED fail for the whole database.
 func (e *entry) isSealed() bool {
 	_, hasLocation := e.storage[fieldLocation]
 	return e.isFenced() && (hasLocation || e.parameters[savedTypeKey] != "")
@@ -91,12 +91,12 @@ func (e *entry) withMetadata(file, location string) *entry {
 	return f
 }
 
-// withFence returns the entry without its pointer, format and location.
+// withFence returns a copy of the entry in which a notice replaces the metadata pointer and the table format, and the location is removed.
 //
-// Java's and Trino's commits compare only the pointer, and write the format back. So the pointer
-// must change. It must not be missing, or CREATE TABLE would take over the entry. Clients print the
-// format when they refuse the table. Without a location, the metastore deletes no folder, and no
-// engine can overwrite the folder as that of a plain Hive table.
+// The pointer must change, because Java's and Trino's commits compare only the pointer, and then overwrite the format. The pointer
+// must not be missing, or CREATE TABLE would take over the entry. The notice is also in the format, because clients print that when
+// they refuse the table. Without a location, the metastore deletes no directory, and no engine can treat the entry as a plain Hive
+// table and overwrite its directory.
 func (e *entry) withFence(movedTo string) *entry {
 	f := e.withoutFence()
 	maps.DeleteFunc(f.parameters, isFenceKey)

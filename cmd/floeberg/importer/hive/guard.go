@@ -9,15 +9,15 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// A fenced entry should stay, because two statements delete files after they have dropped it. DROP DATABASE CASCADE deletes the
-// database's directory, and Spark's DROP TABLE PURGE deletes the files of the table in its cache.
+// A fenced entry must not be dropped, because two statements delete files after they have dropped the entry. DROP DATABASE CASCADE
+// deletes the database's directory, and Spark's DROP TABLE PURGE deletes the files of the table that Spark has cached.
 //
-// A guard is a materialized view without data that names the fenced tables of one database as its sources. The metastore
-// drops no source of such a view: Hive 4 checks that, and Hive 3 has a foreign key. One view for each table would be simpler,
-// but Hive 4 reads all materialized views in each drop.
+// A guard is a materialized view without data that names the fenced tables of one database as its sources. The metastore refuses to
+// drop a source of such a view: Hive 4 checks that, and Hive 3 has a foreign key. One view for each table would be simpler, but Hive 4
+// reads all materialized views in each drop.
 
-// GuardDatabase has the guards, each with the name of its database. They can't be beside their tables, because
-// DROP DATABASE CASCADE drops the materialized views first.
+// GuardDatabase is the database that contains the guards. Each guard is named after the database that it protects. A guard can't be in
+// that database, because DROP DATABASE CASCADE drops the materialized views first.
 const GuardDatabase = "moved_to_floeberg"
 
 const guardComment = "Keeps the metastore from dropping tables that have moved to floeberg"
@@ -25,7 +25,8 @@ const guardComment = "Keeps the metastore from dropping tables that have moved t
 // ErrNoGuards is returned by Guard for Hive 2, whose materialized views have no sources.
 var ErrNoGuards = errors.New("the metastore is older than Hive 3")
 
-// Guard keeps the metastore from dropping some tables of a database, and releases all others. Only one call may run at a time.
+// Guard prevents the metastore from dropping the tables in guarded, and removes this protection from the database's other tables. Only
+// one call may run at a time.
 func (c *Client) Guard(ctx context.Context, database string, guarded []string) error {
 	if _, err := c.call(ctx, request{method: "get_catalogs"}); errors.Is(err, errUnknownMethod) { // Catalogs came with Hive 3 too.
 		return ErrNoGuards
@@ -87,8 +88,8 @@ func (c *Client) createGuard(ctx context.Context, database string, names []strin
 	return err
 }
 
-// dropGuard drops a guard, and with the last one their database, unless an administrator has made that.
-// The omitted arguments are false, so no folder is deleted.
+// dropGuard drops a database's guard. After the last guard it also drops GuardDatabase, unless an administrator has created that
+// database. The omitted Thrift arguments default to false, so no directory is deleted.
 func (c *Client) dropGuard(ctx context.Context, database string, isLast bool) error {
 	_, err := c.call(ctx, request{method: "drop_table", args: thrift.Struct{1: c.inCatalog(GuardDatabase), 2: thrift.Text(database)}})
 	if err != nil || !isLast {
