@@ -52,7 +52,7 @@ func refuseDirectories(t *testing.T, leave func(*lake)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The second copy has another location, and only its manifest list is in the folder.
+	// The second copy of the metadata has a different table location. Only its manifest list is still in the original table's directory.
 	moved := bytes.Replace(doc, []byte(`"`+root+`hr/pay"`), []byte(`"`+root+`moved"`), 1)
 	for name, body := range map[string][]byte{"copy": doc, "moved": bytes.ReplaceAll(moved, []byte("files/pay"), []byte("moved/data"))} {
 		if err := l.Store.Put(t.Context(), root+name+"/00009-a.metadata.json", body); err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// The original has undropped the table after the backup, and has gone on with it before the copy was restored.
+// The original cluster undropped the table after the backup, and committed to it before the backup was restored. The restored cluster
+// must not purge that table.
 func TestCopyPurgesNoTableThatItsOriginalHasBroughtBack(t *testing.T) {
 	t.Parallel()
 	l := newSharedLake(t)

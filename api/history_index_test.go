@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// scannedRevisions reads the whole timeline, and returns a revision for each event at or below a name. With follow, it adds the
-// earlier events of the objects that arrived there.
+// scannedRevisions reads the whole timeline, and returns a revision for each event at or below a name. If follow is true, it also
+// includes the earlier events of objects that a rename or an undrop has moved there.
 func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
 	l.t.Helper()
 	v, err := l.Log.State()

@@ -252,7 +252,7 @@ func TestUndoKeepsTheProtectionOfSharedFiles(t *testing.T) {
 	}
 }
 
-// Java's clients could not load such a table.
+// A new column can't take the name of an earlier partition field, because Java clients could not load such a table.
 func TestNoColumnGetsTheNameOfAnEarlierPartitionField(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

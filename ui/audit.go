@@ -21,7 +21,7 @@ const (
 	// recordsPerPage is the number of records on a full page. searches limits the API requests that fill a page. Each
 	// request scans only a part of the nodes' audit files, so it may find no record.
 	recordsPerPage, searches = 50, 10
-	// followedAge is the age of the oldest record on a page that refreshes itself. It keeps the search short.
+	// followedAge is how far back an auto-refreshing audit page looks for records. The limit keeps the search fast.
 	followedAge = 15 * time.Minute
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// onePerChange leaves out each permission whose outcome is among the records, and gives its policies to that outcome.
-// A permission without an outcome stays, because its change may have been made. The records are sorted from the newest.
+// onePerChange merges each "allow" record into the outcome record of the same change, which inherits its policies. An "allow" record
+// without an outcome stays in the list, because its change may have been made. The records must be sorted newest first.
 func onePerChange(records []management.AuditRecord) (kept []management.AuditRecord) {
 	for _, a := range records {
 		i := len(kept) - 1
@@ -26,8 +26,9 @@ func onePerChange(records []management.AuditRecord) (kept []management.AuditReco
 	return kept
 }
 
-// permits reports whether a record allows the change of an outcome. Clients can choose the id of a request, so all else must match
-// too. The outcome can know more of the object, such as the id of a new key or the name of a new warehouse.
+// permits reports whether a is the "allow" record for the change that outcome describes. Clients can choose the request id, so the other
+// fields must match too. The outcome may describe the object in more detail, for example with the id of a new key or the name of a new
+// warehouse.
 func permits(a, outcome *management.AuditRecord) bool {
 	if a.Event != audit.Decision || a.Decision != audit.Allow || outcome.Event != audit.Outcome || a.Object == nil || outcome.Object == nil {
 		return false

@@ -68,7 +68,7 @@ func abandonedNote(b *management.Backup) string {
 	return ""
 }
 
-// restoreCommand returns the command that restores the cluster of a backup to a target.
+// restoreCommand returns the command that restores the cluster to which b belongs. The argument target selects the state to restore.
 func restoreCommand(b *management.Backup, target string) string {
 	return "floeberg backup restore --cluster-id " + b.ClusterID + " " + target
 }

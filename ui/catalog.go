@@ -21,8 +21,7 @@ const (
 	pageSize = 50
 )
 
-// place is a namespace of a warehouse, or a table or view in it. Its names are in the parameter
-// "in" of a page's address, one for each level.
+// place identifies a warehouse, or a namespace, table or view in it. A page's URL repeats the parameter "in" once for each level of the name.
 type place struct {
 	warehouse string
 	name      client.Name

@@ -7,11 +7,10 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// shortestTraffic is the least time that the plots of requests show.
+// shortestTraffic is the minimum time span of the request plots.
 const shortestTraffic = 5 * time.Minute
 
-// trafficPlots returns the plots of the intervals that have ended. The running one has too few
-// requests for a rate.
+// trafficPlots plots the requests of the completed intervals. It omits the current interval, which is incomplete and so gives no valid rate.
 func trafficPlots(t *management.Traffic) []plot {
 	ended, now := t.Intervals[:len(t.Intervals)-1], t.Intervals[len(t.Intervals)-1].Start
 	step, from := time.Duration(t.StepSeconds)*time.Second, now.Add(-shortestTraffic)

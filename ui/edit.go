@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// edit is a button for a form that changes a place. The form's path is the name, below the path of the place's page.
+// edit describes a button that opens a form for changing a place. The form's path is the path of the place's page, followed by name.
 type edit struct {
 	name, button string
 	action       authz.Action
@@ -116,7 +116,7 @@ func (r *request) subject(levels int) (s *subject, err error) {
 // refuses the change even if the table is replaced after the check in editForm.
 const uuidField = "uuid"
 
-// errUnconfirmed shows a form again with the warnings of its subject.
+// errUnconfirmed makes editForm show the form again, with warnings that the user must confirm.
 var errUnconfirmed = errors.New("the warnings are not confirmed")
 
 // editForm handles a form about a subject. For a POST it calls send, which returns the next page. If

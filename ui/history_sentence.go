@@ -8,10 +8,10 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// maxPhrases limits the parts of a commit that its sentence names.
+// maxPhrases limits how many details of a commit are named in the sentence that describes it.
 const maxPhrases = 3
 
-// operationVerbs has the operations whose sentence names no details.
+// operationVerbs maps an operation to its verb, for the operations that are described without details.
 var operationVerbs = map[string]string{
 	"create": "created", "register": "registered", "unregister": "unregistered", "rebuild": "rebuilt", "drop": "dropped",
 	"undrop": "restored", "undo": "undid changes of", "label": "changed the labels of", management.OperationBuild: "ran dbt to build",
@@ -44,7 +44,7 @@ func predicateOf(c *management.Change) string {
 	return strings.Join(phrases[:last], ", ") + " and " + phrases[last] + " in"
 }
 
-// phraseOf describes a part of a change. The preposition leads to the name of the object.
+// phraseOf describes one detail of a change. It also returns the preposition to put between the phrase and the object's name.
 func phraseOf(d *management.ChangeDetail) (phrase, preposition string) {
 	switch d.Type {
 	case management.DetailSnapshot:
@@ -144,7 +144,7 @@ func schemaPhrase(d *management.ChangeDetail) (phrase, preposition string) {
 	return "changed the schema (" + firstNames(names, d.Count) + ")", "of"
 }
 
-// firstNames lists the first of a number of names.
+// firstNames joins names with commas. The argument all is the total number of names. If some are missing from the list, it appends "and N more".
 func firstNames(names []string, all int) string {
 	text := strings.Join(names, ", ")
 	if all > len(names) {

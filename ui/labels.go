@@ -55,8 +55,9 @@ func (r *request) changeLabel(s *subject, name string, value *string) error {
 	return r.api.ChangeLabels(r.Context(), r.kind(), s.name, management.ChangeLabels{Fields: []management.ChangeFieldLabels{{FieldID: id, Labels: change}}})
 }
 
-// postedField returns the id of the form's column. A name can pass to another column, so the form
-// sends the id of a column that it showed, and a typed name is valid only for the schema that it showed.
+// postedField returns the field id of the column that the submitted form refers to. A column's name may have passed to another column
+// since the form was shown. So the form sends the id for a listed column, and a typed name is accepted only if the schema has not
+// changed.
 func (r *request) postedField(s *subject) (int32, error) {
 	if field := r.PostFormValue("field"); field != "" {
 		id, err := strconv.ParseInt(field, 10, 32)

@@ -15,8 +15,8 @@ import (
 
 var rowOrCell = regexp.MustCompile(`<t[rhd]\b`)
 
-// withColumnNames adds the name of its column to each cell of its children. A phone shows it in
-// place of the table's head.
+// withColumnNames renders its child rows, and adds the column's name to each cell as the attribute data-column. The phone layout shows
+// these names instead of the table header.
 func withColumnNames(columns []string) templ.Component {
 	return templ.ComponentFunc(func(ctx context.Context, w io.Writer) error {
 		var rows strings.Builder
@@ -42,8 +42,8 @@ func pageQuery(token string, size int) url.Values {
 	return url.Values{"page_token": {token}, "page_size": {strconv.Itoa(size)}}
 }
 
-// with returns the address of this page with other parameters, given as names and values. Empty
-// parameters and the message about a change are left out.
+// with returns this page's URL with some query parameters changed. The arguments are alternating names and values. The URL omits empty
+// parameters, and the parameter that shows a success message.
 func (r *request) with(changes ...string) string {
 	query := r.URL.Query()
 	query.Del("done")

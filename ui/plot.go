@@ -15,7 +15,7 @@ const (
 	plotWidth, plotHeight = 1000, 100
 	// maxSteps limits the steps between the ticks of an axis, so that their texts fit on a phone.
 	maxSteps = 3
-	// maxGroups limits the points of a thinned curve to about three times as many.
+	// maxGroups limits the groups into which thinned divides a curve's points. Each group yields three points.
 	maxGroups = 100
 	day       = 24 * time.Hour
 )
@@ -25,7 +25,7 @@ type plot struct {
 	title    string
 	from, to time.Time
 	unit     unit
-	// curves are one or two.
+	// curves has one or two entries.
 	curves []curve
 }
 
@@ -35,7 +35,7 @@ type curve struct {
 	points []point
 }
 
-// point has the value NaN if a gap begins at its time.
+// point is a value at a time. The value NaN marks the start of a gap in the curve.
 type point struct {
 	at    time.Time
 	value float64
@@ -55,7 +55,7 @@ func thinned(points []point) []point {
 
 // unit describes the values of a plot.
 type unit struct {
-	// suffixes are each for a thousand times as much as the one before.
+	// suffixes lists the unit's suffixes in ascending order. Each stands for 1,000 times the previous one.
 	suffixes []string
 	// least is the smallest step between two ticks.
 	least float64
@@ -155,7 +155,7 @@ func (p *plot) timeAxis() (ticks []tick) {
 	return ticks
 }
 
-// share returns the place of a time, from 0 to 1.
+// share returns the position of a time on the time axis, as a fraction from 0 to 1.
 func (p *plot) share(at time.Time) float64 {
 	return min(max(at.Sub(p.from).Seconds()/p.to.Sub(p.from).Seconds(), 0), 1)
 }

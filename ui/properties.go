@@ -55,12 +55,13 @@ func (r *request) confirmRetention(s *subject, change map[string]*string) error 
 	return errUnconfirmed
 }
 
-// retentionDigest stands for the entered property and the table's others, so that a confirmation applies to no other rule.
+// retentionDigest hashes the submitted property together with the table's current properties, so that a confirmation is valid only for
+// that retention rule.
 func (r *request) retentionDigest(s *subject) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.PostFormValue("name"), r.PostFormValue("value"), s.properties)))
 }
 
-// propertyDigest stands for a property with its value. A form sends it back.
+// propertyDigest hashes a property's name and current value. The form sends the hash back, so that a concurrent change of the property is detected.
 func (s *subject) propertyDigest(name string) string {
 	value, exists := s.properties[name]
 	if !exists {
@@ -74,7 +75,7 @@ func fitsField(value string) bool {
 	return clipped(value) == value && strings.TrimSpace(value) == value && !strings.ContainsAny(value, "\r\n")
 }
 
-// editedProperty returns the name and the value in the fields of the form, and the digest of the value that the page shows.
+// editedProperty returns the name and the value to fill into the form's fields. It also returns the propertyDigest of that property's current value.
 func (r *request) editedProperty(s *subject) (name, value, seen string) {
 	name = r.URL.Query().Get("edit")
 	if value = s.properties[name]; !fitsField(value) {
@@ -86,7 +87,7 @@ func (r *request) editedProperty(s *subject) (name, value, seen string) {
 	return name, value, orElse(s.propertyDigest(name), s.propertyDigest(strings.TrimSpace(name)))
 }
 
-// propertyNames returns the names in a part of the list of properties.
+// propertyNames returns one page of the sorted property names, and the URL of the next page.
 func (r *request) propertyNames(s *subject) (names []string, next string) {
 	return fitting(r, "properties", sorted(s.properties), roomForRows, func(name *string) int {
 		return 600 + len(r.URL.RawQuery) + 7*htmlSize(*name) + htmlSize(s.properties[*name])

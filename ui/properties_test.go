@@ -47,7 +47,7 @@ func TestPropertiesFormLosesNoUpdate(t *testing.T) {
 	wantText(t, n.submit("admin", "/ui/catalog/properties?in=payroll", url.Values{"name": {"owner"}, "value": {"hr"}}), http.StatusOK, ">hr</td>")
 }
 
-// A field of one line would change such a value, and an empty field would erase it.
+// The form must not overwrite a value that it can't show. A single-line input would alter such a value, and an empty input would erase it.
 func TestPropertiesFormKeepsValuesThatItCannotShow(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz/restriction"
 )
 
-// shownScopes is the number of names whose masks and filters a page lists.
+// shownScopes limits a page of masks and filters. It counts the names that they are defined on, not the masks and filters themselves.
 const shownScopes = 8
 
 // otherMasks returns the masks besides the default.

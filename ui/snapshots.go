@@ -37,7 +37,7 @@ type graphLine struct {
 	dashed bool
 }
 
-// lane is a column of the graph. next is the id of the snapshot that it expects next. child is the row of that
+// lane is a column of the graph. The field next is the id of the next snapshot to draw in the lane. The field child is the row of that
 // snapshot's child, or -1.
 type lane struct {
 	next   int64

@@ -16,8 +16,9 @@ const scanSize = 100
 
 var errTooLong = errors.New("This list is too long to sort or filter here. Use the search, or the floeberg command.") //nolint:staticcheck // shown as a sentence
 
-// sortable has the columns of a list that the parameter "sort" can name. Texts begin with the first in the alphabet, and numbers
-// with the largest; "-" before the column reverses that. The parameter "filter" has words that the texts of a row must contain.
+// sortable defines the columns by which a list can be sorted. The URL parameter "sort" names a column. Text columns sort in ascending
+// order, and number columns in descending order. A "-" before the column's name reverses the order. The parameter "filter" lists words
+// that a row's text columns must contain.
 type sortable[T any] struct {
 	texts   map[string]func(*T) string
 	numbers map[string]func(*T) int64
@@ -26,8 +27,8 @@ type sortable[T any] struct {
 // readPage returns a page of a list in the API, and the token of the next one or "".
 type readPage[T any] func(ctx context.Context, token string, size int) (rows []T, next string, err error)
 
-// page returns a page of a list in the order and with the filter of the address. The API has neither, so
-// they need the whole list; the token is then the number of rows before the page.
+// page returns one page of a list, sorted and filtered as the URL parameters request. The API can neither sort nor filter, so page scans
+// the list from its start if either is requested. In that case, the token is the number of rows before the page.
 func (s sortable[T]) page(r *request, token string, size int, read readPage[T]) (rows []T, next string, err error) {
 	compare, words := s.comparison(r.FormValue("sort")), strings.Fields(strings.ToLower(r.FormValue("filter")))
 	if compare == nil && len(words) == 0 {
@@ -90,7 +91,8 @@ type sortLink struct {
 	order string
 }
 
-// links returns the heads of the columns. First has the parameters that lead to the list's first page, as names and values.
+// links returns the sort link for each column header. The argument first has the URL parameters that select the list's first page, as
+// alternating names and values.
 func (s sortable[T]) links(r *request, first ...string) map[string]sortLink {
 	all := map[string]sortLink{}
 	add := func(column, usual, reversed string) {
@@ -112,7 +114,7 @@ func (s sortable[T]) links(r *request, first ...string) map[string]sortLink {
 	return all
 }
 
-// keptByFilter returns the parameters that the form of a filter sends again; see links.
+// keptByFilter returns the URL parameters that the filter form must preserve when it is submitted. The argument first is the same as for links.
 func (r *request) keptByFilter(first ...string) url.Values {
 	_, query, _ := strings.Cut(r.with(slices.Concat(first, []string{"filter", ""})...), "?")
 	kept, _ := url.ParseQuery(query) // with has encoded it

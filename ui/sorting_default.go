@@ -2,10 +2,10 @@ package ui
 
 import "context"
 
-// maxSortedByDefault is the length up to which a list is sorted although the address names no order.
+// maxSortedByDefault is the length of the longest list that is sorted if the URL has no parameter "sort".
 const maxSortedByDefault = 500
 
-// pageBy is page with a default order. A long list keeps the order of the API, so that its first page stays fast.
+// pageBy is like page, but sorts by the given column by default. A long list stays in the API's order, so that its first page loads fast.
 func (s sortable[T]) pageBy(r *request, column string, size int, read readPage[T]) (rows []T, next string, err error) {
 	if r.FormValue("sort") == "" {
 		all, rest, err := read(r.Context(), "", maxSortedByDefault)

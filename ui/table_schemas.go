@@ -62,7 +62,7 @@ func fieldsByID(fields []client.Field) map[int]*client.Field {
 	return byID
 }
 
-// keptChildren returns the ids of the fields that another schema has too, by the id of their parent.
+// keptChildren returns the ids of the fields that also exist in the other schema, grouped by the id of their parent field.
 func keptChildren(fields []client.Field, other map[int]*client.Field) map[int][]int {
 	children := map[int][]int{}
 	for i := range fields {
@@ -80,7 +80,7 @@ func nullability(f *client.Field) string {
 	return "optional"
 }
 
-// schemaStep is a part of the changes from one schema to the next.
+// schemaStep describes the changes from one schema to the next. It may list only some of them.
 type schemaStep struct {
 	// key selects the step in an address. It is the id of the schema, or wentBack.
 	key, id int
@@ -94,8 +94,8 @@ type schemaStep struct {
 
 const changesPerStep = 10
 
-// wentBack is the key of the step from the newest schema to the current one, if that is older.
-// Engines use an earlier schema again if a change leads to the same columns.
+// wentBack is the key of an extra step that exists if the current schema is not the newest one. That step leads from the newest schema
+// back to the current one. Engines reuse an earlier schema if a change results in the same columns.
 const wentBack = -2
 
 // schemaSteps returns the history of a table's schemas, the newest first, and the address of its

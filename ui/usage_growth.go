@@ -18,7 +18,7 @@ const (
 	trendDays                   = 30
 )
 
-// sizeTrend has the sizes of a table's data, the oldest first. It has at least one.
+// sizeTrend has a table's data size over time, the oldest size first. It has at least one size.
 type sizeTrend struct {
 	table *management.UsageEntry
 	sizes []point
@@ -61,7 +61,8 @@ func (r *request) sizeTrends(tables []management.UsageEntry, now time.Time) (tre
 	return trends, nil
 }
 
-// snapshotSizes follows the ancestors of the first snapshot in a list, because other branches have other sizes.
+// snapshotSizes returns the table's size at the first listed snapshot and at its ancestors. It skips the snapshots of other branches,
+// because their sizes differ.
 func snapshotSizes(list *management.SnapshotList, now time.Time) (sizes []point) {
 	from, at := now.Add(-trendDays*day), now
 	var parent *int64
@@ -92,7 +93,7 @@ func snapshotSizes(list *management.SnapshotList, now time.Time) (sizes []point)
 	return sizes
 }
 
-// trendPlot draws the sum of the trends. Before its first known size, a table counts with that size.
+// trendPlot plots the total size of the tables over time. For the time before a table's first known size, it assumes that size.
 func trendPlot(trends []sizeTrend, now time.Time) *plot {
 	var steps []point
 	first := point{at: now.Add(-time.Minute)}

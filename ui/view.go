@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// roomForSQL is how many bytes of a page the SQL of a view's version may have.
+// roomForSQL limits the bytes that the SQL of one view version may take up on a page.
 const roomForSQL = roomForRows * 2 / 3
 
 // shownVersions returns a part of a view's versions, the newest first, and the address of the next part or "".

@@ -17,8 +17,7 @@ const (
 	viewAsCookie = "floeberg_view_as"
 )
 
-// viewedAs describes the principal for whom the browser shows the catalog, in the format of
-// serve.ViewAsHeader. It is empty if the user sees it as usual.
+// viewedAs returns the principal that the user has chosen for "view as", in the format of serve.ViewAsHeader. It returns nil if "view as" is off.
 func viewedAs(r *http.Request) url.Values {
 	if cookie, err := r.Cookie(viewAsCookie); err == nil {
 		if principal, err := url.ParseQuery(cookie.Value); err == nil && principal.Get("id") != "" {

@@ -96,8 +96,8 @@ func allRoutes(o Options) []serve.Route {
 	return routes
 }
 
-// recheckPermissions wraps the handler of a change that is not a transaction, and so can't have the authorization's
-// read set as a precondition. It waits until the node has all acknowledged changes, and then validates the read set.
+// recheckPermissions wraps the handler of a change that runs no transaction. A transaction would have the authorization's read set as its
+// precondition. Instead, the wrapper waits until the node has applied all acknowledged changes, and then validates the read set.
 func recheckPermissions(cluster operate.Cluster, change serve.Handler) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		if err := cluster.CatchUp(ctx); err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// PostCatalog posts a change to a path in a namespace, or among the top-level namespaces if
-// that is nil.
+// PostCatalog posts a change to the Iceberg REST path that CatalogPath builds from namespace and more. If namespace is nil, the path is
+// that of the top-level namespaces.
 func (c *Client) PostCatalog(ctx context.Context, body any, namespace []string, more ...string) error {
 	path, err := c.CatalogPath(ctx, namespace, more...)
 	if err != nil {
@@ -42,8 +42,8 @@ func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation st
 	return last.MetadataLocation, err
 }
 
-// Rename renames a table or a view, or moves it to another namespace of its warehouse. It lifts masks and filters if the
-// caller may drop them. management.OpPreviewRename names them.
+// Rename renames a table or a view, or moves it to another namespace of its warehouse. Masks and filters may not apply under the new
+// name. The server allows that if the caller may drop them. management.OpPreviewRename lists the affected masks and filters.
 func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 	cfg, err := c.configured(ctx)
 	if err != nil {

@@ -429,7 +429,7 @@ func describeNoResponse(base string, r *request, err error) error {
 	case errors.Is(err, context.Canceled):
 		err = fmt.Errorf("cancelled: %w", err)
 	case errors.Is(err, io.EOF):
-		// The cluster and gossip ports close such connections.
+		// A node's cluster port and gossip port close the connection when they receive an HTTP request.
 		err = fmt.Errorf("the connection was closed without a response: check that this is the node's HTTP address (%w)", err)
 	}
 	if r.change() && !mayRepeat(r, err) {

@@ -13,7 +13,7 @@ import (
 type config struct {
 	prefix    string // escaped
 	separator string
-	// uri is the address that clients should use instead of theirs, or "".
+	// uri is the address that the server tells clients to use instead of their configured address, or "".
 	uri       string
 	endpoints []string
 }
@@ -75,11 +75,11 @@ func (c *Client) Announces(ctx context.Context, endpoint string) bool {
 	return err == nil && slices.Contains(cfg.endpoints, endpoint)
 }
 
-// FollowConfig makes a client of one server use the address in that server's configuration, if
-// there is one. Call it before other requests.
+// FollowConfig switches a single-server client to the address that the server's configuration advertises, if there is one. Call it before
+// other requests.
 //
-// The client never leaves HTTPS, and with credentials or headers it stays at its host and port.
-// FollowConfig returns the address that it has ignored for that reason, or "".
+// The client never switches from HTTPS to HTTP. If it has credentials or custom headers, it does not switch to another host or port
+// either. FollowConfig returns the advertised address if it has ignored that address, and otherwise "".
 func (c *Client) FollowConfig(ctx context.Context) (ignored string, err error) {
 	cfg, err := c.configured(ctx)
 	if err != nil || cfg.uri == "" {

@@ -27,12 +27,13 @@ func (c *Client) TablePath(ctx context.Context, name Name) (string, error) {
 
 // PreviewOptions are the optional parameters of PreviewRegister.
 type PreviewOptions struct {
-	// Overwrite allows a table of that name. FindLater looks for commits of this cluster after the metadata file.
+	// Overwrite allows replacing an existing table with the same name. FindLater looks for commits that this cluster made after the given
+	// metadata file.
 	Overwrite, FindLater bool
 }
 
-// PreviewRegister returns the error that Register would return for a table, or parses a management.RegisterPreview into a value.
-// It changes nothing, and the namespace need not exist.
+// PreviewRegister is a dry run of Register for a table. It returns the error that Register would return, or decodes a
+// management.RegisterPreview into the last argument. It changes nothing, and the namespace need not exist.
 func (c *Client) PreviewRegister(ctx context.Context, name Name, metadataLocation string, opts PreviewOptions, into any) error {
 	path, err := c.namespacePath(ctx, name)
 	if err != nil {
@@ -44,7 +45,7 @@ func (c *Client) PreviewRegister(ctx context.Context, name Name, metadataLocatio
 	}, into)
 }
 
-// Origin parses the management.ImportState of a table or a view into a value.
+// Origin requests the import state of a table or a view. It decodes the response, a management.ImportState, into the last argument.
 func (c *Client) Origin(ctx context.Context, kind Kind, name Name, into any) error {
 	path, err := c.namespacePath(ctx, name)
 	if err != nil {
@@ -63,7 +64,8 @@ func (c *Client) AddFolders(ctx context.Context, name Name, folders []string) er
 	return c.Post(ctx, path+"/folders", map[string]any{"locations": folders}, nil)
 }
 
-// Verify parses the management.Verification of a table into a value.
+// Verify compares a table's metadata in the catalog with its metadata file. It decodes the response, a management.Verification, into the
+// last argument.
 func (c *Client) Verify(ctx context.Context, name Name, into any) error {
 	path, err := c.TablePath(ctx, name)
 	if err != nil {

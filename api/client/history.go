@@ -22,7 +22,7 @@ type HistoryEntry struct {
 	Sequence    int64   `json:"sequence-number"`    // 0 in format version 1
 	TimestampMs int64   `json:"timestamp-ms"`
 	Summary     Summary `json:"summary"`
-	// Details is nil except for the snapshot that History was asked for.
+	// Details is set only for the snapshot that History's argument detailed selects.
 	Details *SnapshotDetails `json:"-"`
 }
 
@@ -53,8 +53,8 @@ func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]Hist
 	if err != nil {
 		return nil, err
 	}
-	// The clocks of writers differ, so the time decides only between snapshots without a sequence number.
-	// Those of the same millisecond are in the order in which they were added.
+	// Writers' clocks differ, so timestamps only order the snapshots without a sequence number. Snapshots with the same timestamp are
+	// ordered by when they were added.
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b HistoryEntry) int {
 		return cmp.Or(cmp.Compare(b.Sequence, a.Sequence), cmp.Compare(b.TimestampMs, a.TimestampMs))

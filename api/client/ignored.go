@@ -82,9 +82,9 @@ func (c *Client) descriptionOf(ctx context.Context, base string) (*description, 
 	return d, nil
 }
 
-// checkResponse returns an error if the node seems to have ignored a field of a change: the request set it and this
-// binary's response type has it, but the response lacks it. Behind a load balancer, the API description may have come
-// from a newer node than the one that responded.
+// checkResponse returns an error if the node seems to have ignored a field of a change. It assumes this if a field is in the request and
+// in this binary's response type, but is missing from the response. checkBeforeSending is not enough behind a load balancer: the API
+// description may have come from a newer node than the one that responded.
 func (c *Client) checkResponse(r *request, response []byte, parsed any) error {
 	if !c.checksInputs(r) || len(r.body) == 0 {
 		return nil

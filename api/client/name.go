@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// Name is a path of names in the notation for people: levels separated by dots. A level
-// with a dot or a quote is in double quotes, and a quote within is doubled, as in SQL:
-// a."b.c".t has three levels.
+// Name is the full name of a namespace, table or view. Its text form separates the levels by dots. As in SQL, a level that contains a dot
+// or a quote is put in double quotes, and each quote in it is doubled: a."b.c".t has three levels.
 type Name []string
 
 // ParseName parses a name.

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// PreviewRows parses the management.TableRows of a table into a value.
+// PreviewRows requests the first rows of a table. It decodes the response, a management.TableRows, into the last argument.
 func (c *Client) PreviewRows(ctx context.Context, name Name, limit int, into any) error {
 	path, err := c.TablePath(ctx, name)
 	if err != nil {

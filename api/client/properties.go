@@ -9,7 +9,7 @@ import (
 	"strconv"
 )
 
-// reservedProperties are those of Iceberg's TableProperties. A commit ignores them without an error.
+// reservedProperties are the names that Iceberg's class TableProperties reserves. A commit silently ignores them.
 var reservedProperties = []string{
 	"format-version", "uuid", "snapshot-count", "current-snapshot-summary", "current-snapshot-id",
 	"current-snapshot-timestamp-ms", "current-schema", "default-partition-spec", "default-sort-order",
@@ -45,8 +45,8 @@ func (c *Client) Properties(ctx context.Context, kind Kind, name Name) (map[stri
 	return t.Properties, nil
 }
 
-// ChangeProperties sets properties of a namespace or a table in one change, and removes those whose value is
-// nil. All others stay. If uuid is not "", the table must have it.
+// ChangeProperties sets properties of a namespace or a table in one change, and removes those whose value is nil. Other properties are
+// unchanged. If uuid is not "", the change fails unless the table has that UUID.
 func (c *Client) ChangeProperties(ctx context.Context, kind Kind, name Name, uuid string, change map[string]*string) error {
 	type object = map[string]any
 	updates, removals := map[string]string{}, []string{}

@@ -37,7 +37,7 @@ func (s *Summary) Rows() *management.Rows {
 	}))
 }
 
-// text returns a count as a summary has it.
+// text formats the count as a value of a snapshot summary: "" if it is missing, and "-1" if it is invalid.
 func (c Count) text() string {
 	switch {
 	case c.Invalid:
@@ -63,8 +63,8 @@ func (s *Summary) RowsText(number func(uint64) string) string {
 	return rows.Text(number)
 }
 
-// CompleteSummary returns the summary with the totals that the node has counted, if a status is about the same snapshot.
-// The status may be nil.
+// CompleteSummary returns the snapshot's summary. If status describes the same snapshot, the result includes the totals that the node has
+// counted. The status may be nil.
 func (s *Snapshot) CompleteSummary(status *management.TableStatus) map[string]string {
 	if status == nil || status.Current == nil || status.Current.ID != s.ID {
 		return s.Summary

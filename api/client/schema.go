@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Column is a column in the form for people.
+// Column describes a column for display.
 type Column struct {
 	ID       int    `json:"id"`
 	Name     string `json:"name"`
@@ -106,7 +106,7 @@ func (s *schema) columns() []Column {
 	return out
 }
 
-// Field is a column, or a field inside one: of a struct, or the element, key or value of a list or map.
+// Field is a column or a nested field. A nested field is a struct's member, a list's element, or a map's key or value.
 type Field struct {
 	// ParentID is 0 for a column.
 	ID, ParentID int
@@ -201,7 +201,7 @@ func sourceNames(names map[int]string, one int, more []int) string {
 	return strings.Join(out, ", ")
 }
 
-// byID returns the item of a metadata document that a number refers to.
+// byID returns the item in all that has the given id, such as a schema of a metadata document. The argument what names the kind of item in the error.
 func byID[T any](what string, all []T, id int, of func(*T) int) (*T, error) {
 	for i := range all {
 		if of(&all[i]) == id {

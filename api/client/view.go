@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// View is a view in the form for people.
+// View describes a view for display.
 type View struct {
 	Namespace        []string          `json:"namespace"`
 	Name             string            `json:"name"`

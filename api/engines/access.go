@@ -9,14 +9,15 @@ import (
 
 const delegationHeader = "header.X-Iceberg-Access-Delegation"
 
-// The ways to trust the private CA of a store. The files that the later notes make for the catalog's CA inherit it.
+// These instructions make an engine trust an object store's private CA. Later notes create trust files for the catalog's CA, and those
+// files then include the store's CA too.
 const (
 	pythonStoreCA = "set SSL_CERT_FILE and REQUESTS_CA_BUNDLE to a file with that CA and the public ones."
 	systemStoreCA = "add that CA to the system's, with update-ca-certificates or update-ca-trust."
 	javaStoreCA   = "run: keytool -importcert -cacerts -storepass changeit -alias store -file store-ca.crt"
 )
 
-// delegation returns the way in which the engine gets access to the files, or "" for a folder.
+// delegation returns how the engine gets access to table files. It returns "" if the warehouse is in a local directory.
 func (e Engine) delegation(t *Target) (management.Delegation, error) {
 	signs := e.signs && t.Store == storeS3
 	vends := t.Credentials == management.AccessTemporary || t.Credentials == management.AccessShared && (!e.sessionOnly || t.Store != storeS3)

@@ -12,10 +12,10 @@ import (
 // KeyPlaceholder stands for the key in the text of an engine that can't read a variable.
 const KeyPlaceholder = "fb_…"
 
-// keyVariable has the key in the environment of the other engines.
+// keyVariable is the environment variable that holds the API key, for engines that can read a variable.
 const keyVariable = "FLOEBERG_KEY"
 
-// draft is a snippet while it is written.
+// draft is a Snippet under construction.
 type draft struct {
 	Target
 	engine Engine
@@ -59,8 +59,8 @@ func (d *draft) chooseVersion() error {
 	return nil
 }
 
-// key returns the target's key. Without one, it returns the engine's expression for keyVariable, or
-// KeyPlaceholder if that is empty, and adds a note.
+// key returns the text to use as the API key in the configuration. If the target has no key, it adds a note on how to supply one, and
+// returns variable, the engine's expression for reading keyVariable. If variable is empty too, it returns KeyPlaceholder.
 func (d *draft) key(variable string) string {
 	switch {
 	case d.Key != "":

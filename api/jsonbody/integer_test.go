@@ -60,7 +60,7 @@ func TestIntegers(t *testing.T) {
 	}
 }
 
-// What is taken is the number exactly, and nothing that is one is refused.
+// A JSON number is accepted if and only if it is an integer that fits into an int64. Its value is decoded exactly.
 func TestIntegersAreExact(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

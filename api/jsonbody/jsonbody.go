@@ -59,7 +59,7 @@ func Decode(body []byte, into any) error {
 		}
 		return Fault(wrongType.Field, "must be %s, not %s", typeName(wrongType), wrongType.Value)
 	case errors.As(err, &syntax):
-		// The error names the first byte of a character as if it were one.
+		// For a multi-byte character, encoding/json quotes only the first byte. Quote the whole character instead.
 		rest := body[max(syntax.Offset, 1)-1:]
 		char, _ := utf8.DecodeRune(rest)
 		text := strings.Replace(syntax.Error(), "'"+string(rune(rest[0]))+"'", strconv.QuoteRune(char), 1)

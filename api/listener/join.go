@@ -10,9 +10,9 @@ import (
 	"sync"
 )
 
-// JoinWrites calls write, and passes all that it wrote to the operating system at once. The caller limits the size.
-// Otherwise net/http sends the first 4 KiB ahead. A node that is killed then leaves half a response, and a load
-// balancer can no longer repeat the request. HTTP/2 is not joined, because its requests share a connection.
+// JoinWrites calls write, buffers its output, and passes that output to the operating system in one piece. The caller must limit the
+// size. Without this, net/http would send the first 4 KiB early. If the node were killed then, it would leave half a response, and a load
+// balancer could no longer retry the request. HTTP/2 responses are not buffered, because they share a connection.
 func JoinWrites(w http.ResponseWriter, r *http.Request, write func() error) (err error) {
 	c, ok := r.Context().Value(connKey{}).(*joiningConn)
 	if !ok || r.ProtoMajor != 1 {

@@ -68,8 +68,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// client returns the address block that a connection counts for, or an invalid prefix if it
-// comes from a trusted proxy, which speaks for many clients.
+// client returns the address block whose connection limit applies to conn. It returns an invalid prefix for a trusted proxy, because a
+// proxy connects on behalf of many clients.
 func (l *limitedListener) client(conn net.Conn) netip.Prefix {
 	at, err := netip.ParseAddrPort(conn.RemoteAddr().String())
 	if err != nil || l.Proxies.Trusts(at.Addr()) {

@@ -34,7 +34,7 @@ type Change struct {
 	Dbt     *DbtStep       `json:"dbt,omitempty" doc:"Set if the change involves one of dbt's temporary names."`
 }
 
-// Label returns the operation for people.
+// Label returns the operation's name for display. It is "maintenance" for any change that maintenance has made.
 func (c *Change) Label() string {
 	if c.Maintenance {
 		return "maintenance"
@@ -42,7 +42,8 @@ func (c *Change) Label() string {
 	return c.Operation
 }
 
-// Holder labels the change's object among all objects that have had a name.
+// Holder returns a label that distinguishes the changed object from other objects that have had the given name. The label is "current",
+// "now NEW-NAME" or "dropped UUID-PREFIX".
 func (c *Change) Holder(name []string) string {
 	switch {
 	case slices.Equal(c.Today, name) || c.UUID == nil:

@@ -9,7 +9,7 @@ import (
 const (
 	// DbtStage is a change of the table or view with the model's new content.
 	DbtStage = "stage"
-	// DbtPublish is its rename to the model's name.
+	// DbtPublish is the rename of the staged table or view to the model's name.
 	DbtPublish = "publish"
 	// DbtBackup is the rename of the model's previous build to a temporary name, or its drop.
 	DbtBackup = "backup"
@@ -24,17 +24,17 @@ type DbtStep struct {
 	Step  string   `json:"step" schema:"enum: [stage, publish, backup]"`
 }
 
-// ChangeGroup is a change as people see it.
+// ChangeGroup is one entry in a displayed list of changes: a single change, or all steps of a dbt build.
 type ChangeGroup struct {
 	Change
-	// Steps are the changes for which it stands, the newest first.
+	// Steps are the changes in the group, the newest first.
 	Steps []Change
 }
 
-// GroupChanges joins the steps of each dbt build in a list of changes, the newest first. The steps of a build that has not
-// changed its model stay separate, and so do those of different principals.
+// GroupChanges combines the steps of each dbt build into one group. The changes must be sorted newest first. If a build has not changed
+// its model, its steps stay separate. Steps of different principals are never combined.
 func GroupChanges(changes []Change) (groups []ChangeGroup) {
-	// mainOf maps the index of a step to that of the change which stands for its build.
+	// mainOf maps the index of each build step to the index of the change that represents the whole build.
 	mainOf := map[int]int{}
 	for _, indexes := range changesByModel(changes) {
 		for len(indexes) > 0 {
@@ -79,7 +79,7 @@ func OpenBuilds(changes []Change) int {
 	return len(open)
 }
 
-// changesByModel returns the indexes of each principal's changes of a name and of its temporary names.
+// changesByModel groups the indexes of changes by principal and dbt model. A model's group includes the changes of its temporary names.
 func changesByModel(changes []Change) map[string][]int {
 	indexes := map[string][]int{}
 	for i, c := range changes {

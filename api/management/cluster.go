@@ -23,7 +23,7 @@ type ClusterStatus struct {
 	History            *History        `json:"history" doc:"As the answering node knows it. Null until all members keep history."`
 }
 
-// Leadership is the time from which on a node knew a leader.
+// Leadership records which leader a node knew, and since when.
 type Leadership struct {
 	Leader *string   `json:"leader" doc:"Null if the node knew none."`
 	Term   uint64    `json:"term"`
@@ -62,7 +62,7 @@ type FinishedUpgrade struct {
 	CommandVersion uint32 `json:"command_version" schema:"minimum: 1" doc:"The command version in use."`
 }
 
-// KeptCluster is the result of keeping a cluster.
+// KeptCluster is the response to a request that makes a cluster ignore its successor cluster and accept changes again.
 type KeptCluster struct {
 	TakesChanges bool `json:"takes_changes" doc:"Always true."`
 }

@@ -11,7 +11,7 @@ type ClusterTime struct {
 	Gaps         []TimeGap `json:"gaps" doc:"The times that count toward no delay that protects data, the oldest first."`
 }
 
-// TimeGap is time that no node has seen pass.
+// TimeGap is a period that no node has observed, because the cluster was switched off or the clocks jumped.
 type TimeGap struct {
 	From       time.Time  `json:"from"`
 	To         time.Time  `json:"to"`

@@ -30,7 +30,7 @@ type Dropped struct {
 	WaitsForBackups bool `json:"waits_for_backups,omitempty" doc:"Its purge also waits until no backup from before the drop is left."`
 }
 
-// NewestDropped returns the last dropped object of a list that has a name, or nil.
+// NewestDropped returns the most recently dropped object with the given name, or nil if list has none.
 func NewestDropped(list []Dropped, name []string) (newest *Dropped) {
 	for i := range list {
 		if d := &list[i]; slices.Equal(d.Path, name) && (newest == nil || d.DroppedAt.After(newest.DroppedAt)) {
@@ -49,7 +49,7 @@ type Author struct {
 // String returns the name, or the id if there is none.
 func (a Author) String() string { return cmp.Or(a.Name, a.ID) }
 
-// Undrop brings the newest dropped object of a name back, or the one with an id.
+// Undrop is a request to restore a dropped object. It selects the object by its id, or else the most recently dropped object with the name.
 type Undrop struct {
 	Kind  string   `json:"kind" schema:"enum: [namespace, table, view]"`
 	Path  []string `json:"path" schema:"minItems: 1"`
@@ -58,8 +58,8 @@ type Undrop struct {
 	Force bool     `json:"force,omitempty" doc:"Skips the checks of a table's files."`
 }
 
-// PurgeNow deletes the files of a table without a delay. Without an id, that is the table with the name or, if there is none,
-// the newest dropped one.
+// PurgeNow is a request to delete a table's files without the purge delay. Without an id, it selects the existing table with the name. If
+// there is no such table, it selects the most recently dropped one.
 type PurgeNow struct {
 	Path  []string `json:"path" schema:"minItems: 2"`
 	ID    string   `json:"id,omitempty" doc:"The id or UUID of a dropped table."`

@@ -5,7 +5,7 @@ type Folders struct {
 	Folders []Folder `json:"folders"`
 }
 
-// Folder is one of them. It does not name the tables that share it, which may be hidden.
+// Folder is one directory of a table. It does not name the other tables that share the directory, because they may be hidden from the caller.
 type Folder struct {
 	Location string `json:"location"`
 	Current  bool   `json:"current" doc:"The table names the directory for new files."`
@@ -14,7 +14,7 @@ type Folder struct {
 	Added    bool   `json:"added,omitempty" doc:"The directory was added on request. The catalog deletes no file in it."`
 }
 
-// AddFolders gives a table folders in which it has files.
+// AddFolders is a request to assign more directories to a table, because the table has files in them.
 type AddFolders struct {
 	Locations []string `json:"locations" schema:"minItems: 1"`
 }

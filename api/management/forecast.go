@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// Forecast counts the snapshots and bytes that a warehouse's first runs would remove, by its last measurement.
+// Forecast counts the snapshots and bytes that a warehouse's first maintenance runs would remove. It is based on the last usage measurement.
 type Forecast struct {
 	Maintenance string `json:"maintenance" doc:"The setting of the warehouse that is assumed."`
 	Removal

@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// Grant gives a holder a level on a name and on all below it.
+// Grant gives a holder an access level (read, write or own) on a name and on everything below that name.
 type Grant struct {
 	Level     string      `json:"level" schema:"enum: [read, write, own]"`
 	Holder    GrantHolder `json:"holder"`

@@ -21,7 +21,8 @@ type History struct {
 	Shortened []ShortenedHistory `json:"shortened_warehouses,omitempty" doc:"The warehouses whose history begins after oldest_revision."`
 }
 
-// ShortenedHistory is the oldest available point in time of a warehouse that has lost more history than the others.
+// ShortenedHistory describes a warehouse whose history was trimmed further than that of the other warehouses. It has the warehouse's
+// oldest available point in time.
 type ShortenedHistory struct {
 	Warehouse      string    `json:"warehouse"`
 	OldestRevision uint64    `json:"oldest_revision"`

@@ -44,7 +44,8 @@ type Maintenance struct {
 	Scheduled          int     `json:"scheduled" doc:"Tables with a next run."`
 	Backlog            int     `json:"backlog" doc:"Tables that are due and have no task yet."`
 	Running            int     `json:"running" doc:"Unfinished tasks."`
-	// LastRuns are the newest runs. Skipped has the newest of the SkippedCount tables with a result that is not done.
+	// LastRuns are the newest runs. SkippedCount is the number of tables whose last run left a part undone, and Skipped lists the newest
+	// of those runs.
 	LastRuns     []MaintenanceRun `json:"last_runs"`
 	Skipped      []MaintenanceRun `json:"skipped" doc:"Tables with a part that is not done: the newest 1,000."`
 	SkippedCount int              `json:"skipped_count"`
@@ -63,7 +64,7 @@ type MaintenanceRun struct {
 // SkipReason is why some parts of a run are not done. Parts has their names.
 type SkipReason struct{ Parts, Message string }
 
-// Reasons returns the reasons of the parts that are not done, each once.
+// Reasons explains why parts of the run are not done. Consecutive parts with the same message share one entry.
 func (run *MaintenanceRun) Reasons() (reasons []SkipReason) {
 	for _, r := range run.Results {
 		switch last := len(reasons) - 1; {
@@ -77,7 +78,7 @@ func (run *MaintenanceRun) Reasons() (reasons []SkipReason) {
 	return reasons
 }
 
-// SetMaintenance changes the settings that it has.
+// SetMaintenance is a request to change the maintenance settings. Omitted fields stay unchanged.
 type SetMaintenance struct {
 	Paused             *bool             `json:"paused,omitempty"`
 	IntervalSeconds    *jsonbody.Integer `json:"interval_seconds,omitempty" schema:"maximum: 8589934592, minimum: 1"`

@@ -35,13 +35,14 @@ type Declaration struct {
 	// Returns describes the response. Its Status is 200 by default, or 204 without a body.
 	Returns string
 	Status  int
-	// Index is true if an operation on the cluster itself returns a log index. Other operations always may.
+	// Index is true if the response has a log index. It matters only for operations on the cluster itself, because any other operation
+	// may return an index.
 	Index bool
 	// Errors adds or replaces the description of a status, by the name of a component.
 	Errors map[int]string
 }
 
-// Parameter is a query parameter. One without a Description is a component of the OpenAPI description.
+// Parameter is a query parameter. If Description is empty, the parameter refers to the component with its name in the OpenAPI description.
 type Parameter struct {
 	Name, Description, Example string
 	Required, AllowEmpty       bool

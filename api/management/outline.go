@@ -1,14 +1,14 @@
 package management
 
-// OutlineHeader with the value "true" says that the client reads no files. It gets the outline of a table on which it has a mask
-// or filter, instead of a refusal.
+// OutlineHeader with the value "true" declares that the client reads no table files. If a mask or filter restricts the caller, the client
+// then gets the table's outline instead of a refusal.
 const OutlineHeader = "Floeberg-Outline"
 
-// What a response leaves out of a table.
+// These values name the details of a table that a response omits.
 const (
-	// HiddenFiles is the table's files and values, under a mask.
+	// HiddenFiles means that a mask applies, so the table's files and column values are omitted.
 	HiddenFiles = "files"
-	// HiddenCounts is also its numbers of rows, files and bytes, under a row filter.
+	// HiddenCounts means that a row filter applies, so the numbers of rows, files and bytes are omitted too.
 	HiddenCounts = "counts"
 )
 

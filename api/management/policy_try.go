@@ -6,13 +6,13 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// TryPolicies is a request to try a text on recent decisions.
+// TryPolicies is a request to test a policy text against recent authorization decisions.
 type TryPolicies struct {
 	Text string `json:"text"`
 	Last int    `json:"last,omitempty" nullable:"true" schema:"maximum: 10000, minimum: 0" doc:"Number of recent decisions to test. Default 1000."`
 }
 
-// PolicyTrial shows how a text would have changed recent decisions.
+// PolicyTrial shows how a policy text would have changed recent authorization decisions.
 type PolicyTrial struct {
 	Decisions  int                 `json:"decisions" doc:"Number of tested decisions."`
 	Since      *time.Time          `json:"since" doc:"Time of the oldest tested decision."`
@@ -22,7 +22,7 @@ type PolicyTrial struct {
 	Missing    []audit.MissingNode `json:"missing" doc:"Nodes whose records are missing."`
 }
 
-// ChangedDecision is a request that the text would decide differently.
+// ChangedDecision is a past request that the tested policy text would decide differently.
 type ChangedDecision struct {
 	Time          time.Time       `json:"time"`
 	RequestID     string          `json:"request_id"`

@@ -50,7 +50,8 @@ type Restriction struct {
 	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. It is false for masks from before release 0.6."`
 }
 
-// LiftRestrictionsHeader with the value "true" lets a rename take a table or view away from the masks and filters that the caller may drop.
+// LiftRestrictionsHeader with the value "true" allows a rename even if masks and filters would stop applying to the table or view. The
+// caller must have the permission to drop those masks and filters.
 const LiftRestrictionsHeader = "Floeberg-Lift-Restrictions"
 
 // Coverage is the effect of a restriction on the tables and views that the caller may load.
@@ -69,7 +70,7 @@ type Coverage struct {
 	Revealing      NameSample `json:"revealing" doc:"The covered objects that are partitioned, sorted or filtered by a masked column. The cause follows each name."`
 }
 
-// NameSample counts objects and names up to ten, or up to a hundred for a create.
+// NameSample has a count of objects, and some of their names. It lists up to ten names, or up to a hundred when a restriction is created.
 type NameSample struct {
 	Count int      `json:"count"`
 	Names []string `json:"names,omitempty"`

@@ -1,6 +1,6 @@
 package management
 
-// SearchResult is one page of hits. Those whose names have the words come first.
+// SearchResult is one page of search hits. Hits whose names contain the query's words come first.
 type SearchResult struct {
 	Hits          []SearchHit `json:"hits"`
 	OnlyNames     bool        `json:"only_names" doc:"True if only names were searched, because the catalog is too large for the node's memory."`
@@ -17,7 +17,7 @@ type SearchHit struct {
 	Restricted bool          `json:"restricted,omitempty" doc:"True if policies hide rows or columns of the table from the caller."`
 }
 
-// SearchMatch is a text besides the name that has a word of the query.
+// SearchMatch is a match of a query word outside the object's name, for example in a column or a comment.
 type SearchMatch struct {
 	In     string `json:"in" schema:"enum: [column, comment, property, label, location, uuid]"`
 	Column string `json:"column,omitempty" doc:"The column that the comment or the label belongs to."`

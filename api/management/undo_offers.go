@@ -8,14 +8,14 @@ import (
 // jobSpan is the longest pause between the steps of a swap or of a recursive drop in a namespace.
 const jobSpan = 10 * time.Minute
 
-// UndoOffer has changes that are undone together, the newest first. Before is the revision of the last one.
+// UndoOffer is a group of changes that are undone together, the newest first. Before is the revision of the oldest change in the group.
 type UndoOffer struct {
 	Changes []Change `json:"changes"`
 	Before  uint64   `json:"before"`
 }
 
-// UndoOffers groups the changes at and below a name, the newest first, so that no undo ends in the middle of a swap. It leaves
-// out maintenance, labels, and the changes of an object before it got such a name.
+// UndoOffers groups the changes at and below a name, so that no undo stops in the middle of a table swap. The newest group comes first.
+// It omits maintenance, label changes, and the changes that were made to an object before it was moved to or below the name.
 func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
 		return c.Maintenance || c.Operation == "label" || !within(c.Path, name) && !within(c.From, name)
@@ -55,7 +55,7 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 			n++
 		}
 	case c.Operation == "drop":
-		// A swap ends with the drop of a table whose name another one has got by a rename.
+		// This drop ends a swap if the dropped table was renamed earlier, and another table was then renamed to its old name.
 		o, i := previous(func(o *Change) bool { return o.UUID != nil && c.UUID != nil && *o.UUID == *c.UUID })
 		if within(o.From, name) && slices.ContainsFunc(older[:i], func(next Change) bool {
 			return next.From != nil && slices.Equal(next.Path, o.From) && next.Revision > o.Revision

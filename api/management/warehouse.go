@@ -23,7 +23,7 @@ type Warehouse struct {
 	STSExternalID *string  `json:"sts_external_id"`
 	// Delegation is the preferred access to files for clients that request none.
 	Delegation Delegation `json:"delegation" ref:"Delegation"`
-	// Lists have no ClientAccess and no note, because the node must open the store to know them.
+	// ClientAccess and ClientAccessNote are omitted in lists of warehouses, because the node must open the store to determine them.
 	ClientAccess     ClientAccess `json:"client_access,omitempty" schema:"enum: [temporary-credentials, store-credentials, signed-requests, none]" doc:"What this node gives to a client that requests no particular access to files. Lists leave it out."`
 	ClientAccessNote string       `json:"client_access_note,omitempty" doc:"The cause of that access and how to change it, for people."`
 	StoreWarning     string       `json:"store_warning,omitempty" doc:"Set if a versioned bucket keeps deleted files forever. Only for callers who may manage the warehouse, and not in lists."`

@@ -15,7 +15,7 @@ const (
 	Forwarded = "Forwarded"
 )
 
-// maxHops is more proxies than any request passes.
+// maxHops limits the proxy entries that are read from a header. No real request passes through that many proxies.
 const maxHops = 32
 
 // Proxies are the trusted proxies. The zero value trusts none.
@@ -24,8 +24,8 @@ type Proxies struct {
 	Trusted []netip.Prefix
 	// AlsoTrusted reports whether a further address currently belongs to a proxy. Optional.
 	AlsoTrusted func(netip.Addr) bool
-	// Header is the one that all of them set; default ForwardedFor. The other one is
-	// ignored: a proxy passes it on unchanged, and the client may have set it.
+	// Header is the header that all trusted proxies set: ForwardedFor (the default) or Forwarded. The other header is ignored, because a
+	// proxy passes it on unchanged, and the client may have forged it.
 	Header string
 	// PublicURL is the address of the catalog for all clients, whatever proxies state. Optional.
 	PublicURL *url.URL
@@ -132,9 +132,8 @@ func forwardedParameter(element, parameter string) (found string) {
 	return found
 }
 
-// Block returns the addresses that count as one client: a single IPv4 address, or a /64
-// of IPv6, because every line gets at least that many. All unknown addresses are one
-// block.
+// Block returns the address range that counts as one client: a single IPv4 address, or an IPv6 /64, because every subscriber gets at
+// least a /64. All unknown addresses share one block.
 func Block(a netip.Addr) netip.Prefix {
 	a = a.Unmap()
 	bits := a.BitLen()

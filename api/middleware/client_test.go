@@ -70,8 +70,7 @@ func TestWhereRequestsComeFrom(t *testing.T) {
 	}
 }
 
-// FuzzClient: what a stranger writes never becomes its address, whatever it is,
-// where a proxy adds the one that it sees.
+// FuzzClient checks that a client can't forge its address with any header text, if a trusted proxy appends the real address.
 func FuzzClient(f *testing.F) {
 	for _, seed := range []string{"", "1.2.3.4", "for=1.2.3.4", `for="[::1]:x`, "unknown", ",,", "\x00", "for=\"a, b\";by=x", "10.0.0.2"} {
 		f.Add(seed)
@@ -86,7 +85,7 @@ func FuzzClient(f *testing.F) {
 					t.Fatalf("%s %q: %s", header, lines, got)
 				}
 			}
-			// By itself it is read or it is not.
+			// Without the proxy's entry, any result is acceptable, but the call must not panic.
 			p.Client(&http.Request{RemoteAddr: "10.0.0.1:1", Header: http.Header{header: {text}}})
 		}
 	})

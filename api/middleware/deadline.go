@@ -64,8 +64,8 @@ func sooner(end time.Time, while time.Duration) time.Time {
 	return end
 }
 
-// unreadBody is how long the server reads a body that no handler needed before it sends the response and closes the
-// connection. Many clients read the response only after writing everything.
+// unreadBody limits how long the server drains a request body that no handler has read. After that time, it sends the response and closes
+// the connection. Draining is needed because many clients read the response only after they have sent the whole body.
 const unreadBody = 2 * time.Second
 
 // BoundReads limits the time in which a body must arrive, and the time without any

@@ -1,6 +1,6 @@
 package middleware
 
-// Remembered is how many addresses failed attempts are remembered of.
+// Remembered returns the number of addresses for which r tracks failed authentications.
 func Remembered(r *Rates) int {
 	r.failures.kept.CleanUp()
 	return r.failures.kept.EstimatedSize()

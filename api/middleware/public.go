@@ -64,8 +64,8 @@ func Direct(r *http.Request) url.URL {
 	return url.URL{Scheme: "http", Host: r.Host}
 }
 
-// lastEntries returns the entries of a header that a number of proxies have appended, at least one.
-// The first is from the proxy that is nearest to the client.
+// lastEntries returns the entries that proxies have appended to a header. The argument hops is the number of proxies, and counts as at
+// least 1. The first entry is from the proxy that is nearest to the client.
 func lastEntries(r *http.Request, header string, hops int) []string {
 	entries := strings.Split(strings.Join(r.Header.Values(header), ","), ",")
 	entries = entries[max(0, len(entries)-max(hops, 1)):]
@@ -75,8 +75,8 @@ func lastEntries(r *http.Request, header string, hops int) []string {
 	return entries
 }
 
-// TrimPublicPath returns a handler that also serves requests below the path of PublicURL. Some
-// proxies can't remove it, and links have it even if a browser talks to a node directly.
+// TrimPublicPath returns a handler that removes the path of PublicURL from the start of a request's path. Some proxies can't remove that
+// prefix, and links contain it even if a browser connects to a node directly.
 func (p Proxies) TrimPublicPath(next http.Handler) http.Handler {
 	if p.PublicURL == nil || p.PublicURL.Path == "" {
 		return next

@@ -1,4 +1,4 @@
-// Package middleware has what every request passes through.
+// Package middleware has the HTTP middleware that every request passes through.
 package middleware
 
 import (

@@ -132,8 +132,9 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	return out, nil
 }
 
-// credentialPrefixes returns the prefixes to send with a credential. reached lists the canonical locations that the credential is
-// valid for, starting with the table's own location. spelled is that first location as the table's metadata writes it.
+// credentialPrefixes returns the prefixes to send with a credential. The argument reached lists the canonical locations that the
+// credential is valid for, starting with the table's own location. The argument spelled is the table's location exactly as it appears in
+// the metadata.
 func credentialPrefixes(r *http.Request, spelled string, reached []string) []string {
 	if !usesDuckDB(r) {
 		if len(reached) == 1 {
@@ -182,7 +183,7 @@ func (a *api) accessAfter(ctx context.Context, c *serve.Call, table authz.Resour
 	return &wire.Access{Config: settings(c.Request, t, f)}, err
 }
 
-// planningMode is the name of a client setting: "client" or "server" plans the scans.
+// planningMode names the client setting that selects which side plans scans. Its value is "client" or "server".
 const planningMode = "scan-planning-mode"
 
 // settings returns the configuration that the client needs to reach a table's files. It contains no secrets.

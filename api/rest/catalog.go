@@ -36,7 +36,7 @@ type Catalog interface {
 	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, may catalog.Permissions) (folders.Folders, error)
 	// FindTable is LoadTable without a request to the object store.
 	FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
-	// StagedTable returns a table that was staged with a location and other paths.
+	// StagedTable returns a staged table, given its location and its other directories in paths.
 	StagedTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, paths []string, may catalog.Permissions) (*catalog.Table, error)
 	// TableExists returns an error if the table does not exist.
 	TableExists(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (index uint64, err error)

@@ -8,9 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// accessDelegation returns the ways in which the client can get access to files, or
-// nothing if it leaves that to the catalog. Unknown ways are ignored, as the protocol
-// requires. A client that needs no access sends "none".
+// accessDelegation returns the file access methods that the client lists in X-Iceberg-Access-Delegation. An empty result means that the
+// catalog chooses. Unknown methods are ignored, as the protocol requires. A client that needs no access sends "none".
 func accessDelegation(h http.Header) []warehouse.Delegation {
 	var out []warehouse.Delegation
 	for _, line := range h.Values("X-Iceberg-Access-Delegation") {

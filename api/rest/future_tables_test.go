@@ -40,8 +40,8 @@ func TestNoTableGetsTheLocationOfANamespace(t *testing.T) {
 	}
 }
 
-// Otherwise the writer could get credentials for an unused directory, and then move the namespace there to read its
-// future tables.
+// A restricted writer must not change a namespace's location. Otherwise it could get credentials for an unused directory, move the
+// namespace there, and read the tables that are created later.
 func TestRestrictedWriterCannotMoveANamespace(t *testing.T) {
 	t.Parallel()
 	s, h, _ := maskedSite(t)

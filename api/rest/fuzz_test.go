@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// FuzzRequests sends any path and any body to every operation. Whatever comes,
-// nothing panics, nothing is our own failure, and an error is an error body.
+// FuzzRequests sends arbitrary paths and bodies to every operation. No request may cause a panic or an internal error, and each error
+// must have a valid error body.
 func FuzzRequests(f *testing.F) {
 	s := newSite(f)
 	h := s.node("n1")

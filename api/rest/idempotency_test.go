@@ -80,7 +80,8 @@ func TestRepeatOnAnotherNode(t *testing.T) {
 	create.wantError(t, two, 401, "NotAuthorizedException")
 }
 
-// After a 401, 403 or 404, Java's client deletes the files of its commit.
+// If an earlier attempt of a commit may have succeeded, a denied retry must report an unknown outcome. After a 401, 403 or 404, the Java
+// client would delete the commit's files.
 func TestDeniedRetryOfACommitIsUnknown(t *testing.T) {
 	t.Parallel()
 	for path, body := range map[string]string{table: setProperty("k", "v"), transactions: transaction("t")} {

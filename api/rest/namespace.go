@@ -55,13 +55,14 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return namespaceReply(info), nil
 }
 
-// existsForWriter reports whether a namespace exists that the caller can't create, and a grant lets it write there. Jobs create
-// their namespace "if it does not exist" before they write, and accept only a conflict.
+// existsForWriter reports whether the namespace already exists, and the caller may write in it through a grant but may not create it.
+// Such a caller must get a conflict instead of a denial: jobs run "create namespace if not exists" before they write, and fail on any
+// other error.
 func (a *api) existsForWriter(ctx context.Context, c *serve.Call, on authz.Resource) bool {
 	if creates, err := c.Decide(ctx, authz.ActionCreateNamespace, on.Parent()); err != nil || !creates.LacksPermit() {
 		return false
 	}
-	// The load comes before the grant, because it makes the node current.
+	// Load the namespace before checking the grant, because the load makes the node catch up.
 	if _, err := a.Catalog.LoadNamespace(ctx, c.Read, c.Warehouse, on.Namespace); err != nil {
 		return false
 	}

@@ -38,7 +38,8 @@ func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	// With the response, the caller could register the table under a name that no policy protects.
+	// Require access to the table's files. The response has the metadata location, so the caller could register the table under a name
+	// that no policy protects.
 	switch access, err := c.FileAccess(ctx, onTable(c)); {
 	case err != nil:
 		return nil, err

@@ -107,7 +107,7 @@ func viewResource(c *serve.Call, id catalog.Identifier) authz.Resource {
 	return authz.Resource{Kind: authz.KindView, Warehouse: c.Warehouse, Namespace: id.Namespace, Name: id.Name}
 }
 
-// requireNew checks the name that a table or a view gets, and the permissions for that.
+// requireNew validates the new name of a table or view, and checks the permissions for the change.
 func requireNew(ctx context.Context, c *serve.Call, change authz.Change) error {
 	if err := serve.NewName(strings.ToLower(string(change.To.Kind))+" name", change.To.Name); err != nil {
 		return err

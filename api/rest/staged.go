@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The catalog does not remember a staged table. So its endpoints for signatures and for new credentials
-// name its directories, and each request is checked like a new staged create with them.
+// The catalog stores nothing about a staged table. The client therefore sends the table's directories with each request for remote
+// signing or for new credentials. Each such request is checked as if it staged a new table with those directories.
 const (
 	// stagedLocation is the parameter and the signing property with the table's location.
 	stagedLocation = "location"
@@ -52,7 +52,7 @@ func stagedPaths(c *serve.Call, properties map[string]string) []string {
 	return append([]string{location}, strings.FieldsFunc(more, func(r rune) bool { return r == '\n' })...)
 }
 
-// stagedTable returns the table of a request as a staged one with these directories, if the caller may create it now.
+// stagedTable returns the request's table as a staged table with the given directories. It fails unless the caller may create that table now.
 func (a *api) stagedTable(ctx context.Context, c *serve.Call, read ledger.Read, paths []string) (*catalog.Table, error) {
 	if err := c.Require(ctx, authz.OpCreate.On(onTable(c))); err != nil {
 		return nil, err

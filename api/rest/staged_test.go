@@ -134,7 +134,7 @@ func TestRenewalReachesOnlyFreeDirectories(t *testing.T) {
 		store := newFakeStore()
 		h, named := s.node("n2", store.gives(t)), url.QueryEscape(s.root+path)
 		ask{method: "GET", path: table + "/credentials?location=" + named, as: "member"}.want(t, h, status)
-		// If the request names the location as an additional directory, it is refused or left out.
+		// If the request names the same path as an additional directory, either the request is refused or the credentials omit that directory.
 		ask{method: "GET", path: s.renew.path + "&folders=" + named, as: "member"}.of(h)
 		for _, g := range store.grants() {
 			if diff := cmp.Diff([]string{s.first.Metadata.Location}, g.Locations); diff != "" {

@@ -134,7 +134,7 @@ func TestTableBodies(t *testing.T) {
 			t.Errorf("%s: %q, want %q in it", body, got.Error.Message, want)
 		}
 	}
-	// Nothing to do is no error, however it is written.
+	// An empty commit succeeds, however it is written.
 	for _, body := range []string{`{}`, `{"identifier":null,"requirements":null,"updates":null}`, `{"requirements":[],"updates":[]}`} {
 		ask{method: "POST", path: table, body: body}.want(t, h, 200)
 	}
@@ -196,7 +196,7 @@ func TestETag(t *testing.T) {
 	ask{method: "DELETE", path: table}.want(t, one, 204)
 	ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, one, 200)
 	distinct["another table of its name"] = tagOf(one, "reader", table)
-	// The settings of a warehouse decide what clients are told beside the metadata.
+	// The ETag depends on the warehouse's settings, because they determine the configuration that a response has besides the metadata.
 	s.put(state.WarehouseKey("default"), encode(t, &state.Warehouse{Name: "default", Root: s.root + "/default", AllowedRoots: []string{s.root + "/more"}}))
 	distinct["other settings"] = tagOf(one, "reader", table)
 	ask{method: "POST", path: "/v1/other/namespaces", body: `{"namespace":["a"]}`}.want(t, one, 200)
@@ -252,7 +252,7 @@ func TestNotModified(t *testing.T) {
 	ask{method: "GET", path: table, header: http.Header{"If-None-Match": {"*"}}}.want(t, h, 404)
 }
 
-// A default that the operator chose holds where a request does not ask.
+// The node's configured consistency applies to each request that does not choose its own.
 func TestDefaultConsistency(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// What the protocol has and we have not is 406 to whoever may load the
-// namespace, and is not advertised.
+// An operation of the protocol that floeberg lacks is not advertised. It returns 406 to a caller that may load the namespace.
 func TestUnsupportedOperations(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")

@@ -57,8 +57,8 @@ func (s *server) recordAuthFailure(g *gin.Context, err error) {
 	s.opts.Audit.AddFailure(FailureRecord(g.Request.Context(), err))
 }
 
-// FailureRecord returns the audit record of a failed authentication. It has the reason,
-// and the id and the principal of a known key, but nothing of the credentials.
+// FailureRecord returns the audit record of a failed authentication. The record has the reason and, if the API key is known, the key's id
+// and principal. It never contains the credentials.
 func FailureRecord(ctx context.Context, err error) audit.Record {
 	var owner authz.Principal
 	if known := (*authn.KeyError)(nil); errors.As(err, &known) {
@@ -125,7 +125,7 @@ func (c *Call) awaitRecords(ctx context.Context) error {
 	return err
 }
 
-// decisionRecord returns the audit record of a decision, without the decision itself.
+// decisionRecord returns the audit record of an authorization decision. The caller must still set whether the request was allowed or denied.
 func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, decision authz.Decision) audit.Record {
 	r := c.record(audit.Decision)
 	r.Action, r.Resource = string(action), new(c.AuditResource(resource))

@@ -76,8 +76,8 @@ func (c *Call) authorize(ctx context.Context, action authz.Action, resource auth
 	return decision, c.recordAllowed(ctx, action, resource, decision)
 }
 
-// Filter returns a filter for a listing of the resources of a kind directly in a
-// resource. It matches those that the action is allowed on.
+// Filter returns a listing filter for the resources of the given kind that are direct children of in. The filter matches the resources on
+// which the principal may perform action.
 func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resource, kind authz.Kind) (ledger.Filter, error) {
 	filter, readSet, err := c.authorizer.Filter(ctx, c.AuthzRequest(action, in), kind)
 	if err != nil {
@@ -86,8 +86,8 @@ func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resourc
 	return filter, c.addToReadSet(readSet)
 }
 
-// Sees reports whether the principal may do something. Unlike Authorize it records no
-// denial in the audit log: an entry that a listing leaves out was not asked for.
+// Sees reports whether the principal may perform an action. Unlike Authorize, it writes no denial to the audit log. It is meant for
+// listings, where the client has not asked for the omitted entry.
 func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Resource) bool {
 	decision, err := c.Decide(ctx, action, resource)
 	return err == nil && decision.Allowed && c.addToReadSet(decision.ReadSet) == nil

@@ -48,7 +48,7 @@ type Call struct {
 	currentAt time.Time
 	// idempotencyKey is "" if the client sent none.
 	idempotencyKey string
-	// referencedBy are the views that the client says it reads through.
+	// referencedBy lists the views through which the client claims to read the table or view.
 	referencedBy  []authz.Resource
 	authorization authorization
 	authorizer    Authorizer

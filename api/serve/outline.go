@@ -21,7 +21,7 @@ func VisibilityUnder(set restriction.Set) catalog.Visibility {
 	return catalog.WithoutFiles
 }
 
-// Visibility returns how much the caller may see of a table that it may load. It records nothing in the audit log.
+// Visibility returns how much of a table the caller may see, assuming that the caller may load the table. It writes no audit record.
 func (c *Call) Visibility(ctx context.Context, table authz.Resource) catalog.Visibility {
 	set, _, err := c.restrictions(ctx, table)
 	if err != nil {

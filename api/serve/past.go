@@ -92,9 +92,9 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 	return catalog.NamespaceObject, r.Namespace
 }
 
-// authorizeVersion decides a request under each name of an object, and joins the restrictions. A dropped object also
-// requires ActionLoadDropped. For the principal's own drop (see isOwnDrop) and for a rebuilt object, it is enough that
-// no policy forbids that action.
+// authorizeVersion decides a request under each name of an object, and combines the restrictions. A dropped object also requires
+// ActionLoadDropped. If the principal dropped the object itself (see isOwnDrop), or if the object was rebuilt, that action needs no
+// permit, but no policy may forbid it.
 func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (joint authz.Decision, err error) {
 	actions := []authz.Action{r.Action}
 	own, readSet, err := isOwnDrop(ctx, a, r, s, firm)

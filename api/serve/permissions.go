@@ -26,8 +26,8 @@ type permissions struct{ c *Call }
 func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	on := authz.Resource{Kind: authz.KindTable, Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name}
 	ctx := p.c.Request.Context()
-	// The caller must also have no read restrictions on the table. If that table is dropped, a directory that it shared
-	// belongs to the caller's table alone.
+	// The caller must also have no read restrictions on the other table. If that table is dropped later, the caller's table becomes the
+	// only owner of the shared directory.
 	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
 }
 

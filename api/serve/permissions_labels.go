@@ -14,7 +14,8 @@ func (p permissions) PoliciesUseLabels(v *state.View, warehouse string) (bool, e
 	return use.Any, err
 }
 
-// RequireLabelMove refuses with 400, because Trino would hide the message of a 403.
+// RequireLabelMove returns an error if moving labels to a new name would open access there, or would make them lose their effect. It
+// refuses with status 400, because Trino would hide the message of a 403.
 func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) error {
 	use, err := p.c.authorizer.LabelUse(v, move.Warehouse)
 	if err != nil || !use.Any {
@@ -53,7 +54,8 @@ func (p permissions) requireOr(action authz.Action, on authz.Resource, refusal e
 	return refusal
 }
 
-// replacedLabels returns the labels of the name and its columns that would get another value, sorted and as KEY=VALUE.
+// replacedLabels returns the labels at the target name, including its column labels, whose values the move would overwrite. The result is
+// sorted, and each label has the form KEY=VALUE.
 func replacedLabels(move ledger.LabelMove) (replaced []string) {
 	compare := func(present, arriving map[string]string) {
 		for key, value := range present {
@@ -70,7 +72,8 @@ func replacedLabels(move ledger.LabelMove) (replaced []string) {
 	return replaced
 }
 
-// addsLabel reports whether the name gets a new label or value. Those of columns don't count, because they can only mask.
+// addsLabel reports whether the move gives the target name a new label, or a new value for a label. It ignores column labels, because
+// they can only cause masks.
 func addsLabel(move ledger.LabelMove) bool {
 	for key, value := range move.Arriving.GetObject() {
 		if !state.HasLabel(move.Present.GetObject(), key+"="+value) {

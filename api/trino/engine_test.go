@@ -86,7 +86,8 @@ func TestListOfIcebergTables(t *testing.T) {
 	l.only("root", "SelectFromColumns", on(list))
 }
 
-// Between dbt's two renames, the filter false would give a reader an empty result without an error.
+// A request for the filters of a missing table must fail the query. A table is briefly missing between dbt's two renames, and the filter
+// "false" would then give a reader an empty result without an error.
 func TestFiltersOfAMissingTableFailTheQuery(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

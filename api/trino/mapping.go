@@ -40,7 +40,8 @@ type Mapping struct {
 
 var catalogName = regexp.MustCompile(`^[a-z][a-z0-9_-]*$`)
 
-// ParseMapping parses catalogs in the form CATALOG=WAREHOUSE, and the word for the other catalogs: rules, allow, deny or "".
+// ParseMapping parses a list of catalogs, each in the form CATALOG=WAREHOUSE. The argument others selects the access to all other
+// catalogs: "rules", "allow", "deny" or "".
 func ParseMapping(catalogs []string, others string) (Mapping, error) {
 	m := Mapping{Warehouses: map[string]string{}, AllowOthers: others == "allow" || others == "rules", chainsRules: others == "rules"}
 	if !m.AllowOthers && cmp.Or(others, "deny") != "deny" {

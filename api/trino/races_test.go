@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// Trino takes a denial of a column for a reason to leave out its mask, so only a failure is safe.
+// A missing or ambiguous table name must fail the query. A denial is not safe, because Trino omits the mask of a column that was denied.
 func TestUnsettledNameFailsTheQuery(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

@@ -66,7 +66,8 @@ func (q *request) readRows(on authz.Resource) (set, inapplicable restriction.Set
 	return set, inapplicable, err
 }
 
-// RequireUnrestricted implements authz.Checker. The user must also be allowed to read the table, because Trino's key does the work.
+// RequireUnrestricted implements authz.Checker. It also requires that the user may read the table, because Trino runs the operation with
+// its own API key.
 func (q *request) RequireUnrestricted(table authz.Resource) error {
 	if table.Kind == authz.KindView { // it has no rows that a change could reveal
 		if load, err := q.Decide(authz.ActionLoadView, table); err != nil || !load.Allowed {

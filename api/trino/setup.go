@@ -75,8 +75,8 @@ iceberg.rest-catalog.vended-credentials-enabled=true
 	return steps
 }
 
-// nodeAddress returns where Trino's client certificate reaches a node. An address without a port belongs to a proxy,
-// which terminates TLS.
+// nodeAddress returns an address at which Trino connects directly to a node, so that the node sees Trino's client certificate. An address
+// without a port belongs to a proxy that terminates TLS, so the port 8184 is added to it.
 func nodeAddress(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Port() != "" {

@@ -72,11 +72,11 @@ func TestMasksFitEachSchema(t *testing.T) {
 	same(t, l.masks("ann", "lake/sales/t", "old varchar", "n integer"), "old: 'XXXXXXXX'", hash(32))
 	same(t, l.masks("ann", "lake/sales/t", "new varchar", "n integer"), "new: 'XXXXXXXX'", hash(32))
 	same(t, l.masks("ann", "lake/sales/t", "new varchar", "n bigint", "old varchar"), "new: 'XXXXXXXX'", hash(64))
-	// Two schemas fit a type that is unknown, and their masks differ.
+	// The type "number" is unknown, so two schemas match equally well. Their masks for the column n differ, so it is masked with NULL.
 	same(t, l.masks("ann", "lake/sales/t", "new varchar", "n number"), "new: 'XXXXXXXX'", "n: NULL")
 }
 
-// In an old snapshot, the filter would test the other field.
+// A row filter on a reused column name denies the read. In an old snapshot, the name would refer to a different field.
 func TestFilterOnAReusedNameIsDenied(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

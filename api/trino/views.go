@@ -32,8 +32,8 @@ func (q *request) readForView(n name) error {
 	return deniedInvoker
 }
 
-// checkOpenToViews denies a table or view that has a mask or filter for anyone, because the view's reader is unknown.
-// It ignores the columns of the request, which Trino does not always name in full.
+// checkOpenToViews denies a table or view if it has a mask or filter for any principal, because the user who reads through the view is
+// unknown. It ignores the columns in the request, because Trino does not always name them in full.
 func (q *request) checkOpenToViews(on authz.Resource) error {
 	rules, err := authz.ClosedRulesOver(q.state, on)
 	if err != nil {
@@ -50,8 +50,8 @@ func (q *request) checkOpenToViews(on authz.Resource) error {
 	return deniedDefiner
 }
 
-// executeForView authorizes a function call in a view that runs as its owner. Trino does not say which table the
-// function table_changes reads, so it is denied if any rule in the warehouse denies such views.
+// executeForView authorizes a function call in a view that runs as its owner. Trino does not say which table the function table_changes
+// reads. That function is therefore denied if any mask or filter in the warehouse blocks such views.
 func (q *request) executeForView(n name) error {
 	if err := q.executeFunction(n); err != nil || q.action.Resource.functionName() != "table_changes" {
 		return err

@@ -29,8 +29,8 @@ func AuditActions() []string {
 	return slices.Compact(out)
 }
 
-// readAuditQuery parses the filter of a request. It refuses a filter that no record can match, because
-// an empty list would say that nothing has happened.
+// readAuditQuery parses the filter of a request. It refuses a filter that no record can match, because the caller would mistake the empty
+// result for a lack of activity.
 func (a *API) readAuditQuery(ctx context.Context, c *serve.Call) (q audit.Query, err error) {
 	q = audit.Query{
 		Caller: c.Query.Get("principal"), Tenant: c.Query.Get("tenant"), Action: c.Query.Get("action"), ExceptAction: c.Query.Get("except_action"),

@@ -61,7 +61,7 @@ func (a *API) revocable(ctx context.Context, c *serve.Call, holder string) (*gra
 	}
 	defer v.Close()
 	manages := func(r authz.Resource) bool { return c.May(ctx, authz.ActionManageGrants, r) }
-	// If the caller can revoke none of the holder's grants, it needs ManageGrants on the resource in managed. Otherwise
+	// If the caller can revoke none of the holder's grants, it must still have ManageGrants on a warehouse or on the cluster. Otherwise
 	// any caller could probe for the names of holders.
 	managed, warehouses := route.OnCluster(c), []string(nil)
 	for _, wh := range list.Warehouses {

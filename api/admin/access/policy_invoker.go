@@ -17,7 +17,8 @@ var invokerViewProblems = map[catalog.InvokerView]string{
 		"This ends an hour after that view was replaced: wait, or use another name",
 }
 
-// invokerViewProblem explains why an invoker view keeps a user's definer views from reading a name. It returns "" if none does.
+// invokerViewProblem explains why a Trino user's SECURITY DEFINER views can't read a table or view that the user may read. The cause is a
+// SECURITY INVOKER view. It returns "" if there is no such problem.
 func (a *API) invokerViewProblem(ctx context.Context, c *serve.Call, e *policy.Explanation) (string, error) {
 	on, action := e.Request.Resource, e.Request.Action
 	user, isUser := trinoUser(e.Request.Principal)

@@ -101,7 +101,7 @@ func recordedRequest(r *audit.Record) (request authz.Request, ok bool) {
 		Principal: authz.Principal{
 			ID: r.Principal, Name: r.PrincipalName, VerifiedName: r.VerifiedName, Tenant: r.Tenant, Groups: r.Groups,
 			AuthMethod: cmp.Or(authz.AuthMethod(under.Authentication), authz.AuthKey),
-			// Old records lack the type; most are of API keys, which are services.
+			// Old records lack the principal's type. Most of them come from API keys, so assume a service.
 			Type: authz.PrincipalType(cmp.Or(r.PrincipalType, string(authz.TypeService))),
 		},
 		Action: authz.Action(r.Action), Context: authz.Context{Time: under.Time, Access: authz.Access(under.Access)},

@@ -23,7 +23,8 @@ import (
 type Admitter interface {
 	// CA returns the value for AdmissionHello.
 	CA() ([]byte, error)
-	// Admit returns the response as JSON, or serve.ErrJoinToken. It returns the token if that is valid, even with an error.
+	// Admit checks a join token, and returns the response as JSON. It fails with serve.ErrJoinToken if the token is invalid. If the token
+	// is valid, Admit returns its description even if a later step fails.
 	Admit(ctx context.Context, q management.AdmissionRequest) (*management.JoinToken, []byte, error)
 }
 

@@ -35,7 +35,7 @@ type Cluster interface {
 	Demote(ctx context.Context, id string) error
 	// FinishUpgrade makes an upgrade final, and returns the command version in use.
 	FinishUpgrade(ctx context.Context) (uint32, error)
-	// Keep makes a cluster that has detected a successor cluster accept changes again, and ignore that successor.
+	// Keep makes this cluster accept changes again after it has detected a successor cluster. It ignores that successor from then on.
 	Keep(ctx context.Context) error
 	// Verify compares the states of all nodes. If deep is true, they also read their
 	// disks.

@@ -18,7 +18,7 @@ func outsideFilesOf(found *catalog.OutsideFiles) management.OutsideFiles {
 	return out
 }
 
-// walkOutside is the catalog.WalkOutside. The walk through manifests stands above the catalog.
+// walkOutside implements catalog.WalkOutside. It is defined here because the code that reads manifests is in a higher layer than package catalog.
 func walkOutside(
 	ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot, follow func(string) bool, visit func(string),
 ) (string, error) {

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// previewRows reads the same locations that vended credentials would reach, and is audited like them.
+// previewRows returns the first rows of a table. It reads only the locations that vended credentials would give access to, and it is
+// audited like a request for such credentials.
 func (a *API) previewRows(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.TableRows], error) {
 	limit, err := strconv.Atoi(cmp.Or(c.Query.Get("limit"), strconv.Itoa(management.DefaultPreviewRows)))
 	if err != nil || limit < 1 || limit > management.MaxPreviewRows {

@@ -68,7 +68,8 @@ func limitResults(ctx context.Context, c *serve.Call, table authz.Resource, resu
 	return visible
 }
 
-// parseMaintenance checks the maintenance parts that are set for a warehouse, and returns their stored form.
+// parseMaintenance validates a warehouse's maintenance setting, which lists the parts of maintenance to run. It returns the setting in
+// the form in which it is stored.
 func parseMaintenance(text *string) (*string, error) {
 	if text == nil {
 		return nil, nil

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// usagePage selects the same part of each list of a Usage.
+// usagePage selects one page of a Usage. The same order, offset and size apply to each of its lists.
 type usagePage struct {
 	order      string
 	from, size int
@@ -17,7 +17,7 @@ type usagePage struct {
 	beyond *management.UsageEntry
 }
 
-// rank is greater for the entries that an order puts first.
+// rank returns an entry's sort key for the given order. Entries with a greater rank come first.
 func rank(f *management.UsageFigures, order string) int64 {
 	switch order {
 	case "total":
@@ -45,7 +45,7 @@ func (p *usagePage) compare(a, b *management.UsageEntry) int {
 	return cmp.Or(strings.Compare(a.Warehouse, b.Warehouse), slices.Compare(a.Path, b.Path))
 }
 
-// offerTable adds a table unless it comes after the page, so that a small page needs no sort of all tables.
+// offerTable adds a table to u, unless the table is known to sort after the page. This avoids sorting all tables for a small page.
 func (p *usagePage) offerTable(u *management.Usage, table *management.UsageEntry) {
 	if p.beyond != nil && p.compare(table, p.beyond) >= 0 {
 		return
@@ -69,7 +69,8 @@ func (p *usagePage) cut(u *management.Usage) {
 	}
 }
 
-// sortedPart returns a part of the result of a stable sort. It moves each entry once, because they are large.
+// sortedPart returns the range [from, to) of the stably sorted entries. The entries are large, so it sorts their indexes and copies each
+// entry only once.
 func (p *usagePage) sortedPart(entries []management.UsageEntry, from, to int) []management.UsageEntry {
 	indexes := make([]int, len(entries))
 	for i := range indexes {

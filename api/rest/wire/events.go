@@ -21,12 +21,12 @@ type Event struct {
 	Count       int               `json:"request-event-count"`
 	TimestampMs int64             `json:"timestamp-ms"`
 	Actor       map[string]string `json:"actor,omitempty"`
-	// Operation has the members of its operation-type.
+	// Operation describes the change. Its members depend on its operation-type.
 	Operation map[string]any `json:"operation"`
 	// Revision, Summary and RowsChanged are not in Iceberg's proposal.
 	Revision uint64 `json:"x-revision"`
 	Summary  string `json:"x-summary,omitempty"`
-	// RowsChanged has the branches that may have other rows under the table's name than before. Maintenance changes none.
+	// RowsChanged lists the branches on which a reader of this table name may now find different rows. Maintenance changes no rows.
 	RowsChanged []string `json:"x-rows-changed"`
 	// Hidden is set if the updates are only an outline.
 	Hidden string `json:"x-hidden,omitempty"`

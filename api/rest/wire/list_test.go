@@ -10,8 +10,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// Entries of a listing are written by hand: they must be what encoding/json
-// would have written, whatever the names.
+// Listing entries are encoded by hand. For any name, the result must equal the output of encoding/json.
 func TestEntriesAreWrittenAsJSON(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

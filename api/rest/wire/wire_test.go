@@ -31,7 +31,7 @@ func TestDuration(t *testing.T) {
 	}
 }
 
-// The document goes out byte for byte, whatever is in it.
+// The response contains the metadata document byte for byte, regardless of its content.
 func TestSplicedTable(t *testing.T) {
 	t.Parallel()
 	doc := []byte(`{"format-version":2,"initial":1.0,"unknown":{"a":[1, 2]}}`)
@@ -127,7 +127,7 @@ func TestParsedBodies(t *testing.T) {
 	}
 }
 
-// FuzzBodies holds that every body is either read or refused with a text.
+// FuzzBodies checks that each request body is either parsed, or refused with a jsonbody.Malformed that has a message.
 func FuzzBodies(f *testing.F) {
 	for _, seed := range []string{
 		`{"namespace":["a"],"properties":{"k":"v"}}`, `{"removals":["a"],"updates":{}}`,

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// null hides a value of any type. Trino converts each mask to the type of its column, if no value can get lost.
+// null is the mask that hides a value of any type. Trino converts each mask to its column's type, provided that the conversion is lossless.
 const null = "NULL"
 
 // mask returns the SQL that replaces the value of a field, or "" if nothing in it is masked.
@@ -32,7 +32,8 @@ func (r *Restrictions) mask(f types.Field, value string) string {
 	return "IF(" + value + " IS NOT NULL, ROW(" + strings.Join(parts, ", ") + "))"
 }
 
-// apply returns the SQL of an action. Binding has checked that it fits the type.
+// apply returns the SQL that applies a masking action to value. The action was checked against the type when the restrictions were bound
+// to the schema.
 func apply(action restriction.Action, t *types.Type, value string) string {
 	switch action {
 	case restriction.MaskToFixedValue:
@@ -62,7 +63,8 @@ func alphanum(value string) string {
 	return "regexp_replace(regexp_replace(" + value + ", '[^0-9(),.@-]', 'x'), '[0-9]', 'n')"
 }
 
-// hashes has SHA-256 for each type. Integers go in and come out in little-endian order.
+// hashes maps each type to the SQL format string of its SHA-256 mask. An integer is hashed as little-endian bytes, and the hash is read
+// back in the same byte order.
 var hashes = map[types.Kind]string{
 	types.KindString: "lower(to_hex(sha256(to_utf8(%s))))",
 	types.KindBinary: "sha256(%s)",

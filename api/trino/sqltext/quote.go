@@ -13,7 +13,7 @@ import (
 // ErrUntranslatable is returned when Trino's SQL can't express a restriction safely.
 var ErrUntranslatable = errors.New("the restriction can't be translated for Trino")
 
-// identifier and text quote a name and a string. Trino knows no escape but the doubled quote.
+// identifier quotes a name, and text quotes a string. Trino's only escape sequence is the doubled quote.
 func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 func text(value string) string      { return "'" + strings.ReplaceAll(value, "'", "''") + "'" }
 

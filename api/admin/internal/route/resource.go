@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// OnNamed returns an object of the call's warehouse with the labels that its name has today.
+// OnNamed returns the resource for an object in the call's warehouse. It sets no labels, so authorization uses the name's current labels.
 func OnNamed(c *serve.Call, kind catalog.ObjectKind, path catalog.Path) authz.Resource {
 	return serve.Resource(kind, c.Param("warehouse"), catalog.LabelledName{Path: path})
 }

@@ -17,12 +17,13 @@ func LenientBody[T any](c *serve.Call) (body T) {
 	return body
 }
 
-// Unnamed is for an object that the request does not name, because the change creates it.
+// Unnamed returns a serve.Route.Targets function for a change that creates an object which the request does not name. The audit target
+// has only a kind.
 func Unnamed(kind string) func(*serve.Call) []serve.Target {
 	return func(*serve.Call) []serve.Target { return Target(audit.Resource{Kind: kind}) }
 }
 
-// InPath is for an object that a parameter of the path names.
+// InPath returns a serve.Route.Targets function that takes the object's name from the given path parameter.
 func InPath(kind, param string) func(*serve.Call) []serve.Target {
 	return func(c *serve.Call) []serve.Target { return Target(audit.Resource{Kind: kind, Name: c.Param(param)}) }
 }
