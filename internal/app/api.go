@@ -203,8 +203,8 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	return admin.Routes(opts)
 }
 
-// warehouseLocations returns the locations that are allowed for new warehouses with the nodes' credentials, and those
-// that are forbidden for all warehouses.
+// warehouseLocations returns two lists: the locations where new warehouses may use the nodes' credentials, and the locations that
+// no warehouse may overlap.
 func warehouseLocations(c *config.Config) (out warehouse.Places, err error) {
 	canonical := func(setting string, locations ...string) (out []string) {
 		for _, location := range locations {

@@ -53,7 +53,8 @@ func (a *App) watchOtherCertificates() func() []cluster.Certificate {
 	}
 }
 
-// watchProxyCertificate returns a source of the certificate in proxy-cert that never waits for the disk, or nil.
+// watchProxyCertificate returns a function that reports the certificate in proxy-cert without waiting for the disk. It returns
+// nil if no proxy is configured.
 func (a *App) watchProxyCertificate() func() []cluster.Certificate {
 	if a.config.Proxy.Cert == "" && a.config.Proxy.Name == "" {
 		return nil

@@ -46,11 +46,10 @@ func (c *cleanup) background(name string, logger *slog.Logger, f func(context.Co
 	})
 }
 
-// run takes all steps once, also those after a failed one and after the end of the context.
-// Concurrent calls wait for each other.
+// run executes each step once. It continues after a step has failed, and after the context has ended. Concurrent calls wait for each other.
 func (c *cleanup) run(ctx context.Context) error { return c.take(ctx, true) }
 
-// stopWork is run without the parts that requests need.
+// stopWork is like run, but does not stop the parts that requests need.
 func (c *cleanup) stopWork(ctx context.Context) error { return c.take(ctx, false) }
 
 func (c *cleanup) take(ctx context.Context, all bool) error {

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-// clientCA returns the certificates of the cluster's CA as PEM, or nil unless it signed the certificate that clients
-// see: the proxy's if that has its own, or else this node's.
+// clientCA returns the certificates of the cluster's CA as PEM. It returns nil if that CA did not sign the certificate that
+// clients see. Clients see the proxy's certificate if one is configured, and otherwise this node's.
 func (a *App) clientCA() (certificates []byte) {
 	presented := a.config.TLS
 	if proxy := a.effectiveConfig().Proxy; proxy.Cert != "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/dexserver"
 )
 
-// With --public-url, a proxy need not state the address, nor remove the path.
+// With --public-url, a proxy does not have to forward the public address or strip the path prefix.
 func TestConsoleAtPublicURL(t *testing.T) {
 	t.Parallel()
 	provider := dexserver.Start(t)

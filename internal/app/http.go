@@ -58,7 +58,7 @@ func (a *App) acceptClients(ctx context.Context) error {
 	return a.http.AwaitReady(ctx, ready, a.node.LastProgress)
 }
 
-// proxies returns the proxies that are trusted to report a request's client, and the address that the client called.
+// proxies returns the settings for reverse proxies: which ones are trusted to report a client's address, and the public URL.
 func (a *App) proxies(c *config.Config) middleware.Proxies {
 	p := middleware.Proxies{Trusted: c.Limits.TrustedProxies, Header: middleware.ForwardedFor, PublicURL: c.Limits.PublicURL}
 	if c.Limits.ForwardedHeader == config.Forwarded {

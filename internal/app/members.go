@@ -38,8 +38,8 @@ func (a *App) followMembers(context.Context) error {
 	return nil
 }
 
-// gossipSeeds returns the addresses to join, and the last known members. floeberg init and join can't know the machines
-// that are added later, and those that they knew may be replaced.
+// gossipSeeds returns the --join addresses and those of the last known members. --join alone is not enough: "floeberg init" and
+// "floeberg join" can't list machines that are added later, and the listed machines may have been replaced.
 func (a *App) gossipSeeds() []string {
 	seeds := slices.Clone(a.config.Join)
 	own, err := netip.ParseAddrPort(cmp.Or(a.config.Gossip.Advertise, a.config.Gossip.Listen))
@@ -60,7 +60,7 @@ func (a *App) isMember(ip netip.Addr) bool {
 	return members != nil && slices.Contains(*members, ip)
 }
 
-// hasMember reports whether a member has an IP address, for other nodes or for clients.
+// hasMember reports whether any member has ip as its cluster address or its HTTP address.
 func (a *App) hasMember(ip string) bool {
 	return slices.ContainsFunc(a.node.Status().Peers, func(p cluster.Peer) bool {
 		return p.Member && (strings.HasPrefix(p.Cluster, net.JoinHostPort(ip, "")) || strings.HasPrefix(p.HTTP, net.JoinHostPort(ip, "")))

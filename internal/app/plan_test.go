@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// A cache that is too small for a manifest reads it again for each plan.
+// If a manifest does not fit into the cache, the node reads the manifest again for each plan.
 func TestPlanCache(t *testing.T) {
 	t.Parallel()
 	for megabytes, hits := range map[string]float64{"1": 1, "64": 2} {

@@ -22,7 +22,8 @@ func (n *node) decode(t *testing.T, path string, into any) {
 	}
 }
 
-// awaitArchived waits until the store has a backup of a line, and all entries after it. It returns the backups.
+// awaitArchived waits until the newest backup belongs to the given backup line, and all later log entries are archived. It
+// returns the backups.
 func (n *node) awaitArchived(t *testing.T, line uint64) []*management.Backup {
 	t.Helper()
 	var list management.BackupList
@@ -54,7 +55,7 @@ func restoredNamespaces(t *testing.T, request string) string {
 	return n.must(t, http.StatusOK, "GET", namespaces, "")
 }
 
-// The machine goes back to an image. Only the archived log is ahead of it, and no backup.
+// The machine is reverted to an older disk image. The archived log is newer than the image, but no backup is.
 func TestRevertedNodeBeginsALineOfBackups(t *testing.T) {
 	t.Parallel()
 	for name, passes := range map[string]bool{"the store is ahead": false, "the node has passed the store": true} {

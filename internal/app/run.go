@@ -38,9 +38,9 @@ var (
 	errStopHangs  = errors.New("the node did not stop in time")
 )
 
-// Run starts the node and runs it until the end of the context, a signal or a fatal error. Only
-// the last is an error. SIGHUP reloads the settings that can change while the node runs. A second SIGTERM or
-// SIGINT ends the process at once.
+// Run starts the node and runs it until the context ends, a signal arrives or a fatal error occurs. The first two are normal
+// stops, not errors. SIGHUP reloads the settings that can change while the node runs. A second SIGTERM or SIGINT ends the process
+// at once.
 func (a *App) Run(ctx context.Context, signals <-chan os.Signal) error {
 	if done, err := a.begin(ctx, signals); done {
 		return err
@@ -121,8 +121,8 @@ func (a *App) begin(ctx context.Context, signals <-chan os.Signal) (done bool, e
 func (a *App) Stop(ctx context.Context) error {
 	a.draining.Store(true)
 	if a.node != nil {
-		// While requests are still accepted, so that the new leader completes them and clients
-		// notice almost nothing.
+		// Hand over leadership while this node still accepts requests. The new leader then completes them, and clients notice
+		// almost nothing.
 		a.node.HandOver(ctx)
 	}
 	return a.cleanup.run(ctx)

@@ -125,7 +125,7 @@ func TestAuditLogRotation(t *testing.T) {
 				}
 				return found
 			}
-			// Refused, and recorded with the whole name.
+			// This request is refused, and its audit record contains the whole long name.
 			path := namespaces + "/" + strings.Repeat("x", 250) + "%1F" + strings.Repeat("y", 250)
 			await.True(t, "the files", func() bool {
 				for range 20 { // a megabyte takes hundreds

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// The line of a slow change names what it waited for. The time is so short that every request is slow.
+// The log line of a slow request shows what the request waited for. The test's threshold is so low that every request is slow.
 func TestSlowRequests(t *testing.T) {
 	t.Parallel()
 	n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey, "slow-request": "1ns", "log-level": "warn"})

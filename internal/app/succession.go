@@ -62,7 +62,8 @@ func (a *services) checkSuccessors(ctx context.Context) error {
 	return err
 }
 
-// supersede records this cluster as the successor of those from which it was restored or recovered, in their backup stores.
+// supersede marks this cluster as the successor of the clusters from which it was restored or recovered. It writes the marks to
+// those clusters' backup stores.
 func (a *services) supersede(ctx context.Context) error {
 	v, err := a.node.View(ctx, cluster.Linearizable, 0)
 	if err != nil {
@@ -97,8 +98,8 @@ func (a *services) supersedeIn(ctx context.Context, store string, clusters ...st
 	return err
 }
 
-// recordMove marks the backup store that the cluster has left, so that an outdated recovery file does not restore from it.
-// It unmarks the new one, to which the cluster may return.
+// recordMove marks the old backup store as moved, so that an outdated recovery file does not restore from it. It clears that mark
+// in the new store, because the cluster may be returning to a store that it used before.
 func (a *App) recordMove(ctx context.Context, from, to *services) {
 	for _, s := range []*services{to, from} {
 		if s.config.SnapshotStore == "" || to.config.SnapshotStore == "" {

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// checkTraffic checks that the history of requests has those of all nodes' metrics, without probes and operators.
+// checkTraffic checks that the traffic history counts the same requests as the metrics of all nodes together. Probes and
+// management requests are excluded.
 func checkTraffic(t *testing.T, nodes []*node) {
 	t.Helper()
 	var want, got management.TrafficInterval

@@ -150,7 +150,7 @@ func (c *Config) OwnValues() (map[string]string, error) {
 	return values, nil
 }
 
-// Overridden returns those of the named settings for which this node has a value of its own that differs from the cluster's.
+// Overridden returns each setting in names that this node sets locally to a value that differs from the cluster's.
 func (c *Config) Overridden(names []string) (found []Setting, _ error) {
 	own, err := c.OwnValues()
 	for _, s := range Settings() {

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 )
 
-// incompleteID matches no version in the state. So a node that has only the plain values of a copy gets the others from there.
+// incompleteID is the ID of the unencrypted part of a copy, which lacks the secrets. It matches no version in the replicated
+// state, so a node that can read only this part reloads the settings from the state.
 const incompleteID = "without-secrets"
 
 // storedCopy is the format of a node's copy of the cluster settings.
@@ -53,7 +54,8 @@ func (l *loader) secretKeys() []string {
 	return append([]string{early.SecretKey}, early.SecretKeysPrevious...)
 }
 
-// plainValues returns the values that need no encryption. Those of files stay, because their readers need plain files anyway.
+// plainValues returns the values that need no encryption. This includes secret File settings, because they must exist as
+// unencrypted files anyway.
 func (s ClusterSettings) plainValues() map[string]string {
 	values := maps.Clone(s.Values)
 	for _, setting := range Settings() {
@@ -61,7 +63,7 @@ func (s ClusterSettings) plainValues() map[string]string {
 			delete(values, setting.Name)
 		}
 	}
-	// Load can refuse these settings without their secrets.
+	// Also omit the settings that Load may refuse if their secret is missing.
 	for name, needs := range map[string]string{"s3-access-key-id": "s3-secret-access-key", "azure-endpoint": "azure-account-key"} {
 		if s.Values[needs] != "" {
 			delete(values, name)
@@ -70,8 +72,9 @@ func (s ClusterSettings) plainValues() map[string]string {
 	return values
 }
 
-// SaveCluster writes the node's copy of its cluster settings, unless the file is up to date. It encrypts the secrets if the
-// next start has the secret key without a network, and if the operator has not planned for a downgrade.
+// SaveCluster writes the node's copy of its cluster settings, unless the file is up to date. It encrypts the secrets only if the
+// secret key is local, so that the next start can decrypt them without a network. It does not encrypt them with ManualUpgrade,
+// because the operator may want to downgrade.
 func (c *Config) SaveCluster() error {
 	directory := ClusterDirectory(c.DataDir)
 	plain := c.cluster.plainValues()

@@ -38,8 +38,8 @@ func file(t *testing.T, text string) string {
 	return path
 }
 
-// want is, for each setting, a value unlike its default, how the file spells it,
-// what else it needs, and what it must do.
+// want is the test case for one setting: a non-default value, its spelling in the configuration file, the other settings that it
+// requires, and the expected result in the Config.
 type want struct {
 	value, inFile string
 	with          map[string]string
@@ -533,7 +533,7 @@ func TestExampleIsReadable(t *testing.T) {
 			t.Errorf("%s is missing", s.Name)
 		}
 	}
-	// With every comment sign before a setting taken away it says what it said before: the defaults.
+	// Uncommenting every setting in the example must still give the default configuration.
 	var bare strings.Builder
 	for line := range strings.Lines(b.String()) {
 		if rest, ok := strings.CutPrefix(line, "# "); ok && strings.Contains(rest, " = ") && !strings.Contains(rest, "default:") {
@@ -587,7 +587,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 			t.Errorf("%s: the test does not know whether it is a secret", s.Name)
 		}
 	}
-	// Two of them exclude each other.
+	// These two secrets are mutually exclusive, so omit each in turn.
 	for _, without := range []string{"azure-account-key", "azure-sas-token"} {
 		given := map[string]string{"s3-access-key-id": "AKIA", "azure-account": "lake", "oidc-issuer": "https://a.example", "oidc-client-id": "console"}
 		for name, value := range flags {

@@ -6,8 +6,8 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// Effective returns the settings that differ from their defaults, by WireName and with their secrets. The gossip key is
-// the one in use, which a rotation changes only in the keyring.
+// Effective returns the settings that differ from their defaults, keyed by WireName and including secrets. It reads the gossip
+// key from the keyring, because a key rotation updates only the keyring and not the setting.
 func (c *Config) Effective() (map[string]string, error) {
 	out := make(map[string]string)
 	for _, s := range Settings() {

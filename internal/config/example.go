@@ -20,7 +20,7 @@ func WriteExample(w io.Writer) error {
 
 // FormatFile groups the lines of settings into TOML sections. The function gets a setting's key within its section.
 func FormatFile(settings []Setting, lines func(s Setting, key string) string) string {
-	// Keys without a section come first: after a section, TOML would count them to it.
+	// Keys without a section come first, because TOML would assign them to any section that precedes them.
 	texts, index := []string{""}, map[string]int{"": 0}
 	for _, s := range settings {
 		section, key, found := strings.Cut(s.Key(), ".")

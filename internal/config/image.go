@@ -21,7 +21,7 @@ func applyImageDefaults(cfg *Config) {
 		cfg.HTTP.Listen = "0.0.0.0:8181"
 		cfg.values["http-listen"] = cfg.HTTP.Listen
 	}
-	// No other node reads the address of a node that is alone.
+	// A single node can advertise the loopback address, because no other node reads it.
 	alone := cfg.Cluster.Loopback()
 	if alone && cfg.HTTP.unspecified() && cfg.HTTP.Advertise == "" {
 		_, port, _ := net.SplitHostPort(cfg.HTTP.Listen) // it was checked

@@ -161,7 +161,7 @@ func origin(value string) error {
 
 var (
 	plainURL = regexp.MustCompile(`^(?i)(https?)://((?:[a-z0-9_.-]+|\[[0-9a-f:.]+\])(?::[0-9]{1,5})?)((?:/[a-z0-9_~-][a-z0-9_~.-]*)*)/?$`)
-	// ownPath matches the paths that a node could not distinguish from its own.
+	// ownPath matches path prefixes that would collide with the node's own routes.
 	ownPath = regexp.MustCompile(`^/(ui|v1|management|health|ready|metrics)(/|$)`)
 )
 

@@ -75,8 +75,8 @@ func KeyLines(text []byte) map[string]int {
 // maxRepairs limits how often a file is parsed again.
 const maxRepairs = 200
 
-// parseFile parses TOML. If a pasted character is all that is wrong with a line, parseFile reports that and continues
-// with the line as it was meant.
+// parseFile parses TOML. If a line is invalid only because of a pasted character, such as a curly quote, parseFile reports the
+// problem, replaces the character with its ASCII form, and continues.
 func (l *loader) parseFile(path, text string) (tree map[string]any, ok bool) {
 	lines := strings.Split(text, "\n")
 	tree, row, err := parseTOML(lines)
@@ -141,7 +141,8 @@ func (l *loader) refuseKey(path, key string) {
 	l.refuse(problem(path, "%s: is in the wrong place; write %s", key, orList(places)), meant...)
 }
 
-// misplaced returns the settings that a key would be in another section. The longest end of the key decides.
+// misplaced returns the settings that key would match if it were in the right section. It removes leading sections from key one
+// at a time, and stops at the first suffix that matches.
 func (l *loader) misplaced(key string) (meant []Setting) {
 	for found := true; found && len(meant) == 0; _, key, found = strings.Cut(key, ".") {
 		for _, s := range l.settings {
@@ -153,8 +154,8 @@ func (l *loader) misplaced(key string) (meant []Setting) {
 	return meant
 }
 
-// abbreviated returns the settings in the section of a key whose names have all its words: s3.secret-key may be
-// s3.secret-access-key as well as a misplaced secret-key.
+// abbreviated returns the settings that key may be short for: they are in the same section, and their names contain all words of
+// key. For example, s3.secret-key may mean s3.secret-access-key, and not only a misplaced secret-key.
 func (l *loader) abbreviated(key string) (meant []Setting) {
 	section, name, _ := strings.Cut(key, ".")
 	for _, s := range l.settings {

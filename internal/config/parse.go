@@ -153,7 +153,7 @@ func oneWord(value string) error {
 // reservedNames are fixed parts of the protocol's paths, which a warehouse's name would shadow.
 var reservedNames = map[string]bool{"config": true, "oauth": true, "namespaces": true, "tables": true, "views": true, "transactions": true}
 
-// CheckWarehouseName refuses invalid names of warehouses. Its error reads on from the name.
+// CheckWarehouseName refuses invalid warehouse names. The error's text is worded to follow the name in a message.
 func CheckWarehouseName(value string) error {
 	if err := oneWord(value); err != nil {
 		return err

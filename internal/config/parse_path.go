@@ -90,7 +90,7 @@ func storeURL(value string) error {
 			return errors.New("expected gs://BUCKET/PATH")
 		}
 	case "abfss", "abfs":
-		// Container and account have the form of a user at a host.
+		// url.Parse reads CONTAINER@ACCOUNT as a user name and a host.
 		if u.User.Username() == "" || !strings.Contains(u.Host, ".dfs.") {
 			return errors.New("expected abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH")
 		}

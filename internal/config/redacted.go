@@ -41,8 +41,8 @@ func (c *Config) Redacted() []RedactedSetting {
 	return out
 }
 
-// Shared returns the settings that need the same value on all nodes, by WireName and without secrets. A file is
-// only "set", because its path may differ.
+// Shared returns the settings that need the same value on all nodes, keyed by WireName and without secrets. A File setting is
+// reported as "set" instead of its path, because the path may differ between nodes.
 func (c *Config) Shared() map[string]string {
 	out := make(map[string]string)
 	for _, s := range Settings() {

@@ -16,15 +16,15 @@ import (
 // How to add a setting:
 //
 //  1. Add a field to [Config], and a Setting to the list of its topic (see [Groups]).
-//     Its first word is the section in the file if sections has it.
+//     If the first word of its name is in the sections map, it goes into that section of the configuration file.
 //  2. If it is unsafe or has no effect together with another setting, refuse that in
-//     validate. If two nodes with different values respond to a request differently, it is Shared.
+//     validate. If two nodes with different values respond to a request differently, set Shared.
 //  3. Use the field in internal/app. If only its services read it, and all machines can have
-//     the same value, it is Cluster. Otherwise a change needs a restart.
+//     the same value, set Cluster. Otherwise a change needs a restart.
 //  4. Add it to wants in config_test.go, its default to TestDefaults, and a secret to
 //     TestSecretsAreNotShown.
-//  5. Write a test that a node behaves differently because of it, and name the test in
-//     tested in internal/app/settings_test.go.
+//  5. Write a test that a node behaves differently because of it, and add the test's name to
+//     the tested map in internal/app/settings_test.go.
 //  6. Run "go test ./cmd/floeberg -run TestGeneratedPages -update", which writes
 //     docs/settings.md. Then run "go test -short ./internal/config ./internal/app".
 type Setting struct {
@@ -80,8 +80,8 @@ func (s Setting) names() []string {
 // Validate checks a value without regard to other settings.
 func (s Setting) Validate(value string) error { return s.parse(new(Config), value) }
 
-// Key returns the setting's key in the file: the first word is the section, if
-// there is such a section.
+// Key returns the setting's key in the configuration file. If the name starts with a section name, a dot replaces the first
+// hyphen: "s3-endpoint" becomes "s3.endpoint".
 func (s Setting) Key() string {
 	section, rest, found := strings.Cut(s.Name, "-")
 	if !found || !sections[section] {

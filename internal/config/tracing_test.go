@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// OpenTelemetry's variables apply to all programs on a machine: they count less than our own, and never stop a start.
+// OpenTelemetry's variables apply to all processes on a machine. So floeberg's own variables override them, and an invalid value
+// never prevents a start.
 func TestVariablesOfOpenTelemetry(t *testing.T) {
 	t.Parallel()
 	for environ, change := range map[string]func(*config.Tracing){

@@ -24,8 +24,8 @@ func accountOf(info fs.FileInfo) account {
 	return account{int(stat.Uid), int(stat.Gid)}
 }
 
-// ownerOf returns the account that a data folder belongs to: that of the lock file, which the first node
-// has created, or else that of the folder. ok is false if the folder can't be reached.
+// ownerOf returns the account that owns a data directory. This is the owner of the lock file, which the node created at its first
+// start. Without a lock file, it is the owner of the directory itself. ok is false if the directory is inaccessible.
 func ownerOf(path string) (_ account, ok bool) {
 	info, err := os.Lstat(filepath.Join(path, lockFile))
 	if err != nil {
@@ -64,8 +64,8 @@ func createsFilesAs(path string, uid int) bool {
 	return errors.Join(err, file.Close(), os.Remove(file.Name())) == nil && accountOf(info).uid == uid
 }
 
-// SwitchToOwner makes a process of root continue as the owner of a data folder, until it ends. It does nothing in
-// a process of another user. Unlike a later chown, this leaves no files of root after an interruption.
+// SwitchToOwner permanently switches this process from root to the owner of a data directory. It does nothing unless the process
+// runs as root. Unlike a chown afterwards, this leaves no root-owned files if the process is interrupted.
 func SwitchToOwner(path string) error {
 	owner, ok := ownerOf(path)
 	if !ok || owner.uid == 0 || os.Geteuid() != 0 {

@@ -19,7 +19,7 @@ import (
 
 func TestRestoreSelectsTheClusterInProduction(t *testing.T) {
 	t.Parallel()
-	// A cluster has backups of the five seconds before it wrote last.
+	// stored returns a cluster whose backups cover the five seconds before its last write.
 	stored := func(id, restoredFrom, key string, wrote int64, predecessors ...string) storedCluster {
 		return storedCluster{firstBackup: time.Unix(wrote-5, 0), lastWrite: time.Unix(wrote, 0), Manifest: &backup.Manifest{
 			ClusterID: id, RestoredFrom: restoredFrom, Predecessors: predecessors, CreatedAt: time.Unix(wrote, 0), Encryption: &backup.Encryption{Recipients: []string{key}},

@@ -80,7 +80,8 @@ func isPackageDefault(data []byte) bool {
 	return true
 }
 
-// StepAfterReset returns what to do after cluster reset, or "" unless init or join has installed the node of that directory.
+// StepAfterReset returns the operator's next step after "cluster reset". It returns "" if the node in dir was not installed by
+// "floeberg init" or "floeberg join".
 func (m *Machine) StepAfterReset(dir string, mayBootstrap bool) string {
 	switch {
 	case dir != dataDir || !m.exists(recordFile):

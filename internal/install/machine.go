@@ -44,13 +44,13 @@ type Machine struct {
 	Root string
 	// UID and GID are those of the service's user.
 	UID, GID int
-	// Proxy is the same machine, and runs its commands.
+	// Proxy is this machine as package proxy sees it. The installation also runs its own commands through it.
 	Proxy proxy.Machine
 	// Log receives progress and warnings.
 	Log io.Writer
 }
 
-// Local returns this machine, and keeps other installations out until the lock is closed.
+// Local returns this machine and a lock. No other installation can run until the caller closes the lock.
 func Local(log io.Writer) (m *Machine, _ io.Closer, err error) {
 	if os.Geteuid() != 0 {
 		return nil, nil, errors.New("only root can read and write " + configDir + ": run the command with sudo")

@@ -15,11 +15,11 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// MovedSuffix ends the names of the files from before RemoveSettings.
+// MovedSuffix is the file name suffix of the copies that RemoveSettings saves before it edits a file.
 const MovedSuffix = ".before-move"
 
-// MovableSettings returns the machine's configuration, and those of its own values that belong into the cluster settings.
-// It refuses a value that would replace another one there.
+// MovableSettings returns the machine's configuration, and the local values that can move into the cluster settings. It returns
+// an error if the cluster settings already have a different value for one of them.
 func (m *Machine) MovableSettings() (*config.Config, map[string]string, error) {
 	cfg, err := m.config()
 	if err != nil {
@@ -43,8 +43,8 @@ func (m *Machine) MovableSettings() (*config.Config, map[string]string, error) {
 	return cfg, values, err
 }
 
-// RemoveSettings removes the lines of settings from the machine's files, and returns the copies from before. The node's
-// copy of the cluster settings must have the values.
+// RemoveSettings removes the given settings from the machine's files, and returns the paths of copies of the original files. The
+// node's copy of the cluster settings must already contain the values.
 func (m *Machine) RemoveSettings(values map[string]string) (copies []string, _ error) {
 	cfg, err := m.config()
 	if err != nil {
@@ -100,7 +100,7 @@ func replaceKeepingCopy(path string, old []byte, text string) error {
 func withoutKeys(text string, remove func(key string) bool) string {
 	lines := slices.Collect(strings.Lines(text))
 	for key, number := range config.KeyLines([]byte(text)) {
-		// A value ends on the first line with which it is valid.
+		// A value may span several lines. Add lines until they parse as valid TOML.
 		for end := number; remove(key) && end <= len(lines); end++ {
 			if toml.Unmarshal([]byte(strings.Join(lines[number-1:end], "")), new(map[string]any)) == nil {
 				clear(lines[number-1 : end])

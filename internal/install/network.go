@@ -29,8 +29,8 @@ type Node struct {
 	Nonvoter bool `json:"nonvoter,omitempty"`
 }
 
-// complete fills in the host name, and the address and the interface of the route to a host. Without a host, it
-// uses the default route.
+// complete fills in the empty fields of n. The id defaults to this machine's host name. The address and the interface come from
+// the route to host, or from the default route if host is empty.
 func (n Node) complete(host string) (_ Node, err error) {
 	if n.ID == "" {
 		if n.ID, err = os.Hostname(); err != nil {
@@ -102,7 +102,8 @@ func (in *Installation) checkName(ctx context.Context) error {
 	return nil
 }
 
-// checkMembers names a closed port. A member that is down prevents no join.
+// checkMembers returns an error if only some of a member's ports are reachable. If none is, the member is assumed to be down,
+// which only causes a warning.
 func (in *Installation) checkMembers(ctx context.Context) error {
 	for _, member := range in.otherMembers() {
 		var closed []string
@@ -121,7 +122,8 @@ func (in *Installation) checkMembers(ctx context.Context) error {
 	return nil
 }
 
-// ProxyOf returns the catalog's URL for clients if nodeURL is the node that init or join has installed here, or else "".
+// ProxyOf returns the catalog's URL for clients. It returns "" unless nodeURL is the URL of the node that "floeberg init" or
+// "floeberg join" installed on this machine.
 func (m *Machine) ProxyOf(nodeURL string) (url string, companyCertificate bool) {
 	installed, err := m.readRecord()
 	if err != nil || installed == nil || nodeURL != installed.Node.url() {

@@ -39,7 +39,8 @@ type Request struct {
 // Installation is a new or an interrupted installation. Call Check, Write, Start and Finish in this order, and Close.
 type Installation struct {
 	record
-	// Config is the planned configuration. Its files are temporary copies. A drill's also names production's locations.
+	// Config is the planned configuration. The files that it refers to are temporary copies. For a drill, it also contains
+	// production's warehouse and backup store.
 	Config *config.Config
 
 	machine *Machine

@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/install/bundle"
 )
 
-// clusterValues returns the node's first copy of the cluster settings. A drill follows none, and has all in its files.
+// clusterValues returns the node's first copy of the cluster settings. It returns nil for a drill, which ignores the cluster
+// settings and keeps all settings in its own files.
 func (in *Installation) clusterValues() map[string]string {
 	switch in.Kind {
 	case Drill:
@@ -38,7 +39,8 @@ func (in *Installation) omitClusterSettings(settings map[string]string) map[stri
 	return own
 }
 
-// writeClusterSettings replaces the copy in the data directory, where a reset leaves that of the earlier cluster.
+// writeClusterSettings replaces the copy of the cluster settings in the data directory. After a reset, the directory still has
+// the previous cluster's copy.
 func (in *Installation) writeClusterSettings() error {
 	m, staged := in.machine, config.ClusterDirectory(in.scratch)
 	if err := (config.ClusterSettings{Values: in.clusterValues()}).Save(staged); err != nil {
@@ -48,7 +50,8 @@ func (in *Installation) writeClusterSettings() error {
 	if err = errors.Join(err, os.MkdirAll(m.Root+dataDir, 0o700)); err != nil {
 		return err
 	}
-	// The service's user can put links into its directory. None may lead root out of it.
+	// The service's user can create symbolic links in the data directory. os.Root keeps this root process from following one out
+	// of the directory.
 	root, err := os.OpenRoot(m.Root + dataDir)
 	if err != nil {
 		return err

@@ -23,8 +23,8 @@ type storedCluster struct {
 	lastWrite time.Time
 	// successors are the clusters that were activated as its replacement.
 	successors []string
-	// unactivated is true for a restored or recovered cluster whose activation is not in the store. It may have been
-	// an abandoned attempt, but also production, because clients can commit before the activation.
+	// unactivated is true for a restored or recovered cluster whose activation is not in the store. Such a cluster may be an
+	// abandoned attempt. It may also have served production, because clients can commit before the activation.
 	unactivated bool
 }
 

@@ -42,7 +42,7 @@ func Transport(b *bundle.Bundle) *http.Transport {
 	return &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, DisableKeepAlives: true}
 }
 
-// get requests a path that needs no key. The certificate must be for name, or without one for the address.
+// get requests a path that needs no API key. The server's certificate must be valid for name, or for address if name is empty.
 func (in *Installation) get(ctx context.Context, address, name, path string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+path, nil)
 	if err != nil {
@@ -98,7 +98,8 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 	var taken error
 	nextCheck := time.Now().Add(takenInterval)
 	err := poll(ctx, waitTimeout, func() error {
-		// With "member", the node also passes if it has left the rotation: one team's store may not allow this machine yet.
+		// The "member" parameter makes the check pass even if the node has left the load balancer's rotation. That can happen if
+		// one warehouse's store does not allow this machine yet.
 		_, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready?member="+in.Node.Address)
 		if exited = errors.Is(err, syscall.ECONNREFUSED) && in.machine.Proxy.Systemctl(ctx, "is-active", "floeberg") != nil; exited {
 			return nil

@@ -42,8 +42,8 @@ type Dialect interface {
 	RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error)
 	BatchSize() int
 
-	// Page lists objects below a location, starting at from, and returns the start of the next page. Both are "" at
-	// the ends. If a page takes several requests, page extends the budget for each.
+	// Page lists one page of objects below a location, starting at from, and returns the start of the next page. from is "" for
+	// the first page, and next is "" after the last. If a page takes several requests, Page extends the budget for each.
 	Page(ctx context.Context, b *Budget, location, from string) (objects []Object, next string, err error)
 
 	// StartUpload starts an object of several parts. It may return ErrTaken if there is an object.
@@ -175,8 +175,8 @@ func (s *Bucket) Remove(ctx context.Context, location string) error {
 	return err
 }
 
-// RemoveMany removes objects in batches. An object whose removal a batch does not confirm gets a request of its own:
-// for stores without batches, and for a clear error about an object that can't be removed.
+// RemoveMany removes objects in batches. If a batch does not confirm the removal of an object, RemoveMany removes that object
+// with a separate request. This supports stores without batches, and gives a clear error for an object that can't be removed.
 func (s *Bucket) RemoveMany(ctx context.Context, locations []string) error {
 	byBucket := make(map[string][]string)
 	for _, location := range locations {

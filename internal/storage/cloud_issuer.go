@@ -17,8 +17,8 @@ import (
 // issuePause is how long a store that could not make credentials is not asked again.
 const issuePause = time.Minute
 
-// cloudIssuer makes temporary credentials with the node's own identity. It needs no settings, so a store may turn out
-// to be unable to make any: until it has made some that work, a failure is ErrNotIssued.
+// cloudIssuer vends credentials with the node's own identity. It is enabled without any setting, so the store may not support it.
+// Therefore it reports each failure as ErrNotIssued until it has issued working credentials once.
 type cloudIssuer struct {
 	// store is the catalog's own access.
 	store    *Bucket
@@ -97,8 +97,8 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	return issued, nil
 }
 
-// giveUp remembers why the store makes no credentials, and logs each new cause. It is not observed as a failure of the
-// store, which works without.
+// giveUp records why the store can't vend credentials, and logs each new cause. This is not reported to Config.Observe as a
+// failure, because the store works without vended credentials.
 func (c *cloudIssuer) giveUp(cause error, g Grant) error {
 	err := NotIssued(cause)
 	if before := c.failed.Swap(&issueFailure{time.Now(), err}); before == nil || before.err.Error() != err.Error() {
@@ -117,8 +117,8 @@ const (
 	IssuingFails
 )
 
-// IssuingOf returns the known state of an Issuer. One that the settings demand, such as an STS, counts as working: its
-// failures are errors.
+// IssuingOf returns the known state of an Issuer. An explicitly configured issuer, such as an STS, always counts as working, so
+// its failures are reported as errors.
 func IssuingOf(i Issuer) Issuing {
 	switch c, ok := i.(*cloudIssuer); {
 	case !ok || c.works.Load():

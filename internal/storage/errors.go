@@ -55,8 +55,8 @@ var (
 	ErrConfig = errors.New("invalid storage configuration")
 )
 
-// UnfitLocationError is part of the error for a grant that credentials can't be limited to, while one without this
-// location may work.
+// UnfitLocationError reports that credentials can't be limited to a grant because of one location. The same grant without that
+// location may succeed.
 type UnfitLocationError struct {
 	Location string
 	Reason   string

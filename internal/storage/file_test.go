@@ -171,7 +171,7 @@ func TestReadOnlyFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else {
-		// Permissions do not hold root back, but nobody makes files here.
+		// root ignores file permissions, so use a directory in which even root can't create files.
 		path = "/sys/kernel"
 		if _, err := os.Stat(path); err != nil {
 			t.Fatalf("as root, this test needs a folder that root can't write to: %v", err)
@@ -222,8 +222,8 @@ func TestThingsInTheWay(t *testing.T) {
 	}
 }
 
-// A root that went away is not made again: where it was mounted, it would be
-// the wrong disk. When it is back, so is the store.
+// A missing root directory is not created again: if it was a mounted file system, the new directory would be on the wrong disk.
+// The store works again when the directory is back.
 func TestRootGoesAwayAndComesBack(t *testing.T) {
 	t.Parallel()
 	store, root, path := openFolder(t)
@@ -304,7 +304,7 @@ func TestManyWritersInNewFolders(t *testing.T) {
 // childVariable makes the test binary write objects until it is killed.
 const childVariable = "STORAGE_TEST_CHILD"
 
-// runChild does what a child process is for, and reports whether this is one.
+// runChild runs the task that childVariable names, and reports whether this process is such a child process.
 func runChild() bool {
 	switch kind, argument, _ := strings.Cut(os.Getenv(childVariable), " "); kind {
 	case "writer":
@@ -332,8 +332,8 @@ func writeForever(root string, cfg storage.Config) {
 	fmt.Println("failed:", err)
 }
 
-// A process that is killed while it writes leaves everything that it was told was written. It leaves half an object
-// only if it writes in place, and only under the name that it was writing to.
+// If a writer is killed, every object whose Put had returned is complete. A partial object can remain only with InPlace, and only
+// under the name of the interrupted Put.
 func TestKilledWriterLeavesWholeObjects(t *testing.T) {
 	t.Parallel()
 	for round := range 6 {

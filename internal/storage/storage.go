@@ -42,8 +42,9 @@ type Store interface {
 	// removes them.
 	Upload(ctx context.Context, location string, body io.Reader) (size int64, err error)
 
-	// OldestNoncurrent returns the first written of the deleted or replaced objects that a versioned S3 bucket keeps below location.
-	// It returns nil if there is none, and ErrVersionsUnknown if the store may keep some and does not say so.
+	// OldestNoncurrent returns the oldest noncurrent version below location, by write time. A noncurrent version is a deleted or
+	// replaced object that a versioned S3 bucket still keeps. It returns nil if there is none, and ErrVersionsUnknown if the
+	// store may keep such versions but does not report them.
 	OldestNoncurrent(ctx context.Context, location string) (*Object, error)
 	// AbortUploads aborts the unfinished uploads below location that began before the given time of the store's
 	// clock, and returns their number. It does nothing for files, and for object stores that remove such uploads
@@ -74,8 +75,8 @@ type Store interface {
 	// EnsureFolder creates the folder and its parents on stores that have folders. On object stores it does nothing.
 	EnsureFolder(ctx context.Context, location string) error
 
-	// RemoveEmptyFolders removes the empty folders at and below location, the deepest first. It ends if unused returns
-	// false, which it asks before each removal, or if location has a KeepMarker. On object stores it does nothing.
+	// RemoveEmptyFolders removes the empty directories at and below location, the deepest first. It calls unused before each
+	// removal, and stops if that returns false or if location has a KeepMarker. On object stores it does nothing.
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 
 	// List yields the objects below location in no particular order, and ends after the first error. It yields
@@ -355,7 +356,7 @@ func (f *router) runOperation(ctx context.Context, operation, location string, c
 	})
 }
 
-// timed reports to observe how long a call took and how it ended.
+// timed runs call, and passes its duration and its error to f.observe.
 func (f *router) timed(ctx context.Context, operation string, call func() error) error {
 	if err := f.checkAllowed(operation); err != nil {
 		return err

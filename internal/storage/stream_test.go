@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// noise is bytes that are the same each time.
+// noise returns pseudo-random bytes, which are the same in each call.
 func noise(size int) []byte {
 	out := make([]byte, size)
 	r := rand.NewChaCha8([32]byte{1})
@@ -104,7 +104,7 @@ func testRanges(t *testing.T, store storage.Store, root string) {
 	}
 }
 
-// What ends an upload leaves nothing that anybody sees.
+// A failed or canceled upload leaves no visible object.
 func testUploadThatFails(t *testing.T, store storage.Store, root string) {
 	broken := errors.New("the source broke")
 	for _, size := range []int{0, 100, 20 << 20} {
@@ -149,7 +149,7 @@ func testDownloadOfNothing(t *testing.T, store storage.Store, root string) {
 	}
 }
 
-// An object that is another one halfway is not taken for one.
+// If an object is replaced during its download, the download fails instead of mixing both versions.
 func testDownloadOfWhatChanges(t *testing.T, store storage.Store, root string) {
 	location := root + "/x"
 	mustPut(t, store, location, noise(9<<20))

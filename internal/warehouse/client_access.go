@@ -39,8 +39,8 @@ const (
 	AccessNone      ClientAccess = "none"
 )
 
-// ClientAccess returns the access that this node gives to a warehouse's clients by default, and a note with the cause
-// and the fix if there are any. It makes no request to the store.
+// ClientAccess returns the access that this node gives to a warehouse's clients by default. note explains any limitation and how
+// to fix it. ClientAccess makes no request to the store.
 func (w *Warehouses) ClientAccess(ctx context.Context, wh *Info) (access ClientAccess, note string) {
 	// A follower acknowledges a change of the warehouse before it has applied it.
 	if err := w.ledger.WaitApplied(ctx, wh.Index); err != nil {

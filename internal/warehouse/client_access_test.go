@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// A warehouse reports what its store can give, whatever its delegation asks for.
+// A warehouse reports the access that its store can really provide, even if its delegation mode requests a different kind.
 func TestClientAccess(t *testing.T) {
 	t.Parallel()
 	y, s3 := newYard(t), newFakeS3(t, "key")

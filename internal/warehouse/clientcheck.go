@@ -20,8 +20,8 @@ type ClientFaults struct {
 	NoBatchDelete bool
 }
 
-// CheckClients makes those requests without a cluster, below a canonical root in S3. If cfg has an STS, it uses
-// vended credentials.
+// CheckClients makes the requests that ClientFaults describes, below a canonical root in S3. It needs no cluster. If cfg has an
+// STS, it uses vended credentials.
 func CheckClients(ctx context.Context, root string, cfg storage.Config) (faults ClientFaults, err error) {
 	stores := &Stores{opts: StoresOptions{Config: cfg}}
 	own, err := stores.openWith(&state.Warehouse{Root: root}, nil, cfg.Timeouts)

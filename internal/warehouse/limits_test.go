@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// What an administrator forbids in a warehouse applies to the next change, also in the default one.
+// A warehouse's read-only flag and format version limit apply from the next change on. This also holds for the default warehouse.
 func TestLimitsOfAWarehouse(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)
@@ -48,7 +48,7 @@ func TestLimitsOfAWarehouse(t *testing.T) {
 	}
 }
 
-// Other changes of a warehouse keep what its clients are told of plans.
+// An update that does not mention ServerPlanning leaves it unchanged.
 func TestServerPlanning(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)

@@ -65,7 +65,7 @@ func (h *storeHealth) needsPing() bool {
 	return !h.checking && !h.pinging && h.last.err == nil && time.Since(h.pinged) >= pingAfter
 }
 
-// isSuspect reports whether a call has failed although the last check has not.
+// isSuspect reports whether the last check succeeded, but a call to the store has failed since.
 func (h *storeHealth) isSuspect() bool { return h.last.err == nil && !h.callFailed.IsZero() }
 
 // problem returns the reason why the store is unusable, or nil.

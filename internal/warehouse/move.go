@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// MoveEmpty gives the warehouse from the nodes' settings another canonical root, unless a record refers to its files.
-// Its namespaces move with it. agreed is asked last, and can refuse the move.
+// MoveEmpty changes the root of the warehouse that the nodes' settings define. root must be canonical. The move is refused if any
+// record refers to the warehouse's files. The namespaces move with the warehouse. agreed is called last, and can refuse the move.
 func (w *Warehouses) MoveEmpty(ctx context.Context, name, root string, agreed func(context.Context) error) error {
 	key := state.WarehouseKey(name)
 	_, err := w.ledger.Transact(ctx, ledger.Change{}.In(name).On(key), func(ctx context.Context, p *ledger.Plan) error {

@@ -10,7 +10,7 @@ import (
 
 var _ secret.Owner = warehouse.Sealed{}
 
-// A change of keys finds the credentials of all warehouses, and puts them back sealed anew.
+// A key rotation finds the credentials of all warehouses, and stores them re-encrypted.
 func TestSealedAnew(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)

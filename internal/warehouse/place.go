@@ -20,8 +20,8 @@ const (
 
 // Places restricts the locations of warehouses that are created at run time.
 type Places struct {
-	// Allowed are the locations where warehouses may use the nodes' own credentials or folders. Everywhere else,
-	// creating a warehouse must not grant the nodes' permissions.
+	// Allowed lists the locations where warehouses may use the nodes' own credentials or local directories. The restriction keeps
+	// the creator of a warehouse from gaining the nodes' permissions anywhere else.
 	Allowed []string
 	// Kept are the nodes' own locations, such as the backup store. No warehouse may overlap them.
 	Kept []string

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// changeProperties sets and removes properties in a record. Nothing else reads them, so it refuses those that tables don't inherit.
+// changeProperties sets and removes properties in a record. It refuses a property that tables don't inherit, because such a
+// property would have no effect.
 func changeProperties(v *state.View, rec *state.Warehouse, updates map[string]string, removals []string) error {
 	set := slices.Sorted(maps.Keys(updates))
 	for _, name := range slices.Concat(set, removals) {

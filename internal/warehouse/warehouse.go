@@ -66,15 +66,16 @@ type Info struct {
 	STS                  storage.STSConfig
 	// Clients is what clients get.
 	Clients Clients
-	// ReadOnly refuses changes of namespaces, tables and views, and MaxFormatVersion tables of
-	// a higher format version; 0 allows all.
+	// ReadOnly refuses changes of namespaces, tables and views. MaxFormatVersion is the highest format version that tables may
+	// get; 0 allows all.
 	ReadOnly         bool
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
 	// Properties are inherited by its tables.
 	Properties map[string]string
-	// Maintenance has the scheduled parts of its tables; "" is off. MaintenanceEngine is a URL, or "".
+	// Maintenance lists the maintenance parts that are scheduled for its tables; "" disables maintenance. MaintenanceEngine is a
+	// URL, or "".
 	Maintenance, MaintenanceEngine string
 	// Credentials is the public part of the credentials, such as the id of an access key.
 	// It is empty if nodes use their own.

@@ -19,7 +19,7 @@ import (
 type Reader struct {
 	place      *restore.Place
 	repository *backup.Repository
-	// clusters are those whose snapshots the repository has.
+	// clusters lists the ids of the clusters that have snapshots in the repository.
 	clusters []string
 }
 
@@ -79,8 +79,8 @@ func (r *Reader) Show(ctx context.Context, id string) (*management.Backup, error
 	return r.repository.Find(ctx, id)
 }
 
-// demandCluster returns the refusal to choose among clusters. The newest snapshot of all may be that of a copy
-// which was made to look into the past.
+// demandCluster returns an error that lists the clusters and asks the user to select one. The newest snapshot is not a safe
+// default: it may come from a cluster that was restored only to inspect old data.
 func (r *Reader) demandCluster(ctx context.Context) error {
 	l, err := r.repository.ListAll(ctx)
 	if err != nil {

@@ -52,8 +52,8 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	case err != nil || last.GetFinding() == found.Finding:
 		return nil, nil, err
 	case last != nil && s.recordedRevert.Load():
-		// This process has already recorded a revert, and would not have survived a second one. So another cluster must
-		// be writing to the store. Without this error, the two clusters would start new backup lines forever.
+		// This process has already recorded a revert, and a second real revert would have ended the process. So another cluster
+		// must be writing to the store. Without this error, the two clusters would start new backup lines forever.
 		return nil, nil, errTwin
 	}
 	settings.Paused = true

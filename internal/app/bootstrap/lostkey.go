@@ -20,8 +20,8 @@ import (
 
 const newKeyHint = "remove it, or to replace a lost admin key, restart this node with a new value from: echo fb_$(openssl rand -hex 32)"
 
-// recoverAccess makes a changed --bootstrap-key an admin key. It notes the id of each value in
-// SeenKeysFile, so a value has one chance: no upgrade or restore activates it later.
+// recoverAccess creates an admin key from --bootstrap-key if that setting has a new value. It records the id of each value in
+// SeenKeysFile, so that a later upgrade or restore can't activate a value that the node has already seen.
 func (s *Setup) recoverAccess(ctx context.Context) error {
 	raw, err := os.ReadFile(s.SeenKeysFile)
 	firstStart := errors.Is(err, fs.ErrNotExist)
@@ -59,7 +59,8 @@ func (s *Setup) admitKey(ctx context.Context, key string, changed bool) error {
 	case known:
 		return nil
 	case authn.LooksMinted(key):
-		// The records of ended keys are deleted after a while, except those of bootstrap keys. All others were minted.
+		// The record of a revoked or expired key is deleted after a while, unless it is a bootstrap key. floeberg generated all
+		// other keys, so an unknown key in the generated format may be one whose record was deleted.
 		reason = "floeberg has generated it, so it may be a revoked key"
 	case !changed:
 		reason = "the cluster has keys already, and this node has not seen the value change to a new one"

@@ -192,7 +192,7 @@ func (c *cluster) keep(ctx context.Context, n *node) {
 	}
 }
 
-// stop stops all nodes. It kills those that take too long, and all if another signal comes.
+// stop stops all nodes, and kills any node that takes too long. If another signal arrives, it kills all nodes at once.
 func (c *cluster) stop(signals <-chan os.Signal) {
 	running := 0
 	ended := make(chan struct{}, len(c.nodes))

@@ -20,8 +20,8 @@ var launcher = sync.OnceValue(func() chan<- func() {
 	return work
 })
 
-// launch starts a process that ends when this one dies. Ctrl-C in the terminal does not reach it,
-// because this process stops it.
+// launch starts a child process that ends when this process dies. The child does not receive Ctrl-C from the terminal, because
+// this process is responsible for stopping it.
 func launch(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	done := make(chan error, 1)

@@ -7,8 +7,7 @@ import (
 	"syscall"
 )
 
-// launch starts a process that Ctrl-C in the terminal does not reach, because this process stops
-// it.
+// launch starts a child process. The child does not receive Ctrl-C from the terminal, because this process is responsible for stopping it.
 func launch(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd.Start()

@@ -86,7 +86,8 @@ func (r *Rotation) recordOutages(in request) map[outage]time.Time {
 	return heard
 }
 
-// findSubstitute returns the report of a node that can serve this node's clients better, or nil.
+// findSubstitute returns the report of a ready peer that can use a dependency that this node can't. It returns nil if no such
+// peer can take over this node's clients.
 func (r *Rotation) findSubstitute(ctx context.Context, outages map[dependency]string) *report {
 	req := request{Node: r.opts.Node}
 	for d, id := range outages {

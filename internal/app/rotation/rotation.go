@@ -75,7 +75,7 @@ func (a Alarm) Raise() {
 // Rotation decides whether one node is in the rotation.
 type Rotation struct {
 	opts Options
-	// substitute is the last report of a node that can serve this node's clients better, or nil.
+	// substitute is the latest report from a peer that can use a dependency that this node can't. It is nil if no such peer is known.
 	substitute atomic.Pointer[report]
 
 	mu sync.Mutex

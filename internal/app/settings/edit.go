@@ -28,8 +28,8 @@ func hasLineWithinItem(list string) bool {
 	return false
 }
 
-// applyEdits returns the values after edits, in which an empty value unsets.
-// An STS at the store's URL moves with the store, because "init" sets both from one flag.
+// applyEdits returns a copy of before with the edits applied. An empty value in edits unsets the setting. If the STS endpoint is
+// at the S3 endpoint's URL, it follows a change of that URL, because "init" sets both from one flag.
 func applyEdits(before, edits map[string]string) map[string]string {
 	values := maps.Clone(before)
 	oldStore := strings.TrimSuffix(before["s3-endpoint"], "/")

@@ -21,7 +21,7 @@ type breakage struct {
 
 func (b breakage) String() string { return b.Effect + ": " + b.Cause }
 
-// impact compares how clients fare with two configurations.
+// impact collects the effects on clients of a change from the running configuration to the next one.
 type impact struct {
 	running, next *config.Config
 	// changed has the names of the cluster settings that differ.

@@ -52,7 +52,8 @@ func (s *Settings) tokensUsed(author string) (bool, error) {
 	return false, nil
 }
 
-// compareClaims finds changes in the principal that a token stands for. The nodes keep no tokens to try them with.
+// compareClaims finds changes that would map a token to a different principal. It can only compare the settings, because the
+// nodes store no tokens to test with.
 func (i *impact) compareClaims() {
 	before, after := i.running.OIDC, i.next.OIDC
 	if len(before.Issuers) == 0 || len(after.Issuers) == 0 {

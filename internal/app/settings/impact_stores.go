@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// compareSTSHost finds an STS that stays on the host that the store leaves. A probe would pass until that name is retired.
+// compareSTSHost reports a breakage if the S3 endpoint moves to a new host while the STS endpoint stays on the old one. A probe
+// can't detect this, because it succeeds until the old host is retired.
 func (i *impact) compareSTSHost() {
 	oldHost := hostName(i.running.S3.Endpoint)
 	storeMoves := oldHost != "" && hostName(i.next.S3.Endpoint) != oldHost
@@ -82,7 +83,8 @@ func (s *Settings) probeStores(ctx context.Context, i *impact) error {
 	return err
 }
 
-// concernedRoots leaves out directories. A warehouse with its own credentials depends only on the nodes' CA.
+// concernedRoots returns the warehouse roots that the change may affect. It skips local directories. It also skips warehouses
+// with their own credentials, unless s3-ca changes.
 func (s *Settings) concernedRoots(i *impact) (roots []warehouseRoot, _ error) {
 	v, err := s.opts.Ledger.Local()
 	if err != nil {

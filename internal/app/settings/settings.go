@@ -55,7 +55,7 @@ type Settings struct {
 	opts Options
 
 	running atomic.Pointer[config.Config]
-	// problem is why the node does not run with the newest version, a string.
+	// problem holds a string that explains why the node does not run with the newest version.
 	problem atomic.Value
 	// cannotDecrypt is true if the last problem was errDecrypt.
 	cannotDecrypt atomic.Bool

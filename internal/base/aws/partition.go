@@ -13,7 +13,7 @@ type Partition struct {
 	regionPrefix string
 }
 
-// standard is the partition of all regions that no other one has.
+// standard is the default partition. It contains every region that belongs to no other partition.
 var standard = Partition{"aws", "amazonaws.com", ""}
 
 var partitions = []Partition{
@@ -41,8 +41,8 @@ func Host(service, region string) string {
 	return service + "." + region + "." + PartitionOf(region).Domain
 }
 
-// StandardHost returns a host name of any partition with the domain of the standard one. It returns other host names
-// unchanged.
+// StandardHost replaces the partition's domain in an AWS host name with the standard one, amazonaws.com. It returns other host
+// names unchanged.
 func StandardHost(host string) string {
 	for _, p := range partitions {
 		if name, found := strings.CutSuffix(host, "."+p.Domain); found {

@@ -41,8 +41,8 @@ func call(ctx context.Context, logger *slog.Logger, f func(context.Context)) (er
 	return nil
 }
 
-// Recover ends a panic of the function that defers it: it logs the stack and sets err, unless that is nil. A nil logger
-// is slog.Default().
+// Recover recovers from a panic in the function that defers it. It logs the stack, and sets *err if err is not nil. If logger is
+// nil, it uses slog.Default().
 func Recover(logger *slog.Logger, err *error) {
 	p := recover()
 	if p == nil {

@@ -12,9 +12,9 @@ type Owner struct {
 	Address   netip.Prefix
 }
 
-// Pool divides a resource among owners. It has a reserve of a quarter, and one rule: an owner must
-// leave as much free as it holds, or the reserve if that is less. So the first busy owner gets three
-// quarters, the second an eighth, the third a sixteenth, and a new one always finds some.
+// Pool divides a resource among owners. A quarter of the pool is the reserve. It has one rule: an owner may acquire more only
+// if the amount that stays free is at least min(that owner's new share, the reserve). So the first busy owner gets three
+// quarters, the second an eighth, the third a sixteenth, and some of the resource is always left for a new owner.
 type Pool struct {
 	reserve int64
 
@@ -23,7 +23,7 @@ type Pool struct {
 	held map[Owner]int64
 }
 
-// NewPool returns a pool of which one owner can hold most.
+// NewPool returns a pool that is sized so that a single owner can hold up to the given amount.
 func NewPool(most int64) *Pool {
 	reserve := max(2, most/3)
 	return &Pool{reserve: reserve, free: most + reserve, held: make(map[Owner]int64)}

@@ -73,7 +73,7 @@ func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool
 	return err == nil, err
 }
 
-// caWithKey returns the CA in a bundle to which a key belongs.
+// caWithKey returns the CA in caFile whose certificate matches the private key in keyFile.
 func caWithKey(caFile, keyFile string) (*CA, error) {
 	key, err := readKey(keyFile)
 	if err != nil {

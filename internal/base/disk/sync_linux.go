@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SyncData waits until the disk has the content of a file. File.Sync also waits for the times in its inode, which
-// costs another write for each change.
+// SyncData waits until a file's content is on disk. Unlike File.Sync, it does not wait for the inode's timestamps, which would
+// cost an extra write for each change.
 func SyncData(f *os.File) error {
 	syncs.Add(1)
 	for {

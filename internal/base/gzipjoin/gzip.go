@@ -1,5 +1,5 @@
-// Package gzipjoin joins gzip streams of pieces that are compressed only once. Versions of a
-// large document share most of their pieces in memory.
+// Package gzipjoin builds a gzip stream from pieces, and caches the compressed form of each piece. Versions of a large document
+// share most of their pieces in memory, so those are compressed only once.
 package gzipjoin
 
 import (
@@ -17,7 +17,7 @@ import (
 const (
 	// header begins each gzip stream.
 	header = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff"
-	// Level takes a third of the default level's time for 10 % more bytes.
+	// Level is the compression level. It takes a third of the time of the default level, and its output is 10 % larger.
 	Level = 2
 )
 
@@ -57,14 +57,14 @@ type piece struct {
 	shift  uint32 // changes the CRC-32 of the text before for the length of this one
 }
 
-// key identifies a text by its memory. Two texts may begin at the same place: the last piece of a
-// list lacks the comma that it has once another follows.
+// key identifies a piece by its address in memory and its size. The address alone is ambiguous: the last piece of a list has no
+// trailing comma, and the same piece includes the comma once another piece follows it.
 type key struct {
 	start weak.Pointer[byte]
 	size  int
 }
 
-// compressed has the pieces whose text is still in memory, by key.
+// compressed maps a key to its *piece. An entry is removed when the uncompressed text is garbage collected.
 var compressed sync.Map
 
 // minKept is the size from which a piece is kept. Smaller ones are rarely shared.
@@ -112,8 +112,8 @@ func compress(text []byte) (*piece, error) {
 	return &piece{bytes.Clone(out.Bytes()), crc32.ChecksumIEEE(text), shiftOf(len(text))}, nil
 }
 
-// The CRC-32 of a text is a polynomial modulo another one. Its highest bit is the coefficient of
-// x^0. To append n bytes to the text multiplies it by x^8n.
+// The CRC-32 of a text is the remainder of a polynomial division. Its highest bit is the coefficient of x^0. Appending n bytes to
+// the text multiplies the text's polynomial by x^8n.
 
 // multiply multiplies two polynomials.
 func multiply(a, b uint32) uint32 {

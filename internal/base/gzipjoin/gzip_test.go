@@ -14,7 +14,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// A stream of any pieces has their text, also if they begin at the same place.
+// A stream decompresses to the concatenation of its pieces, even if several pieces start at the same address.
 func TestStream(t *testing.T) {
 	t.Parallel()
 	var text []byte

@@ -75,7 +75,7 @@ func TestTheBoundHolds(t *testing.T) {
 	}
 }
 
-// Whatever order many put generations in, the newest stays.
+// If goroutines store generations concurrently, the cache keeps the newest one, regardless of their order.
 func TestManyAtOnce(t *testing.T) {
 	t.Parallel()
 	c := newCache(t, 1<<20)

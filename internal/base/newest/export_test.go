@@ -1,6 +1,6 @@
 package newest
 
-// Bytes is about what the kept generations take.
+// Bytes returns the approximate size of all cached generations.
 func (c *Cache[T]) Bytes() uint64 {
 	c.generations.CleanUp()
 	return c.generations.WeightedSize()

@@ -12,14 +12,15 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
-// Limit bounds the goroutines that work beside the caller of Each. Several loops can share one.
+// Limit limits how many goroutines Each starts in addition to its caller's. Several loops can share one Limit.
 type Limit struct{ helpers *semaphore.Weighted }
 
 // AtOnce returns a limit with which a loop makes up to n calls at a time.
 func AtOnce(n int) Limit { return Limit{semaphore.NewWeighted(int64(max(n, 1) - 1))} }
 
-// Each calls do for each item, and returns when all calls have ended. The caller works too, so it never waits for a shared
-// limit. The first error is the result: it cancels the context of the running calls, and no more begin. A panic is an error.
+// Each calls do for each item, and returns when all calls have ended. The calling goroutine processes items too, so Each never
+// waits for a shared limit. After the first error, Each cancels the context of the running calls, starts no new calls, and
+// returns that error. A panic counts as an error.
 func Each[T any](ctx context.Context, limit Limit, items []T, do func(ctx context.Context, i int, item T) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -60,7 +61,7 @@ func Map[T, R any](ctx context.Context, limit Limit, items []T, do func(context.
 	})
 }
 
-// All is Each for calls that go on after the error of another one. It returns the error of the first item that has one.
+// All is like Each, but an error does not stop the other calls. It returns the first error in the order of the items.
 func All[T any](ctx context.Context, limit Limit, items []T, do func(context.Context, T) error) error {
 	errs, panicked := Map(ctx, limit, items, func(ctx context.Context, item T) (error, error) { return do(ctx, item), nil })
 	return cmp.Or(panicked, cmp.Or(errs...))

@@ -33,5 +33,5 @@ func Of(summary map[string]string) *Estimate {
 	return &Estimate{Count: records - positions}
 }
 
-// isPresent is also true for an invalid count.
+// isPresent reports whether a count is set and is not "0". It returns true for an invalid count.
 func isPresent(count string) bool { return count != "" && count != "0" }

@@ -3,8 +3,9 @@ package tick
 
 import "time"
 
-// Next returns the pause before the next poll: between a half and one and a half intervals, up to a multiple of the interval on the clock.
-// A loop with little work thus runs once per interval. Intervals should be multiples or simple fractions of a second.
+// Next returns the pause before the next poll. The pause lasts 0.5 to 1.5 intervals, and ends when the clock reaches a multiple
+// of the interval. A loop with little work thus runs once per interval. Intervals should be multiples or simple fractions of a
+// second.
 func Next(interval time.Duration) time.Duration {
 	now := time.Now()
 	return now.Add(interval).Round(interval).Sub(now)

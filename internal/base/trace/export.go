@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// sendTimeout limits a call to the collector. A node that stops waits no longer for its last call.
+	// sendTimeout limits a call to the collector. It also limits how long a stopping node waits for its last call.
 	sendTimeout = 3 * time.Second
 	// The pause before a retry doubles from firstPause to lastPause. Up to half of it is added at random.
 	firstPause = 250 * time.Millisecond

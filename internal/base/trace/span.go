@@ -14,7 +14,7 @@ import (
 // ParentHeader is the header that carries the caller's span, as W3C Trace Context defines it.
 const ParentHeader = "Traceparent"
 
-// maxSpans limits the spans of a request on one node, such as one that reads thousands of files.
+// maxSpans limits the spans of one request on one node. A single request may read thousands of files.
 const maxSpans = 256
 
 // The values of the OpenTelemetry protocol that are used here.
@@ -51,8 +51,8 @@ type localTrace struct {
 	sent  bool
 }
 
-// Begin begins the spans of a request on this node. A caller that sent a valid ParentHeader has decided whether the
-// request is traced, except with Options.IgnoreCaller. It returns nil if the request is not traced, or the tracer is nil.
+// Begin starts a request's root span on this node. If parentHeader is valid, its sampling flag decides whether the request is
+// traced, unless Options.IgnoreCaller is set. Begin returns nil if the request is not traced, or if t is nil.
 func (t *Tracer) Begin(name, parentHeader string) *Span {
 	if t == nil {
 		return nil

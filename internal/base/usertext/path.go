@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Path returns the path of a file:// URL, and any other text unchanged. It decodes escapes such as %20, unless a
-// file has the name as it is written.
+// Path returns the path of a file:// URL, and any other text unchanged. It decodes escapes such as %20, unless a file exists at
+// the undecoded path.
 func Path(text string) string {
 	const scheme = "file:"
 	if len(text) < len(scheme) || !strings.EqualFold(text[:len(scheme)], scheme) {

@@ -2,7 +2,7 @@ package usertext
 
 import "strings"
 
-// NamesSecret reports whether a setting or property is a credential by its name.
+// NamesSecret reports whether the name of a setting or property suggests that its value is a credential.
 func NamesSecret(key string) bool {
 	key = strings.ToLower(key)
 	for _, part := range []string{"secret", "password", "token", "credential", "account-key", "shared-key", "private-key"} {

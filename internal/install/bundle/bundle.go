@@ -27,7 +27,7 @@ const (
 type Bundle struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id"`
-	// Settings has the values that differ from the defaults, by WireName, without those of one machine.
+	// Settings holds the values that differ from the defaults, keyed by WireName. It excludes machine-specific settings.
 	Settings map[string]string `json:"settings"`
 	// Files has the files below Dir that Settings name, by absolute path.
 	Files map[string][]byte `json:"files"`
@@ -87,7 +87,7 @@ func Decode(data []byte) (*Bundle, error) {
 	return b, nil
 }
 
-// validate limits what root writes on behalf of a bundle.
+// validate refuses invalid settings, file paths and members. This matters because root writes the bundle's contents to disk.
 func (b *Bundle) validate() error {
 	const upgrade = "install the version of floeberg that the cluster runs"
 	if b.Format != Format {

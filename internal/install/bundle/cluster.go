@@ -44,14 +44,15 @@ func (b *Bundle) Without(omit func(name string) bool) *Bundle {
 	return &rest
 }
 
-// ReachesBackups reports whether a restore needs a cluster setting before it can read the others from a backup.
+// ReachesBackups reports whether the named cluster setting is needed to access the backup store. A restore reads all other
+// cluster settings from the backup.
 func ReachesBackups(name string) bool {
 	store, _, _ := strings.Cut(name, "-")
 	return name == "backup-store" || slices.Contains([]string{"s3", "gcs", "azure"}, store) && !strings.HasPrefix(name, "s3-sts-")
 }
 
-// OnlyForChecks reports whether a recovery file has a cluster setting that a restore takes from the backup anyway. A drill
-// vends credentials, and a restore must know how often a live cluster archives.
+// OnlyForChecks reports whether the named cluster setting is kept in the recovery file even though a restore reads it from the
+// backup. A drill needs the STS settings to vend credentials. A restore needs the archive interval to detect a live cluster.
 func OnlyForChecks(name string) bool {
 	return strings.HasPrefix(name, "s3-sts-") || name == "log-archive-interval"
 }

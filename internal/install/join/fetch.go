@@ -28,7 +28,7 @@ const (
 	maxResponse    = 16 << 20
 )
 
-// finalStatuses are the other refusals that all members would repeat.
+// finalStatuses lists the statuses, besides 409, after which Fetch tries no other member, because all members would respond the same way.
 var finalStatuses = []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden}
 
 // ConflictError is the refusal of a machine that doesn't fit the cluster, such as one with a member's id or address.
@@ -104,7 +104,8 @@ func pinnedRoots(ctx context.Context, address string, pin [sha256.Size]byte) (*x
 	return roots, err
 }
 
-// exchange sends the secret, if the server has a certificate of the roots for its address.
+// exchange sends the token's secret and returns the encoded bundle. It sends the secret only if the server's certificate is
+// signed by one of roots and is valid for address.
 func exchange(ctx context.Context, address string, roots *x509.CertPool, t Token, q Request) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()

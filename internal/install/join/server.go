@@ -110,7 +110,7 @@ func (s *Server) valid(v *state.View) (map[string]*state.JoinToken, error) {
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		// The clocks are ahead of the replicated time after the whole cluster was off.
+		// Also compare with the nodes' clocks: after the whole cluster was down, the replicated time lags behind them.
 		if e.Revision > v.History.Continued && e.Record.ExpiresMs > max(nowMs, s.Ledger.ClocksMs(nowMs)) {
 			out[e.Record.Id] = e.Record
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// CheckReplacement returns why a client that accepts the certificate on port 443 would refuse that of the next configuration.
-// The nodes don't know the clients' trust stores, so it assumes that clients trust only the CA at the end of the present chain.
+// CheckReplacement returns an error if a client that accepts the current certificate on port 443 would refuse the one in next.
+// The nodes don't know the clients' trust stores, so it assumes that clients trust only the CA at the end of the current chain.
 func CheckReplacement(running, next *config.Config) error {
 	before := readChain(frontendPair(running).Cert)
 	after := readChain(frontendPair(next).Cert)
@@ -86,7 +86,8 @@ func isSignedBy(c, issuer *x509.Certificate) bool {
 	return bytes.Equal(c.RawIssuer, issuer.RawSubject) && issuer.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
 }
 
-// hasSameIssuer reports whether the issuer of known has also issued c. Most files lack the root CA, so its name and key ID must do.
+// hasSameIssuer reports whether c and known have the same issuer. Most certificate files omit the root CA. In that case no
+// signature can be verified, so it compares the issuer's name and key ID.
 func hasSameIssuer(c, known *x509.Certificate) bool {
 	if isSignedBy(known, known) {
 		return isSignedBy(c, known)

@@ -102,8 +102,9 @@ func keepalivedText(device string, virtual netip.Addr, self netip.AddrPort, memb
 	if unicast != "" {
 		unicast = fmt.Sprintf("    unicast_src_ip %s\n    unicast_peer {\n%s    }\n    check_unicast_src\n", self.Addr(), unicast)
 	}
-	// Both numbers are unique in a /24, and don't change with the members. The factor spreads the priorities of
-	// neighbors, which then don't claim the address at the same time. VRRP resolves a tie by address.
+	// routerID and priority come from the last byte of an address, so they are unique in a /24 and don't depend on the members.
+	// The factor 81 gives adjacent addresses very different priorities, so that those machines don't claim the virtual IP at the
+	// same time. VRRP resolves a tie by address.
 	routerID := max(virtual.As4()[3], 1)
 	priority := 1 + int(self.Addr().As4()[3])*81%254
 	return unicastLines.ReplaceAllLiteralString(strings.NewReplacer(

@@ -13,11 +13,11 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// changedSuffix turns the name of the members file into that of the file for which floeberg-proxy.path waits.
+// changedSuffix is appended to the name of the members file to name the trigger file that floeberg-proxy.path watches.
 const changedSuffix = ".changed"
 
-// ReadMembers reads a members file. A missing file has no members. Root reads what the node's user has written, so
-// only IP addresses pass, and an error quotes nothing.
+// ReadMembers reads a members file. A missing file has no members. The node's unprivileged user writes the file and root reads
+// it, so ReadMembers accepts only IP addresses, and its errors never quote the content.
 func ReadMembers(path string) (members []netip.Addr, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -41,8 +41,8 @@ type Notifier struct {
 	notified string // the members and versions of files at the last request
 }
 
-// Notify writes the members file and requests an update: the first time, and if the members or TLS files have changed.
-// Without members, as before a join, it keeps the file.
+// Notify writes the members file and requests a proxy update. It does so on the first call, and whenever the members or the TLS
+// files have changed. If members is empty, as before a join, the members file stays unchanged.
 func (n *Notifier) Notify(members []netip.Addr) error {
 	list := ""
 	for _, ip := range sorted(members) {

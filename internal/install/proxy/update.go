@@ -21,13 +21,13 @@ import (
 
 const (
 	pathUnit = "floeberg-proxy.path"
-	// loadedSuffix names the file with the checksum of all that a service has loaded. It is written last, so the next
-	// update completes one that was interrupted.
+	// loadedSuffix is the suffix of the file that holds the checksum of everything that a service has loaded. That file is
+	// written last, so that the next update repeats an interrupted one.
 	loadedSuffix = ".loaded"
 	// failureFile has the error of the last update, for Probe.
 	failureFile = "/run/floeberg-proxy.failure"
-	// handoverPause is the time that a removed machine needs to fail its health check. If its peers ignored it earlier,
-	// it would claim the virtual IP.
+	// handoverPause is how long an update waits before it removes a machine from keepalived's peers. The machine needs this time
+	// to fail its health check. If its peers ignored it any sooner, it would claim the virtual IP.
 	handoverPause = 10 * time.Second
 )
 

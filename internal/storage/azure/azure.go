@@ -117,8 +117,8 @@ func (a *dialect) Stat(ctx context.Context, location string) error {
 	return classifyAzblob(err)
 }
 
-// isAzureFolder reports whether a response describes a folder of a hierarchical namespace, or the substitute for one
-// that older clients write in other accounts.
+// isAzureFolder reports whether a response describes a directory. That is either a real directory in a hierarchical namespace, or
+// a marker blob that older clients write in accounts without one.
 func isAzureFolder(h http.Header) bool {
 	return h.Get("X-Ms-Resource-Type") == "directory" || strings.EqualFold(h.Get("X-Ms-Meta-Hdi_isfolder"), "true")
 }

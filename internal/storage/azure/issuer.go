@@ -21,8 +21,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// azureIssuer signs URL parameters that allow access to one folder (a shared access signature): with the account's key,
-// or with one that the account gives to the node's identity.
+// azureIssuer issues shared access signatures: signed URL parameters that allow access to one directory. It signs with the
+// account key, or with a user delegation key that the account issues to the node's identity.
 type azureIssuer struct{ *dialect }
 
 // NewIssuer returns an issuer of shared access signatures for the account of root.
@@ -89,7 +89,7 @@ func (a azureIssuer) sign(ctx context.Context, host string, values sas.BlobSigna
 	if err != nil {
 		return sas.QueryParameters{}, err
 	}
-	// The signed text differs between versions, and the library writes that of its own.
+	// Leave values.Version unset. The text to sign depends on the protocol version, and the library always builds it for its own version.
 	return values.SignWithUserDelegation(key)
 }
 

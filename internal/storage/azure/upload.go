@@ -17,8 +17,8 @@ import (
 // PartBytes allows 390 GiB in the 50,000 blocks of a blob.
 func (*dialect) PartBytes() int { return 8 << 20 }
 
-// transfer uploads blocks and turns them into a blob with a list of them. The store removes blocks that are in
-// no list after a week, or with the next blob of that name.
+// transfer uploads blocks, and then commits the list of blocks to create the blob. Azure deletes uncommitted blocks after a week,
+// or when the next blob of that name is written.
 type transfer struct {
 	dialect  *dialect
 	location string

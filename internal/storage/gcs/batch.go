@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// batchBody combines many small requests into one, as Google accepts them: a multipart message whose parts are
-// numbered and each hold the text of a request without a body.
+// batchBody combines requests without bodies into one batch request. Google expects a multipart message with one numbered part
+// for each request.
 func batchBody(requests []*http.Request) (contentType string, body []byte) {
 	boundary := "batch_" + rand.Text()
 	var b bytes.Buffer

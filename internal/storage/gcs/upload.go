@@ -17,8 +17,8 @@ import (
 // PartBytes is a multiple of 256 KiB, as Google requires.
 func (*dialect) PartBytes() int { return 8 << 20 }
 
-// transfer is a resumable upload: bytes are added to a session, which reports how many it has and remembers that
-// it became an object.
+// transfer is a resumable upload, which appends bytes to a session. The session reports how many bytes it has received, and
+// whether the upload is complete.
 type transfer struct {
 	dialect *dialect
 	session string // path and query

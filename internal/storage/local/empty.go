@@ -70,7 +70,7 @@ func (r *folderRemoval) removeOne(root rootFolder, name string, _ *storage.Budge
 	case err != nil || !r.isMarked(root):
 		return false, err
 	}
-	// The marker has just come, and its creator may have relied on this folder.
+	// The marker appeared during the removal. Create the directory again, because the marker's creator may rely on it.
 	f, err := r.store.openFolder(root, name)
 	if err != nil {
 		return true, err
@@ -86,10 +86,11 @@ func (r *folderRemoval) isMarked(root rootFolder) bool {
 	return err == nil
 }
 
-// removalRetries is more than the levels of folders that one purge can remove in the way of a write.
+// removalRetries limits the attempts of despiteRemoval. It exceeds the number of nested directories that one purge can remove
+// from the path of a write.
 const removalRetries = 16
 
-// despiteRemoval repeats a step that creates something if a purge has removed an empty folder on its path.
+// despiteRemoval runs step, which creates a file or directory. It retries if a concurrent purge has removed an empty directory on the path.
 func despiteRemoval(step func() error) (err error) {
 	for range removalRetries {
 		if err = step(); !errors.Is(err, os.ErrNotExist) {

@@ -39,7 +39,7 @@ func (r rootFolder) open(name string, flags int) (*os.File, error) {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return opened, err
 	}
-	// The system has no such call, or there is another reason: os.Root names it.
+	// The system call is unavailable, or has failed for another reason. Fall back to os.Root, whose error names the reason.
 	root, err := os.OpenRoot(r.Name())
 	if err != nil {
 		return nil, rootFailure(err)

@@ -110,7 +110,7 @@ func inRoot[T any](ctx context.Context, s *Backend, location string, size int64,
 	return inOpened(ctx, s, location, size, open, attempt)
 }
 
-// inFolder is inRoot with fewer system calls, for what each commit does.
+// inFolder is like inRoot, but makes fewer system calls. It serves the operations that every commit needs.
 func inFolder[T any](ctx context.Context, s *Backend, location string, size int64, attempt func(rootFolder, string, *storage.Budget) (T, error)) (T, error) {
 	return inOpened(ctx, s, location, size, s.openRoot, attempt)
 }
@@ -208,8 +208,8 @@ func (s *Backend) Remove(ctx context.Context, location string) error {
 	return err
 }
 
-// removeFile removes one file. It returns ErrNotFound if name is missing or a folder: removing that could take an empty
-// one that somebody needs.
+// removeFile removes one file. It returns ErrNotFound if name is missing or is a directory. It never removes a directory, because
+// even an empty one may be in use.
 func removeFile(root rootFolder, name string) error {
 	f, err := root.folder(path.Dir(name))
 	if err != nil {

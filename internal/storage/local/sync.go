@@ -17,10 +17,10 @@ type folderSyncs struct {
 	folders map[inode]*folderSync
 }
 
-// inode identifies an open folder: another one may get its name.
+// inode identifies an open directory. The name can't do that, because another directory may be created under the same name.
 type inode struct{ device, number uint64 }
 
-// folderSync counts the requests to sync a folder. One that arrives during a sync needs the next one.
+// folderSync counts the requests to sync a directory. A request that arrives during a sync must wait for the next sync.
 type folderSync struct {
 	users     int // guarded by folderSyncs.mu
 	requested atomic.Int64
@@ -29,7 +29,7 @@ type folderSync struct {
 	synced int64      // the requests that are served
 }
 
-// sync makes the entries durable that a folder has now, by this call or by another one's.
+// sync makes the directory's current entries durable. It skips call if another caller's sync has already covered them.
 func (s *folderSyncs) sync(id inode, call func() error) error {
 	f := s.use(id)
 	defer s.leave(id, f)

@@ -123,7 +123,8 @@ func (s *Backend) openFolder(root rootFolder, name string) (folder, error) {
 		return folder{}, err
 	}
 	defer parent.Close()
-	// First, because a folder of that name may have been removed. From now on, all calls sync the new one.
+	// Clear the durable flag before creating the directory, because the flag may belong to a removed directory of the same name.
+	// All later calls then sync the new directory.
 	s.setDurable(name, false)
 	// If it exists, another call has created it meanwhile.
 	if err := parent.makeFolder(path.Base(name), folderMode&s.mask); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -132,14 +133,14 @@ func (s *Backend) openFolder(root rootFolder, name string) (folder, error) {
 	return root.folder(name)
 }
 
-// syncParents makes the entries of a folder and of all its parents durable. Otherwise a power loss could remove the
-// folder of a synced file. It also syncs for others: whoever created a folder may have crashed before.
+// syncParents makes the entries of a directory and of all its parents durable. Otherwise a power loss could remove the directory
+// of a synced file. This includes directories that another process created, because it may have crashed before syncing them.
 func (s *Backend) syncParents(root rootFolder, name string) error {
 	if name == "." || s.isDurable(name) {
 		return nil
 	}
 	parent := path.Dir(name)
-	// From the root down, because a durable folder stands for its parents.
+	// Sync from the root down, because marking a directory as durable implies that its parents are durable.
 	if err := s.syncParents(root, parent); err != nil {
 		return err
 	}

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// The way without links is not reached through the API on a file system that
-// has them.
+// The test calls publishByRename directly, because the API never uses it on a file system that supports hard links.
 func TestClaimDoesNotReplace(t *testing.T) {
 	t.Parallel()
 	path := t.TempDir()
@@ -41,7 +40,7 @@ func TestClaimDoesNotReplace(t *testing.T) {
 	if got := content("object"); got != "one" {
 		t.Errorf("the object holds %q", got)
 	}
-	// A claim that can't be fulfilled is given back.
+	// If the rename fails, the empty file that reserved the name is removed.
 	if err := store.publishByRename(in, "missing", "other"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("claim without content: %v, want fs.ErrNotExist", err)
 	}

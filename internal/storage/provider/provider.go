@@ -28,8 +28,8 @@ func Open(root string, cfg storage.Config) (storage.Store, error) {
 	})
 }
 
-// OpenIssuer returns what makes credentials for the clients of the store at root, or nil if nothing can. If share is
-// set and the store can't make temporary credentials, clients get the static ones of cfg.
+// OpenIssuer returns the credential issuer for the store at root, or nil if the store has none. If share is set and the store
+// can't vend credentials, clients get the static credentials in cfg.
 func OpenIssuer(root string, cfg storage.Config, share bool) (storage.Issuer, error) {
 	cfg, err := cfg.WithDefaults()
 	if err != nil {

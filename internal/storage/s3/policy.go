@@ -42,8 +42,8 @@ func seaweedActions(g storage.Grant) []string {
 	return actions
 }
 
-// sessionPolicy returns the policy that limits temporary credentials to a grant. It also allows moreActions on the
-// grant's files. ofAWS adds what encrypted buckets need.
+// sessionPolicy returns the policy that limits vended credentials to a grant. It also allows moreActions on the grant's files. If
+// ofAWS is set, the policy includes the KMS permissions that encrypted buckets need.
 func sessionPolicy(partition string, ofAWS bool, g storage.Grant, moreActions []string) (string, error) {
 	objects := policyStatement{Effect: "Allow", Action: []string{"s3:GetObject"}}
 	if g.Write {

@@ -212,7 +212,7 @@ func TestWithin(t *testing.T) {
 		{"file:///wh", "file:///wh/t", true},
 		{"file:///wh", "file:///wh2", false},
 		{"file:///wh", "s3://wh/t", false},
-		// Whatever is not canonical is within nothing, and nothing is within it.
+		// Within returns false if either argument is not canonical.
 		{"s3://bucket/wh", "s3://bucket/wh/../other", false},
 		{"s3://bucket/wh", "s3a://bucket/wh/t", false},
 		{"s3://bucket/wh", "s3://bucket/wh/t/", false},

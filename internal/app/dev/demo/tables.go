@@ -12,7 +12,7 @@ import (
 const (
 	days   = 28
 	oneDay = 24 * time.Hour
-	// maxAge is the highest age of a table. No row is newer than that, so each row is older than its snapshot.
+	// maxAge is the largest value of table.age. All rows are at least this old, so each row is older than its snapshot.
 	maxAge = 3 * time.Hour
 	// money is the type of amounts. Its values are cents.
 	money = "decimal(9, 2)"
@@ -40,7 +40,7 @@ type table struct {
 	partitionedBy int
 	// added returns the number of new rows on a day.
 	added func(day int) int
-	// deleted is the number of rows that are deleted from the first file on the last day, which adds none.
+	// deleted is the number of rows to delete from the first file on the last day. If it is set, no rows are added on that day.
 	deleted int
 }
 
@@ -49,7 +49,7 @@ type column struct {
 	value               func(row) any
 }
 
-// row determines the values of a row. Only the time differs between two runs.
+// row is the input from which a row's column values are computed. Only the time differs between two runs.
 type row struct {
 	id         int64 // from 1
 	day, index int   // from 0; the index starts again each day
@@ -73,7 +73,7 @@ func (r row) cents() int32   { return int32(490 + 10*r.random(2400)) }
 
 func epochDay(t time.Time) int32 { return int32(t.UnixMilli() / oneDay.Milliseconds()) }
 
-// ordersOn grows, and has a peak each week.
+// ordersOn returns the number of orders on a day. The number grows over time, with a peak each week.
 func ordersOn(day int) int { return 390 + 30*day + []int{20, 70, 40, 160, 430, 310, 0}[day%7] }
 
 func revenueOn(day int) (cents int32) {
