@@ -28,7 +28,7 @@ type Decision struct {
 	// Versions are the versions of the policy sets that decided, by scope: the name of a
 	// warehouse, or "" for the cluster. The built-in set has version 0.
 	Versions map[string]uint64
-	// Contextual is true if another context of the request could change the decision.
+	// Contextual is true if the decision could be different with another request context.
 	Contextual bool
 	// Time is the replicated time of the decision.
 	Time time.Time
@@ -57,7 +57,7 @@ type UniformFilter interface {
 
 // TreeFilter is a Filter for a warehouse's top-level namespaces that can also decide about their entire contents.
 type TreeFilter interface {
-	// TopNamespaces returns the sorted top-level namespaces in which the actions may be allowed. They are denied on
+	// TopNamespaces returns the sorted top-level namespaces in which the actions may be allowed. The actions are denied on
 	// every namespace, table and view elsewhere. all is true if no namespace can be ruled out.
 	TopNamespaces(actions ...Action) (names []string, all bool)
 	// AllowsTablesBelow returns a predicate on top-level namespaces. The predicate is true only if the action is allowed,

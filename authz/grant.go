@@ -6,10 +6,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Level is how much a grant allows. Records contain the names, so they never change.
+// Level is how much a grant allows. Its values are stored in grant records, so they must not change.
 type Level string
 
-// The levels. cedar/grants.cedar has their actions.
+// The grant levels. cedar/grants.cedar lists the actions that each level allows.
 const (
 	LevelRead  Level = "read"
 	LevelWrite Level = "write"
@@ -51,7 +51,7 @@ type Grant struct {
 	On Resource
 	// Tenant limits a group's grant to the members in that tenant. It is "" if there is no limit.
 	Tenant string
-	// KeyRevision is the grant's record.
+	// KeyRevision identifies the record that the grant was read from.
 	KeyRevision KeyRevision
 }
 
@@ -75,7 +75,7 @@ func GrantedOn(n state.GrantName) Resource {
 	return r
 }
 
-// Covers reports whether a grant on the resource applies to another one of its warehouse.
+// Covers reports whether a grant on r also applies to other. Both resources must be in the same warehouse.
 func (r Resource) Covers(other Resource) bool {
 	if r.Name != "" {
 		return r.Name == other.Name && slices.Equal(r.Namespace, other.Namespace)

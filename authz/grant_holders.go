@@ -7,10 +7,11 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// maxCachedGrants limits the records of one holder that are scanned after each change of grants.
+// maxCachedGrants limits how many grant records of a holder are scanned to refill the cache after grants have changed.
 const maxCachedGrants = 256
 
-// holdersAround returns the principal's holders. It omits a holder if the cache shows that it has no grant above, in or below r's namespace.
+// holdersAround returns the principal's holders. It omits a holder if the cache shows that the holder has no grant above, in or
+// below r's namespace.
 func (g *GrantReader) holdersAround(p *Principal, r Resource) []string {
 	cache := g.View.Caches.Grants
 	if cache == nil {

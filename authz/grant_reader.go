@@ -10,7 +10,7 @@ import (
 // GrantReader finds the grants of principals in a state. It is not safe for concurrent use.
 type GrantReader struct {
 	View *state.View
-	// Err is the first error of reading the state. After one, the results are incomplete.
+	// Err is the first error from reading the state. If it is set, the results are incomplete.
 	Err error
 }
 
@@ -41,7 +41,7 @@ func (g *GrantReader) HeldOver(holder string, r Resource) iter.Seq[Grant] {
 	}
 }
 
-// OnEntries returns a principal's grants on the tables and views directly in a place.
+// OnEntries returns a principal's grants on the tables and views that are directly in the namespace place.
 func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		more := true

@@ -6,7 +6,7 @@ const (
 	GroupWriter  = "writer"
 	GroupReader  = "reader"
 	GroupAuditor = "auditor"
-	// GroupTrustedEngine is for engines that are believed when they name their users.
+	// GroupTrustedEngine is for engines that are trusted to report on which user's behalf they act.
 	GroupTrustedEngine = "trusted-engine"
 )
 

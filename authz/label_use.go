@@ -4,7 +4,7 @@ package authz
 type LabelUse struct {
 	// Any is true if a condition or a mask uses labels.
 	Any bool
-	// CanPermit is true if one more label on a name can give access to it.
+	// CanPermit is true if adding a label to an object can give a principal access to that object.
 	CanPermit bool
 	// Tested has the labels that policies may name, as KEY or KEY=VALUE.
 	Tested map[string]bool

@@ -16,8 +16,9 @@ const (
 	OpCreate   Operation = "create"
 	OpRegister Operation = "register"
 	OpUpdate   Operation = "update"
-	// OpChangeInherited is checked if a namespace update changes inherited properties such as a retention or purge on drop. These
-	// can delete files of all tables below the namespace, including hidden ones, so it needs the same permission as OpPurge.
+	// OpChangeInherited is checked if a namespace update changes inherited properties such as a retention or purge on drop.
+	// These properties can cause the deletion of files in all tables below the namespace, including hidden tables. So the
+	// operation needs the same permission as OpPurge.
 	OpChangeInherited Operation = "change inherited properties of"
 	// OpChangeRetention is checked if a commit or a table creation changes the row retention. It needs unrestricted
 	// read access, because a preview of the retention reveals the table's partitions and counts.
@@ -25,7 +26,8 @@ const (
 	// OpRemoveSchemas is checked if a commit removes old schemas. Masks need those schemas to follow a renamed column.
 	OpRemoveSchemas Operation = "remove schemas of"
 	OpRename        Operation = "rename"
-	// OpDrop also covers overwriting a table and releasing one of its directories. After each, another table can claim the files.
+	// OpDrop also covers overwriting a table and releasing one of its directories. After any of these operations, another table
+	// can claim the files.
 	OpDrop       Operation = "drop"
 	OpUnregister Operation = "unregister"
 	// OpPurge deletes a table's files without the purge delay. The delay protects the data from principals that may
@@ -54,8 +56,9 @@ const (
 	onParentUnlessOwner
 	// onName requires the permission on the new name, because a name conflict would reveal an existing object.
 	onName
-	// unrestricted denies a principal that is subject to a row filter or a mask on the object, unless it may drop all of them
-	// (see Binding). Filters and masks are attached to names, so the same files could be read without them under another name.
+	// unrestricted denies a principal that is subject to a row filter or a mask on the object, unless the principal may drop
+	// all these restrictions (see Binding). Restrictions are attached to names, so the same files would be unrestricted under
+	// another name.
 	unrestricted
 	// ifNewOwner requires the permission on the object, but only if a move to another namespace would make the principal
 	// its owner through grants. The principal could then purge the object. A rename within a namespace is exempt, because
@@ -135,9 +138,9 @@ type Checker interface {
 	RequireUnrestricted(table Resource) error
 }
 
-// Binding returns the restrictions in set that the principal has no permission to drop. Only these block its operations
-// on the object. The result includes every restriction from a policy, and every mask or filter on a resource that the
-// principal does not own, such as a parent namespace.
+// Binding returns the restrictions in set that the principal has no permission to drop. Only these restrictions block the
+// principal's operations on the object. The result includes every restriction from a policy, and every mask or filter on a
+// resource that the principal does not own, such as a parent namespace.
 func Binding(c Checker, object Resource, set restriction.Set) (binding restriction.Set, _ error) {
 	for _, r := range set {
 		var drops Decision

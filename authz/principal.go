@@ -14,17 +14,17 @@ type Principal struct {
 	Email string
 	// Tenant is the principal's tenant, or "" if it has none.
 	Tenant string
-	// Groups are the groups that it belongs to.
+	// Groups are the groups that the principal belongs to.
 	Groups []string
 	// AuthMethod is how the principal authenticated.
 	AuthMethod AuthMethod
 	// Type distinguishes users from services.
 	Type PrincipalType
-	// BreakGlass gives the permission to read and change policies, whatever they permit. It gives no other permission.
+	// BreakGlass gives the permission to read and change policies, regardless of what the policies permit. It gives no other permission.
 	BreakGlass bool
 	// KeyID is the id of the API key that the principal authenticated with, or "".
 	KeyID string
-	// LoginHash is the hash of the login token that it authenticated with, or nil. Policies don't see it.
+	// LoginHash is the hash of the login token that the principal authenticated with, or nil. Policies can't read this field.
 	LoginHash []byte
 	// ReadSet lists the records that the authentication depends on. A transaction checks that they have not changed.
 	ReadSet []KeyRevision
@@ -34,7 +34,7 @@ type Principal struct {
 // principal without a tenant may know about all tenants, any other only about its own.
 func (p Principal) Knows(tenant string) bool { return p.Tenant == "" || p.Tenant == tenant }
 
-// AuthMethod is a method of authentication. Policies contain the names, so they never change.
+// AuthMethod is a method of authentication. Its values appear in policies, so they must not change.
 type AuthMethod string
 
 // The methods.
@@ -56,7 +56,7 @@ const (
 // TrinoPrefix starts the ids of the users of Trino, unless they are principals of an identity provider.
 const TrinoPrefix = "trino:"
 
-// PrincipalType distinguishes users from services. Policies contain the names, so they never change.
+// PrincipalType distinguishes users from services. Its values appear in policies, so they must not change.
 type PrincipalType string
 
 // The types.

@@ -14,8 +14,8 @@ type Request struct {
 	Context   Context
 }
 
-// AppendKey appends all that a decision about the request can depend on, except the policies, the labels and the
-// context. Equal requests have equal keys.
+// AppendKey appends a cache key for the request to key. The cache key covers everything that a decision can depend on, except
+// the policies, the labels and the context. Equal requests have equal keys.
 func (r *Request) AppendKey(key []byte) []byte {
 	p, to := &r.Principal, &r.Resource
 	for _, texts := range [][]string{
@@ -36,8 +36,7 @@ func (r *Request) AppendKey(key []byte) []byte {
 type Context struct {
 	// Time is the replicated time.
 	Time time.Time
-	// Source is the client's address. If it is the zero value, the address is unknown, and
-	// policies that use it do not permit.
+	// Source is the client's address, or the zero value if the address is unknown. Policies that use an unknown address permit nothing.
 	Source netip.Addr
 	// Access is the requested access to the table's files.
 	Access Access

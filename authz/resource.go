@@ -22,7 +22,7 @@ const (
 	KindPolicySet Kind = "PolicySet"
 )
 
-// LoadAction returns the action that shows a warehouse, a namespace, a table or a view.
+// LoadAction returns the action that a principal needs to load a resource of this kind: a warehouse, a namespace, a table or a view.
 func (k Kind) LoadAction() Action {
 	switch k {
 	case KindNamespace:
@@ -42,8 +42,8 @@ type Resource struct {
 	Warehouse string
 	Namespace []string
 	Name      string
-	// Labels are the labels of a table or view. The caller sets them for a past version. Otherwise the authorizer reads
-	// them if a policy uses labels.
+	// Labels are the labels of a table or view. The caller sets them if the request is about a past version of the object.
+	// Otherwise the authorizer reads them if a policy uses labels.
 	Labels *state.Labels
 	// ModelLabels are the labels of the dbt model, if Name is a temporary name that dbt uses to build that model. The
 	// authorizer reads them together with Labels.

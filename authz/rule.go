@@ -124,7 +124,8 @@ func (r Rule) String() string {
 	return fmt.Sprintf("%s of column %s on %s", kind, r.GetColumn(), r.On)
 }
 
-// Reaches reports whether the rule restricts a principal. A trusted engine is exempt, because it applies the rules of its users.
+// Reaches reports whether the rule restricts a principal. A trusted engine is exempt, because the engine itself enforces the
+// rules for each of its users.
 func (r Rule) Reaches(p *Principal) bool {
 	if p.AuthMethod != AuthTrino && slices.Contains(p.Groups, GroupTrustedEngine) {
 		return false
@@ -155,8 +156,8 @@ func (r Rule) Restriction() *restriction.Restriction {
 	return out
 }
 
-// Covers reports whether a table or view has, or had, the rule's column. It also returns restriction.ErrUnfit if the rule can't
-// be applied, and so denies reading.
+// Covers reports whether a table or view has, or had, the rule's column. If the rule can't be applied to that column, Covers
+// returns true and restriction.ErrUnfit. Such a rule denies reading the object.
 func (r Rule) Covers(l *types.SchemaHistory, renamed ...*state.RenamedColumn) (bool, error) {
 	rules := append(Rules{r}, r.copiesFor(renamed)...)
 	bound, err := rules.Restrictions().Bind(l)

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// Nodes find each other by their ids if they return with addresses that other nodes had.
+// Nodes find each other by id after they restart at addresses that other nodes had before.
 func TestExchangedAddresses(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -74,8 +74,8 @@ func (a *autopilot) run(ctx context.Context) {
 	}
 }
 
-// apply makes a membership change and ignores the result. A refusal is already logged, and the next round decides
-// again.
+// apply makes a membership change and ignores the result. The changer logs a refusal itself, and the autopilot decides again in
+// its next round.
 func (a *autopilot) apply(ctx context.Context, req *MembershipRequest) {
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()

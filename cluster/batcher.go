@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// maxBatch and maxBatchBytes bound one log entry and one call to the leader, because
-	// larger entries delay the log. A larger transaction gets an entry of its own.
+	// maxBatch and maxBatchBytes limit the size of a log entry and of a call to the leader, because large entries delay the
+	// log. A transaction larger than maxBatchBytes gets an entry of its own.
 	maxBatch      = 64
 	maxBatchBytes = 512 << 10
 	// entriesInFlight is how many entries a leader writes at once: while one is synced, the
 	// next one fills.
 	entriesInFlight = 2
-	// callsInFlight is how many batches a follower sends to the leader at once. With more
-	// than entriesInFlight, batches get smaller and throughput falls.
+	// callsInFlight is how many batches a follower sends to the leader at once. If it exceeds entriesInFlight, batches get
+	// smaller and throughput falls.
 	callsInFlight = 2
 )
 

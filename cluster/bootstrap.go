@@ -52,7 +52,7 @@ type joining struct {
 	clusterID   func() string
 	// adoptRecovered sets this node's cluster id to the id of a recovered cluster.
 	adoptRecovered func(id string)
-	// recoveredAt applies if the cluster was recovered from this node's data. It returns the node's last index at that time.
+	// recoveredAt returns this node's last log index at the time when the cluster was recovered from this node's data, if that happened.
 	recoveredAt func() (uint64, error)
 	logger      *slog.Logger
 
@@ -67,8 +67,8 @@ func (j *joining) why() string {
 	return why
 }
 
-// neverLed reports whether this node has the state of a cluster that never had a
-// leader: it was just bootstrapped, or recovered from this node's data.
+// neverLed reports whether this node belongs to a cluster that has never had a leader. Such a cluster was just bootstrapped, or
+// just recovered from this node's data.
 func (j *joining) neverLed() bool {
 	if !j.consensus.inCluster() {
 		return false
@@ -185,7 +185,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		if f.GetId() == j.self {
 			continue
 		}
-		// A node that agrees to the bootstrap may vote from then on.
+		// Ask each other founder to agree to the bootstrap. A founder that agrees may vote from then on.
 		other, err := j.helloClient.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
 		switch {
 		case err != nil:

@@ -95,8 +95,7 @@ func TestBootstrapWithRestarts(t *testing.T) {
 	})
 }
 
-// A node that was killed while it wrote the first configuration has a term and nothing else on
-// disk.
+// A node can still bootstrap after it was killed while writing the first configuration. Such a node has a term on disk, and nothing else.
 func TestInterruptedBootstrap(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {

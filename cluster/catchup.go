@@ -34,7 +34,7 @@ type catchUp struct {
 	restoring atomic.Int32
 
 	mu sync.Mutex
-	// missing are commit indices of the leader that are not applied here, the oldest first.
+	// missing holds the leader's commit indexes that this node has not applied yet, the oldest first.
 	missing []commitMark
 }
 
@@ -47,8 +47,8 @@ type commitMark struct {
 // maxCommitMarks limits the length of catchUp.missing. It covers a minute, because the leader sends its commit index once per second.
 const maxCommitMarks = 64
 
-// learn remembers a commit index that the leader has sent. Raft's own commit index is no help: it
-// does not go beyond this node's log, which is short if the disk is slow.
+// learn remembers a commit index that the leader has sent. Raft's own commit index can't be used instead: it never exceeds the
+// end of this node's log, and that log lags if the disk is slow.
 func (c *catchUp) learn(index uint64) {
 	c.delay()
 	applied, _ := c.machine.Applied()
@@ -83,10 +83,9 @@ const (
 	steadyAfter = time.Second
 )
 
-// run ends when this node has everything that the leader had at the start, and is so
-// close to the leader that a read waits only briefly. It asks the leader repeatedly,
-// because the leader's log grows meanwhile. The node's own commit index is no help: a
-// node that was down learns it only in steps.
+// run returns when this node has caught up. The node must have applied everything that the leader had committed when run began,
+// and must be so close to the leader that a read waits only briefly. run asks the leader repeatedly, because the leader's log
+// grows meanwhile. It can't use the node's own commit index, which advances only in steps after the node was down.
 func (c *catchUp) run(ctx context.Context, readIndex func(context.Context) (uint64, error), isRemoved func() bool, readyLag uint64) {
 	var first uint64
 	least, received := uint64(math.MaxUint64), int64(0)

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// stepMachine applies a batch of entries for each value in its channel.
+// stepMachine applies one batch of entries each time it receives from step.
 type stepMachine struct {
 	*fsm.Machine
 	step <-chan struct{}
@@ -26,7 +26,7 @@ func (s stepMachine) ApplyBatch(logs []*raft.Log) []any {
 	return s.Machine.ApplyBatch(logs)
 }
 
-// restoreMachine restores a snapshot when its channel has a value.
+// restoreMachine waits to receive from step before it restores a snapshot.
 type restoreMachine struct {
 	*fsm.Machine
 	step <-chan struct{}

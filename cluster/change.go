@@ -83,8 +83,8 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 	if !c.consensus.awaitOpen(ctx) {
 		return notLeader("this node does not lead")
 	}
-	// The leader has applied an entry of its own term, and so every configuration that earlier leaders committed. So
-	// this configuration is the newest one.
+	// This configuration is the newest. The leader has applied an entry of its own term, so it has also applied every
+	// configuration that earlier leaders committed.
 	index, servers := c.configuration.committed()
 	b := &basis{term: c.consensus.openedTerm(), index: index, servers: servers}
 	var err error
@@ -107,7 +107,7 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 		err = refuse("this node's version is too old to support this change")
 	}
 	if errors.Is(err, ErrRefused) && !c.stillLeads(b) {
-		// The refusal may only mean that this node was partitioned and could not reach the members. It has lost
+		// The refusal may only mean that this node was partitioned and could not reach the members. This node has lost
 		// leadership since, so let the next leader decide.
 		err = fmt.Errorf("%w any more, when it found: %s", errNotLeader, err.Error())
 	}

@@ -32,10 +32,10 @@ type clock struct {
 	// lower is the latest time that a majority of the voters' clocks has reached. upper is the earliest time that a
 	// majority has not passed. The two differ if not all voters respond. Only the leader knows upper.
 	lower, upper reading
-	// leaped is the time of the voters' clocks if they have leaped away from replicated time. It is lower or upper,
-	// whichever is closer to replicated time.
+	// leaped is set if the voters' clocks have jumped away from replicated time. It holds lower or upper, whichever is closer
+	// to replicated time.
 	leaped reading
-	// measured is set by compare and cleared by announce.
+	// measured is true while there is a comparison that has not been announced yet. compare sets it, and announce clears it.
 	measured bool
 	// own tracks how far this machine's clock is from lower. replicated tracks how far replicated time is ahead of
 	// upper.
@@ -68,8 +68,8 @@ func (c *clock) estimate() uint64 {
 	ms, at := c.machine.SteadyMs()
 	applied := reading{ms, at}
 	if dates.OffsetMs != c.offsetMs && max(c.last, c.leader.now()) > applied.now()+calendar.MaxStepMs {
-		// While it was out of contact with the leader, this node added the elapsed time to steady time, but the leader
-		// added it to the calendar's offset. Discard the local estimate, so that the time is not counted twice.
+		// This node was out of contact with the leader, and added the elapsed time to steady time. The leader added the same
+		// time to the calendar's offset. Discard the local estimate, so that the time is not counted twice.
 		c.leader, c.last = applied, 0
 	}
 	c.offsetMs = dates.OffsetMs

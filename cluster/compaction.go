@@ -44,8 +44,7 @@ func (c *compaction) snapshot() error {
 	return nil
 }
 
-// limitLog deletes obsolete entries, and keeps the log below logBytes, because raft only limits the
-// number of its entries.
+// limitLog deletes obsolete entries, and keeps the log smaller than logBytes. Raft itself limits only the number of entries.
 func (c *compaction) limitLog(ctx context.Context) {
 	log, started := c.store.Log(), false
 	var measured time.Time
@@ -101,9 +100,9 @@ func (c *compaction) replaceOldSnapshot() error {
 	return nil
 }
 
-// snapshotBySize takes a snapshot if the entries since the last one are too large, because a node reads them all at startup.
-// Raft limits only their number, and under load each entry has many transactions. The entries must also be larger than the
-// last snapshot, so that a large state is not written too often.
+// snapshotBySize takes a snapshot if the entries since the last one are too large, because a node reads all these entries at
+// startup. Raft limits only the number of entries, and under load each entry has many transactions. The entries must also be
+// larger than the last snapshot, so that a large state is not written too often.
 func (c *compaction) snapshotBySize() error {
 	snapshots, err := c.store.Snapshots().List()
 	if err != nil || c.progress.redelivers() {
@@ -133,8 +132,8 @@ func (c *compaction) cover(index uint64) (bool, error) {
 	return err == nil, err
 }
 
-// replaceDamaged takes a new snapshot after a damaged one was moved away. Without it, a
-// leader could not help a node that needs older entries than the log has.
+// replaceDamaged takes a new snapshot whenever a damaged snapshot was moved aside. A leader needs a snapshot for followers that
+// lack entries which are no longer in its log.
 func (c *compaction) replaceDamaged(ctx context.Context) {
 	for {
 		select {

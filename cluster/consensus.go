@@ -50,7 +50,7 @@ func (c *consensus) leader() (id, address string) {
 	return string(i), string(a)
 }
 
-// isLeader reports whether raft has made this node the leader. It may not have opened its term yet.
+// isLeader reports whether raft has made this node the leader. Unlike leads, it is true even before the node has opened its term.
 func (c *consensus) isLeader() bool { return c.state() == raft.Leader }
 
 func (c *consensus) term() uint64 { return c.raft.CurrentTerm() }
@@ -91,8 +91,8 @@ func (c *consensus) hearsLeader() bool {
 	return c.isLeader() || time.Since(c.raft.LastContact()) <= c.silence
 }
 
-// checkLog returns an error if this node can't write its log and has lost its leader. It can't
-// take part in an election then, and does not learn of the next leader. It also returns the error of checkDisk.
+// checkLog returns an error if this node can't write its log and has lost its leader. Such a node can't take part in an
+// election, and does not learn of the next leader. checkLog also returns the error of checkDisk.
 func (c *consensus) checkLog() error {
 	if err := c.checkDisk(); err != nil {
 		return err
@@ -123,9 +123,9 @@ func (c *consensus) awaitOpen(ctx context.Context) bool {
 	}
 }
 
-// await waits for the result of a raft operation. When raft stops, it never completes the futures of committed entries
-// that the state machine has not applied, so await returns when raft has ended. It also returns when this node resigns:
-// raft may be waiting for the disk.
+// await waits for the result of a raft operation. It also returns when raft has stopped, because raft then never completes the
+// futures of entries that are committed but not applied. And it returns when this node resigns, because raft may be blocked on
+// the disk.
 func (c *consensus) await(future raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- future.Error() }()

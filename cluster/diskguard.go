@@ -38,7 +38,7 @@ const (
 	// fasterBy is the factor by which the disks of a quorum must be faster before this node withdraws in their favor.
 	// It is large because an election needs eight sequential syncs, which takes long on slow disks.
 	fasterBy = 16
-	// unknownSyncTime is assumed for a node of an older binary, which does not measure its disk.
+	// unknownSyncTime is the sync time assumed for a node with an older binary, which does not measure its disk.
 	unknownSyncTime = time.Second
 	// hopelessAfter is how long a disk must hang before its node refuses requests even if no other nodes can take over.
 	hopelessAfter = 15 * time.Second
@@ -164,7 +164,7 @@ func (g *diskGuard) run(ctx context.Context) {
 	suspect := false
 	for backoff.Sleep(ctx, tick.Next(diskCheckInterval)) {
 		if g.hang.Load() == nil {
-			// Require two failed checks in a row, because each access seems to hang after a pause of the process.
+			// Require two failed checks in a row, because every pending access looks hung right after the process was paused.
 			was := suspect
 			if suspect = g.waiting().took >= g.hangAfter; !was || !suspect {
 				continue
@@ -188,7 +188,7 @@ func (g *diskGuard) check(ctx context.Context) {
 		return
 	}
 	if g.hang.Swap(&h) == nil {
-		// Log last, because the log's output may be on the same disk.
+		// Defer the warning, because the process's log output may go to the hanging disk and block.
 		defer g.logger.Warn("the disk hangs; check it", "part", string(h.part), "for", h.took)
 	}
 	voters, others := g.askVoters(ctx)

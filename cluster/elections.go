@@ -34,7 +34,7 @@ func (e *elections) run(ctx context.Context) {
 		if _, leader := e.raft.LeaderWithID(); leader != "" {
 			led = term
 		}
-		// The first election after that has the configured timeout, and so has one after a split vote.
+		// Keep the configured timeout for the first election after the last known leader, and for one retry after a split vote.
 		e.setTimeout(e.timeout << min(term-min(term, led+1), maxElectionDoublings))
 		if !backoff.Sleep(ctx, e.timeout) {
 			return

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// An election needs four writes in a row. On slow disks these take longer than the election timeout.
+// A leader is elected even on slow disks, where the four sequential writes of an election take longer than the election timeout.
 func TestElectionOnSlowDisks(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -45,8 +45,8 @@ var (
 	ErrNoRaftFiles = errors.New("cluster: nothing to recover from")
 	// ErrRemoved is returned when the node is no longer a member of its cluster.
 	ErrRemoved = errors.New("cluster: this node was removed from the cluster")
-	// ErrSuperseded is returned with ErrUnavailable or ErrUnknown once this cluster has learned that another cluster
-	// was restored or recovered from it; see Node.Keep.
+	// ErrSuperseded is returned with ErrUnavailable or ErrUnknown once this cluster has learned of a successor: a cluster that
+	// was restored or recovered from this cluster's data; see Node.Keep.
 	ErrSuperseded = errors.New("this cluster takes no changes, because another one was restored or recovered from it")
 	// ErrRefused is returned when a change of the membership was refused; see Refusal.
 	ErrRefused = errors.New("cluster: refused")

@@ -118,7 +118,8 @@ func TestDeposedLeaderRefuses(t *testing.T) {
 	})
 }
 
-// Entries in the log of an isolated leader may survive. Proposals of an isolated follower don't.
+// A proposal on an isolated leader has an unknown outcome, because its log entry may survive. A proposal on an isolated
+// follower is never applied.
 func TestProposalsWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -235,8 +236,8 @@ func TestSnapshotAndRestore(t *testing.T) {
 	})
 }
 
-// A node that restarts before raft's next check takes a snapshot soon. Otherwise the log that it reads
-// at the start would grow for ever.
+// A node takes a snapshot soon after a restart, without waiting for raft's periodic check. Otherwise a node that restarts often
+// would read an ever longer log at startup.
 func TestSnapshotAfterRestart(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

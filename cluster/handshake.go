@@ -70,7 +70,7 @@ func (h *handshakes) newHandshake(to string) *Handshake {
 		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.divergence.markOf(to), Readmitted: h.admission.readmitted.Load(),
 	}
 	if own.GetHasLog() {
-		// Read the term after the spans, so that all their entries were committed in this term or an earlier one.
+		// Read the term after the spans. Then every entry in the spans was committed in the term that is read, or earlier.
 		own.Own = &LogMark{Index: applied, Term: r.CurrentTerm()}
 	}
 	return own
@@ -118,8 +118,8 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Handshake) (*Hands
 	return own, nil // the caller finds a conflict by itself
 }
 
-// compare checks the other node's committed entries against this node's. It also checks that this node is not behind
-// the position that the other node remembers for it.
+// compare checks the other node's committed entries against this node's. It also checks that this node's term and last index
+// are not lower than the values that the other node has seen before.
 func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	if predates(own, peer) || predates(peer, own) {
 		return 0, port.ErrOtherCluster
@@ -153,8 +153,8 @@ func predates(node, other *Handshake) bool {
 	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
 }
 
-// missingInLog checks this leader's log, after the index known, against the entries that a peer has committed. It
-// returns the index of a missing or different entry; 0 if there is none or this node does not lead. Raft requires a
+// missingInLog checks this leader's log against the entries that a peer has committed. It skips the indexes up to the argument
+// known. It returns the index of a missing or different entry; 0 if there is none or this node does not lead. Raft requires a
 // leader to have all entries that were committed in its term or before.
 func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) {
 	term := h.leadingTerm()

@@ -47,11 +47,11 @@ func disturb(ctx context.Context, t *testing.T, c *clustertest.Cluster, random *
 	}
 }
 
-// think pauses a client between two requests. It limits the load, and lets time pass while a node refuses at once.
+// think pauses a client between two requests. This limits the load, and lets time advance even if a node refuses every request immediately.
 func think(random *rand.Rand) { time.Sleep(time.Duration(random.Int64N(int64(8 * time.Millisecond)))) }
 
-// Each transaction requires that it has not been applied before. If a retry were applied twice, the second one would be
-// rejected.
+// Each transaction has the precondition that it has not been applied before. So if the cluster proposed a transaction twice,
+// the second copy would be rejected.
 func TestProposalsAreAppliedOnce(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

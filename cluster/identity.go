@@ -166,8 +166,8 @@ func (i *identity) watch(ctx context.Context, learned func()) {
 			return
 		}
 		if id != "" {
-			// Flush, so that the state on disk shows that this node has had a log. Otherwise a node that has lost
-			// Raft's directory would take itself for a new one.
+			// Flush, so that the state on disk shows that this node has had a log. Otherwise a node that has lost Raft's
+			// directory would mistake itself for a new node.
 			if err := i.machine.Flush(); err != nil {
 				i.logger.Warn("writing the state with the cluster's id failed", "error", err)
 			}

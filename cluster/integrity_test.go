@@ -172,7 +172,7 @@ func TestDamagedSnapshotIsReplaced(t *testing.T) {
 		for i := range 20 {
 			mustPropose(t, c.Node(c.Leader()), put("a", strings.Repeat("x", i)))
 		}
-		// Either of the other two can lead when the node returns.
+		// Either of the two running nodes may be the leader when the stopped node returns, so damage the snapshots of both.
 		last := mustPropose(t, c.Node(c.Leader()), put("b", "y"))
 		for i := range 3 {
 			if i == away {
@@ -251,7 +251,7 @@ func TestOlderSnapshotIsUsed(t *testing.T) {
 	})
 }
 
-// indexOf returns the index of a snapshot, which is the second number in its folder's name.
+// indexOf returns the index of a snapshot, which is the second number in its directory's name.
 func indexOf(t *testing.T, file string) int {
 	t.Helper()
 	index, err := strconv.Atoi(strings.Split(filepath.Base(filepath.Dir(file)), "-")[1])

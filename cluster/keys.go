@@ -154,7 +154,7 @@ func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*Keyr
 	term := r.consensus.openedTerm()
 	if err := checkKeyChange(req, r.Keyring(ctx)); err != nil {
 		if !r.consensus.leads() || r.consensus.openedTerm() != term {
-			// The refusal may only mean that this node was partitioned and could not reach the others. It has lost
+			// The refusal may only mean that this node was partitioned and could not reach the others. This node has lost
 			// leadership since, so let the next leader decide.
 			return &KeyringResponse{NotLeader: true}, nil
 		}
@@ -168,7 +168,7 @@ func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*Keyr
 	return resp, nil
 }
 
-// checkKeyChange refuses a change that would cut a node off.
+// checkKeyChange refuses a key change after which a node could no longer gossip with the others.
 func checkKeyChange(req *KeyringRequest, now []GossipKeys) error {
 	id := req.GetKeyId()
 	for _, k := range now {

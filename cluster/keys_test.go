@@ -140,7 +140,7 @@ func TestGossipKeyRotation(t *testing.T) {
 	})
 }
 
-// A node with other gossip keys than the rest logs that.
+// A node logs the mismatch if its gossip keys differ from those of the other nodes.
 func TestDifferentGossipKeys(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

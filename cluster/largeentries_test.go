@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// A node that was down gets many large entries from the log, applies them, and passes them on.
+// A node that was down catches up on many large log entries, and then serves their values.
 func TestLargeEntries(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

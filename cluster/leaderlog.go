@@ -81,8 +81,8 @@ func (l *leaderLog) openTerms(ctx context.Context, findTime func(context.Context
 	}
 }
 
-// open writes the first command of the new term, and reports whether it succeeded. Raft's barrier would not do: it
-// never reaches the state machine, so readers could not wait for its index to be applied.
+// open writes the first command of the new term, and reports whether it succeeded. A Raft barrier can't replace this command: a
+// barrier never reaches the state machine, so readers could not wait for its index to be applied.
 func (l *leaderLog) open() bool {
 	term := l.consensus.term()
 	if err := l.write(&command.Command{Kind: &command.Command_OpenTerm{OpenTerm: &command.OpenTerm{LeaderId: l.self}}}); err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Probe is a principal whose possible permissions are tested to find warnings. The context of its requests is unknown.
+// Probe is a principal whose possible permissions are tested, in order to warn about mistakes in policies. The request context
+// is unknown in these tests.
 type Probe struct {
 	authz.Principal
 	// Partial is true if only the principal's id, groups and tenant are known, but not its attributes.

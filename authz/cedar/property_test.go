@@ -252,7 +252,7 @@ func drawnEntryCondition(t *rapid.T, in authz.Resource, kind authz.Kind, deep in
 	return leaf
 }
 
-// entryNames are names of entries; the first can't be written into a policy as it is.
+// entryNames are sample names for the entries of a listing. The first name is not valid UTF-8, so a policy can't contain it literally.
 var entryNames = []string{"sa\xff", "a", "sales", "sale", "s", "a/b", "%", "?", "\x00", "x"}
 
 func drawnEntryPolicies(t *rapid.T, scope string, in authz.Resource, kind authz.Kind) *Set {

@@ -13,12 +13,13 @@ import (
 
 // Permit is a policy that permits reading or changing the contents of a warehouse.
 type Permit struct {
-	// Holders has the user, group or tenant in the policy's head. If the head names none, Holders has those that the conditions name,
-	// followed by a Mention without a type that represents all other principals.
+	// Holders has the user, group or tenant in the policy's head (the principal, action and resource clauses). If the head
+	// names no principal, Holders has the principals that the conditions name. A Mention without a type then follows, and
+	// represents all other principals.
 	Holders []Mention
-	// On is the resource of its head. Its kind is "" if the head names nothing in a warehouse.
+	// On is the resource in the policy's head. On.Kind is "" if the head names nothing in a warehouse.
 	On authz.Resource
-	// Loads is true if it permits loading namespaces, tables or views.
+	// Loads is true if the policy permits loading namespaces, tables or views.
 	Loads bool
 
 	policy *policy
@@ -36,7 +37,7 @@ func (p Permit) MayApplyTo(by *Probe) bool {
 	}.mayApply(p.policy)
 }
 
-// Permits returns the policies of a compiled text that permit reading or changing the contents of a warehouse.
+// Permits returns the policies in s that permit reading or changing the contents of a warehouse. text is the source of the set.
 func (s *Set) Permits(text string) iter.Seq[Permit] {
 	onContents := actionsWhere(func(a authz.Action) bool {
 		return (a.Class() == authz.ClassRead || a.Class() == authz.ClassWrite) && appliesTo(a, typeNamespace, typeTable, typeView)
@@ -76,7 +77,7 @@ func holdersOf(p *policy, text string) (holders []Mention) {
 	return holders
 }
 
-// reachesWarehouses reports whether the resource of a head can be a warehouse or something in one.
+// reachesWarehouses reports whether a policy's resource clause can match a warehouse or anything in a warehouse.
 func reachesWarehouses(scope ast.IsScopeNode) bool {
 	outside := func(t types.EntityType) bool { return t == typeCluster || t == typePolicySet }
 	switch s := scope.(type) {
@@ -92,9 +93,10 @@ func reachesWarehouses(scope ast.IsScopeNode) bool {
 	return true
 }
 
-// ShallowForbids finds forbid policies that match a namespace or warehouse with "resource ==", but are probably meant to cover its
-// contents, because their actions apply to tables or views, or hide them from listings. It returns those namespaces and warehouses. It
-// omits one if another policy forbids its tables to the same principals. text is the source of the set.
+// ShallowForbids finds forbid policies that match only a namespace or warehouse itself, with "resource ==", but are probably
+// meant to cover its contents. The sign of this is an action that applies to tables or views, or that is needed to list them.
+// ShallowForbids returns the matched namespaces and warehouses. It omits a resource if another policy forbids the same
+// principals to load the tables in it. text is the source of the set.
 func (s *Set) ShallowForbids(text string) iter.Seq[Mention] {
 	meant := actionsWhere(func(a authz.Action) bool {
 		return appliesTo(a, typeTable, typeView) && !appliesTo(a, typeWarehouse, typeNamespace)
@@ -154,7 +156,8 @@ func equalResources(tree *ast.Policy) (out []types.EntityUID) {
 			visit(c.Body)
 		}
 	}
-	// A policy that names an entity twice deals with its contents in another way, as in "resource.namespace ==".
+	// Omit an entity that the policy names twice. The second mention, such as "resource.namespace ==", is assumed to cover the
+	// entity's contents.
 	named := entitiesIn(tree)
 	return slices.DeleteFunc(out, func(uid types.EntityUID) bool { return slices.Contains(named[slices.Index(named, uid)+1:], uid) })
 }

@@ -19,7 +19,7 @@ type Restricting struct {
 	*restriction.Restriction
 }
 
-// Restricted returns the restrictions of a decision without their policies.
+// Restricted returns the decision's restrictions that have an effect, without the references to their policies.
 func (d *Result) Restricted() restriction.Set {
 	var out restriction.Set
 	for _, r := range d.Restrictions {
@@ -38,7 +38,7 @@ func (d *Result) addRestriction(p *policy, labels *state.Labels) {
 	}
 }
 
-// setRestriction adds a policy's restriction, or replaces its earlier one.
+// setRestriction adds a policy's restriction to d. If d already has a restriction from that policy, the new restriction replaces it.
 func (d *Result) setRestriction(r Restricting) {
 	i := slices.IndexFunc(d.Restrictions, func(known Restricting) bool { return known.Ref == r.Ref })
 	if i < 0 {
@@ -56,7 +56,7 @@ func restrictionOf(tree *ast.Policy, ref Ref) *restriction.Restriction {
 	}
 	r, err := restriction.Parse(filter, masks)
 	if err != nil {
-		// Another floeberg version accepted this restriction. The table can't be read through a version that can't parse it.
+		// Another floeberg version accepted this restriction. This version can't parse it, and so must deny reading the table.
 		r.Unreadable = err.Error()
 	}
 	r.Policy = ref.String()
@@ -124,8 +124,8 @@ func (s *Set) Restricting() []Ref {
 	return out
 }
 
-// Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records
-// that they depend on.
+// Restrict adds the masks and filters that are stored in v to a decision that allows loading a table or view. It returns the
+// read set of these masks and filters.
 func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRevision, error) {
 	if loads := r.Action == authz.ActionLoadTable || r.Action == authz.ActionLoadView; !loads || !d.Allowed {
 		return nil, nil
@@ -150,8 +150,8 @@ func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRe
 	return read, err
 }
 
-// restrictLike adds to d the restrictions that policies would put on a table with the same name and labels as the
-// resource like. If the request loads a view, each restriction applies only if the view has its columns.
+// restrictLike adds to d the restrictions that policies would put on a hypothetical table. That table has the name and labels
+// of the argument like. If the request loads a view, a restriction applies only if the view has the restricted columns.
 func (s Sets) restrictLike(d *Result, r authz.Request, like authz.Resource) {
 	isView, ownLabels := r.Action == authz.ActionLoadView, r.Resource.Labels
 	like.Kind = authz.KindTable

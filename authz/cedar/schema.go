@@ -53,7 +53,7 @@ func (s *actionSet) addAll(others actionSet) {
 	}
 }
 
-// vocab parses the schema on first use, because most commands that link it do not need it.
+// vocab parses the schema on first use, because most commands that link this package do not need the schema.
 var vocab = sync.OnceValue(func() *vocabulary {
 	v, err := readSchema(SchemaText)
 	if err != nil {
@@ -99,7 +99,7 @@ func (v *vocabulary) join(uid types.EntityUID, n int) {
 	v.members[uid] = set
 }
 
-// singleAction returns the set of one action. It is empty for a group of actions.
+// singleAction returns a set that contains only the action uid. The set is empty if uid is a group of actions.
 func (v *vocabulary) singleAction(uid types.EntityUID) actionSet {
 	var set actionSet
 	if n, ok := v.numbers[authz.Action(uid.ID)]; ok && uid.Type == typeAction {

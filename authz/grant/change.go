@@ -14,9 +14,10 @@ import (
 )
 
 const (
-	// maxRecords bounds the pairs of holder and name in a warehouse, because listings and its deletion read all of them.
+	// maxRecords limits the grant records of a warehouse, because listing the grants and deleting the warehouse read all these
+	// records. There is one record for each pair of holder and resource.
 	maxRecords = 100_000
-	// maxNamed is the number of grants or holders that a message names.
+	// maxNamed is the maximum number of grants or holders that a message names.
 	maxNamed = 5
 )
 
@@ -68,7 +69,7 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 		if warning != "" {
 			out.Warnings = []string{warning}
 		}
-		// Tenants may have groups of the same name.
+		// Limit a group's grant to the caller's tenant, because different tenants may have groups of the same name.
 		var tenant string
 		if r.holder.Kind == KindGroup {
 			tenant = q.By.Tenant

@@ -34,12 +34,12 @@ type Grant struct {
 	Tenant string
 	// Ended is true if the holder is an API key that is no longer valid. Only List sets it.
 	Ended bool
-	// Created is the time at which the author gave it.
+	// Created is the time at which the author gave the grant.
 	Created              time.Time
 	AuthorID, AuthorName string
 }
 
-// Place is a name that can have grants.
+// Place is a warehouse, namespace, table or view name to which grants can be attached.
 type Place struct {
 	// Resource has the kind of the object with that name. A missing table or view counts as a table.
 	authz.Resource
@@ -77,7 +77,7 @@ func locate(v *state.View, r authz.Resource) (Place, error) {
 // Reading is one interpretation of a path. A path is ambiguous, because a namespace and a table may have the same path.
 type Reading struct {
 	Place
-	// Held is true if the holder has a grant on it.
+	// Held is true if the holder has a grant on Place.
 	Held bool
 }
 
@@ -111,7 +111,7 @@ func (g *Grants) Readings(ctx context.Context, read ledger.Read, by authz.Princi
 	return out, nil
 }
 
-// describe returns the grants of a record, from the lowest level.
+// describe returns the grants of a record, sorted by level with the lowest level first.
 func describe(v *state.View, n state.GrantName, rec *state.Grants) ([]Grant, error) {
 	place, err := locate(v, authz.GrantedOn(n))
 	var out []Grant

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// PyIceberg's create_namespace_if_not_exists sends a plain create, and accepts only a conflict.
+// A writer must get a conflict when it creates a namespace that exists. PyIceberg's create_namespace_if_not_exists sends a
+// plain create request, and tolerates no other error.
 func TestWriterLearnsThatItsNamespaceExists(t *testing.T) {
 	t.Parallel()
 	m := newFixture(t)
@@ -36,7 +37,7 @@ func TestWriterLearnsThatItsNamespaceExists(t *testing.T) {
 	create(403, "ann", "hr")
 }
 
-// The tool dbt builds a table under another name, and swaps the two.
+// dbt replaces a table by building the new table under another name and then renaming both tables. The table's owner must be able to do that.
 func TestOwnerOfATableReplacesItByRenames(t *testing.T) {
 	t.Parallel()
 	m := newFixture(t)

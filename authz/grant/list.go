@@ -21,11 +21,11 @@ type Query struct {
 	Around []string
 	// Wanted reports whether the grants of a stored holder on a name belong to the listing.
 	Wanted func(holder string, on authz.Resource) bool
-	// Visible is a second filter, which is called after Wanted. Its Place has the kind of the object that has the name.
+	// Visible is a second filter, which is called after Wanted. Its argument on also tells the kind of the named object.
 	Visible func(holder string, on Place) bool
 }
 
-// List is a page of grants, by holder and name. The levels of one holder on one name count as one entry.
+// List is a page of grants, sorted by holder and resource name. All levels that a holder has on one resource count as one entry of the page.
 type List struct {
 	Grants []Grant
 	Next   string // "" on the last page

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Over returns the grants on a resource and on all that contains it, from the top. The keys are the holders as
-// authz.Principal.Holders writes them.
+// Over returns the grants on a resource and on its ancestors, the topmost first. The map's keys are holders, in the form that
+// authz.Principal.Holders returns.
 func Over(v *state.View, r authz.Resource, wanted func(holder, tenant string) bool) (map[string][]Grant, error) {
 	parts, err := rangesAround(v, r.Warehouse, r.Namespace)
 	if err != nil {

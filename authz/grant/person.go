@@ -28,8 +28,8 @@ func (h Holder) atProvider() (issuer, name string, ok bool) {
 	return issuer, name, ok && h.Kind == KindUser
 }
 
-// people returns the known users whose principal id or name id equals id, or all users if id is "". It omits the users
-// of tenants that the caller may not know.
+// people returns the known users whose principal id or name id equals id, or all users if id is "". If the caller has a tenant,
+// the users of other tenants are omitted.
 func people(v *state.View, by authz.Principal, id string) (out []*state.Person, err error) {
 	for e, err := range state.All[state.Person](v, state.SpaceRange(state.SpacePerson)) {
 		if err != nil {
@@ -106,8 +106,8 @@ func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]
 	}
 	var ids []string
 	if authz.IsPersonName(name, g.NameClaim) {
-		// Trino's users have their name as the subject. Releases before 0.5 stored every name as a subject, without
-		// folding its case.
+		// Also try the name as a subject, both case-folded and as typed. A Trino user's subject is the user's name, and
+		// releases before 0.5 stored every name as a subject without folding its case.
 		subject := authz.SubjectPrefix + issuer + "#"
 		ids = []string{authz.NameID(issuer, name), subject + name, subject + text[len(text)-len(name):]}
 	}
@@ -118,7 +118,7 @@ func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]
 	return g.addUsers(v, out, ids...), err
 }
 
-// addUsers adds the users that a list lacks.
+// addUsers appends a holder to list for each user id that is not in list yet.
 func (g *Grants) addUsers(v *state.View, list []Holder, ids ...string) []Holder {
 	for _, id := range ids {
 		if id != "" && !slices.ContainsFunc(list, func(known Holder) bool { return known.ID == id }) {
@@ -153,7 +153,7 @@ func claimsAddress(p *state.Person, h Holder) bool {
 		(p.GetEmail() == name || p.GetVerifiedName() == "" && authz.FoldName(p.GetDisplayName()) == name)
 }
 
-// unseenWarnings warns about a provider's user without a recorded sign-in.
+// unseenWarnings returns warnings if h is a user of an identity provider and has no recorded sign-in.
 func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
 	_, name, ok := h.atProvider()
 	recordsPeople := v.CommandVersion >= command.HoldsVersion
@@ -211,8 +211,8 @@ func (g *Grants) Users(ctx context.Context, read ledger.Read, by authz.Principal
 	return slices.Compact(users), v.Index, err
 }
 
-// FindPerson returns the principal of a user of an identity provider, as of the last sign-in. The text is an id, an email address
-// or a holder. It returns nil for any other text.
+// FindPerson returns the principal of a user of an identity provider, as of the last sign-in. text is a principal id, an email
+// address or a holder. FindPerson returns nil for any other text.
 func (g *Grants) FindPerson(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error) {
 	text, isHolder := strings.CutPrefix(text, authz.HolderUser)
 	_, _, isID := Holder{Kind: KindUser, ID: text}.atProvider()

@@ -29,7 +29,8 @@ func rangesAround(v *state.View, warehouse string, namespace []string) ([]state.
 	return ranges, nil
 }
 
-// holdersByTop indexes the grants of a warehouse, which are stored by holder. The name "" stands for the warehouse itself.
+// holdersByTop maps each top-level namespace of a warehouse to the holders with grants on or below it. The key "" stands for
+// the warehouse itself. This index is needed because grants are stored in the order of their holders.
 func holdersByTop(v *state.View, warehouse string) (holders map[string][]string, failed error) {
 	holders = map[string][]string{}
 	err := v.Scan(state.GrantsOf(warehouse), func(key []byte, _ state.Value) bool {

@@ -10,14 +10,14 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Rename is the move of a table or view to another name of its warehouse.
+// Rename describes the renaming of a table or view within its warehouse.
 type Rename struct {
 	From, To authz.Resource
-	// ShowsFrom and ShowsTo are true if the caller may see the grants of that name.
+	// ShowsFrom and ShowsTo are true if the caller may see the grants on From and on To, respectively.
 	ShowsFrom, ShowsTo bool
 }
 
-// RenameWarnings says who loses and who gains access by a rename. It names only holders that the caller may see.
+// RenameWarnings returns warnings about the holders that lose or gain access through a rename. It names only holders that the caller may see.
 func (g *Grants) RenameWarnings(ctx context.Context, read ledger.Read, q Rename) ([]string, error) {
 	v, err := g.Ledger.View(ctx, read)
 	if err != nil {

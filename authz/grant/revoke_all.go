@@ -20,7 +20,8 @@ type Holdings struct {
 	Grants  []Grant
 	// Exists is true for an API key, and for a user who has signed in.
 	Exists bool
-	// TokenIDs are the ids of the user's tokens. For a caller with a tenant, they are only those of that tenant.
+	// TokenIDs are the user's ids (principal ids or name ids) under which tokens are to be revoked. A caller with a tenant gets
+	// only the ids that belong to that tenant.
 	TokenIDs []string
 	// Groups are the user's groups at the last sign-in.
 	Groups   []string
@@ -33,7 +34,7 @@ func (h *Holdings) IsPerson() bool {
 	return ok
 }
 
-// Holdings returns all grants of a holder in a state, also those that the caller may not see.
+// Holdings returns all grants that a holder has in the given warehouses, including the grants that the caller may not see.
 func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, warehouses []string) (*Holdings, error) {
 	aliases, err := g.findAliases(v, by, holder)
 	if err != nil {

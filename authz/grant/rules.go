@@ -14,10 +14,11 @@ import (
 // Locate looks up the object that has the name of a mask or filter.
 func Locate(v *state.View, r authz.Resource) (Place, error) { return locate(v, r) }
 
-// holderList matches a list of holders in place of a name. A comma alone is valid, as in LDAP names.
+// holderList detects a list of holders that was given where a single name is expected. It does not match a comma alone, because
+// names may contain commas, as in LDAP.
 var holderList = regexp.MustCompile(`[,; ](group|key|user):`)
 
-// CheckHolder refuses a holder that no principal can be, and returns a warning or "".
+// CheckHolder returns an error if h can never match a principal. Otherwise it returns a warning about h, or "".
 func (g *Grants) CheckHolder(v *state.View, by authz.Principal, h Holder, listsKeys bool) (string, error) {
 	if holderList.MatchString(h.ID) {
 		return "", invalidHolder("%s names several holders: give each one separately", ledger.Brief(h.String()))

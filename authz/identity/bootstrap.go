@@ -19,7 +19,8 @@ func BootstrapKey(secret string, nowMs uint64) ([]*command.Write, error) {
 	return key.writes(calendar.Calendar{}) // the key has no end
 }
 
-// MissingNames returns the transactions that create missing entries from ids to keys.
+// MissingNames returns a transaction for each API key that lacks the index entry from its id to its record. The transaction
+// creates that entry.
 func MissingNames(v *state.View) ([]*command.Transaction, error) {
 	var missing []*command.Transaction
 	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {

@@ -180,7 +180,8 @@ func tooManyGroups(groups []string) error {
 	return invalid("a key can have at most %d groups, not %d", maxGroups, len(groups))
 }
 
-// plainName returns the name of a key for a command line, or its id if a shell would need quotes.
+// plainName returns a key's name for use in a command line. It returns the key's id instead if the name needs shell quotes or
+// looks like an id.
 func plainName(name, secret string) string {
 	if checkWord("name", name) != nil || strings.Contains(name, " ") || authn.IsID(name) {
 		return authn.KeyID(secret)

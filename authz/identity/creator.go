@@ -19,7 +19,7 @@ func creatorRecord(by authz.Principal) *state.KeyCreator {
 	return &state.KeyCreator{Principal: by.ID, Name: by.Name, Tenant: by.Tenant, KeyId: by.KeyID}
 }
 
-// visibleCreator returns the creator of a key, or nil if it is not recorded or the principal may not know it.
+// visibleCreator returns the creator of a key, or nil if it is not recorded or belongs to a tenant that by may not know about.
 func visibleCreator(rec *state.APIKey, by authz.Principal) *state.KeyCreator {
 	if !by.Knows(rec.Creator.GetTenant()) {
 		return nil
@@ -78,7 +78,7 @@ func (k *Keys) Names(ctx context.Context, read ledger.Read, by authz.Principal) 
 	return namesOf(all), err
 }
 
-// VisibleKeys returns the keys of the tenants that a principal knows, also the ended ones.
+// VisibleKeys returns the keys of all tenants that by may know about (see authz.Principal.Knows). It includes expired and revoked keys.
 func VisibleKeys(v *state.View, by authz.Principal) (out []*state.APIKey, err error) {
 	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
 		if err != nil {

@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// expiryNotice is the longest time for which a key's expiry is announced.
+	// expiryNotice is the maximum time before a key's expiry at which warnings about the expiry begin.
 	expiryNotice = 30 * 24 * time.Hour
-	// temporaryLifetime is the longest lifetime of a key that is meant to expire, such as that of one CI run.
+	// temporaryLifetime is the longest lifetime of a temporary key, such as the key for one CI run. Such keys are meant to
+	// expire, so they cause no warning.
 	temporaryLifetime = 24 * time.Hour
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 )
 
-// The reasons why no token is issued. They wrap the exact cause, which is for metrics only.
+// These errors tell why no token was issued. They are returned together with the exact cause, which is for metrics only.
 var (
 	// ErrInvalidClient is returned when the client's credentials are not valid.
 	ErrInvalidClient = errors.New("identity: invalid client")
@@ -60,9 +60,8 @@ func (g *Grants) ForCredentials(ctx context.Context, c ClientCredentials) (*auth
 	return g.issue(ctx, p, ErrInvalidClient)
 }
 
-// ForToken exchanges a token or an API key for a new token. If the client also sends
-// credentials, the old token may have expired, as after a pause of the client, but it must
-// be the client's own.
+// ForToken exchanges a token or an API key for a new token. If the client also sends credentials, the old token must belong to
+// that client, but may have expired. This lets a client continue after a long pause.
 func (g *Grants) ForToken(ctx context.Context, subject authn.Credentials, c *ClientCredentials) (*authn.Token, error) {
 	// A token of an identity provider must be renewed by the provider. Otherwise a client
 	// could exchange tokens forever.
@@ -93,8 +92,8 @@ func (g *Grants) ForToken(ctx context.Context, subject authn.Credentials, c *Cli
 	return g.issue(ctx, own, ErrInvalidClient)
 }
 
-// client authenticates a client by its API key. A token is refused: it could be renewed
-// forever.
+// client authenticates a client by its API key. It refuses a token in place of the key, because a client could otherwise renew
+// its token forever.
 func (g *Grants) client(ctx context.Context, c ClientCredentials) (authn.Session, error) {
 	if authn.IsToken(c.Secret) {
 		return authn.Session{}, refusedAs(ErrInvalidClient, authn.ErrMalformed)

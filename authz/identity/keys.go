@@ -52,7 +52,7 @@ type Key struct {
 	Revoked time.Time
 	// LastUsed lags behind the key's last use by at most an hour; see Uses. It is zero if the key was never used.
 	LastUsed time.Time
-	// Index is the log index that this reflects.
+	// Index is the log index of the state that this description reflects.
 	Index uint64
 }
 
@@ -87,8 +87,7 @@ func NewKeys(l *ledger.Ledger, mint func() string) (*Keys, error) {
 	return &Keys{ledger: l, mint: mint}, nil
 }
 
-// List returns keys by id, including those that ended lately. A principal with a tenant
-// sees only that tenant's keys.
+// List returns keys sorted by id, including recently expired and revoked keys. A principal with a tenant sees only that tenant's keys.
 func (k *Keys) List(ctx context.Context, read ledger.Read, by authz.Principal, page ledger.Page) (*List, error) {
 	v, err := k.ledger.View(ctx, read)
 	if err != nil {
@@ -136,10 +135,10 @@ func (k *Keys) Get(ctx context.Context, read ledger.Read, by authz.Principal, id
 	return &key, nil
 }
 
-// now returns the replicated time, which is not before that of the view.
+// now returns the replicated time, or the time of v if that is later.
 func (k *Keys) now(v *state.View) uint64 { return max(k.ledger.NowMs(), v.TimeMs) }
 
-// stored is a key in the state.
+// stored is an API key as it is stored in the replicated state.
 type stored struct {
 	*state.APIKey
 	hash []byte // of the secret
@@ -175,7 +174,7 @@ func noSuchKey(id string) error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s; floeberg key list shows the names and ids", ledger.Brief(id))
 }
 
-// put adds the writes of a key to a plan, and an event.
+// put adds to the plan the writes that store the key, and an event of the given kind.
 func (s *stored) put(p *ledger.Plan, event string) error {
 	writes, err := s.writes(p.View.Calendar)
 	if err != nil {

@@ -201,7 +201,7 @@ func TestTwoCantTakeAwayTheLastTwo(t *testing.T) {
 				}
 			}
 		}
-		// Two nodes, so that neither waits for the other.
+		// Use a separate ledger for each change, as on two nodes, so that neither change waits for the other.
 		a, err := identity.NewKeys(v.site.Ledger(), authn.MintKey)
 		if err != nil {
 			t.Fatal(err)

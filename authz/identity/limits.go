@@ -31,7 +31,7 @@ func invalid(format string, args ...any) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid key: "+format, args...)
 }
 
-// checkName accepts text that is shown on one line exactly as it is.
+// checkName returns an error unless name fits maxText and can be displayed unchanged on a single line.
 func checkName(name string) error {
 	switch {
 	case name == "" || utf8.RuneCountInString(name) > maxText:
@@ -44,8 +44,8 @@ func checkName(name string) error {
 	return nil
 }
 
-// checkWord checks a group or a tenant. Policies give permissions to these, so two of them must never look alike: only
-// ASCII is allowed.
+// checkWord validates the name of a group or a tenant. It allows only ASCII, because policies give permissions by these names,
+// so two different names must never look alike.
 func checkWord(field, text string) error {
 	if text == "" || len(text) > maxText {
 		return invalid("%s must have 1 to %d characters, not %d", field, maxText, len(text))

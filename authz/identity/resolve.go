@@ -32,7 +32,7 @@ func FindKey(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (
 	if err != nil {
 		return nil, err
 	}
-	// A principal has the id of its first key, and that key is deleted some time after a rotation.
+	// Also search by principal id. That id equals the id of the principal's first key, but that key is deleted some time after its rotation.
 	keys := matching(all, nowMs, func(rec *state.APIKey) bool { return rec.Principal == nameOrID && nameOrID != "" })
 	if len(keys) == 0 {
 		if keys, err = named(all, nameOrID, nowMs); err != nil {
@@ -74,8 +74,8 @@ func (k *Keys) Principal(ctx context.Context, read ledger.Read, by authz.Princip
 }
 
 // findToChange returns the key with the given id, or the keys with the given name. Unlike FindKey, it does not resolve
-// principal ids. A principal has the id of its first key, and a delayed request about that key, once deleted, must not
-// change its successor.
+// principal ids. A principal's id equals the id of its first key. After that key is deleted, a delayed request for it must not
+// change the key's successor.
 func findToChange(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) ([]*stored, error) {
 	if key, err := find(p.View, by, nameOrID); err == nil {
 		return []*stored{key}, nil

@@ -70,7 +70,7 @@ func TestNameStandsForOnePrincipal(t *testing.T) {
 	_, err = v.resolve(ofAcme, first.ID)
 	checkRefusal(t, err, ledger.KindNoSuchKey, first.ID)
 
-	// An ended key counts only if no valid one has its name.
+	// A name matches an expired or revoked key only if no valid key has that name.
 	v.revoke(theirs.ID)
 	v.wantResolved(admin, "nightly", next.ID)
 	v.wantResolved(ofAcme, "nightly", theirs.ID)
@@ -129,7 +129,8 @@ func TestRepeatChangesNoOtherKeyOfTheName(t *testing.T) {
 	v.wantGroups(later.Secret, "reader")
 }
 
-// The first key of a principal is deleted some time after its rotation.
+// A principal's first key is deleted some time after its rotation. Its id then still finds the principal's current key, but
+// can't revoke that key.
 func TestIDOfADeletedKey(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)

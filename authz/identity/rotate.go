@@ -13,9 +13,9 @@ import (
 
 // Rotation is a request to replace a key.
 type Rotation struct {
-	// Overlap is how long the old key stays valid; 0 ends it at once.
+	// Overlap is how long the old key stays valid; 0 revokes the old key at once.
 	Overlap time.Duration
-	// Lifetime is how long the new key is valid. Default: as long as the old one was.
+	// Lifetime is how long the new key is valid. The default is the lifetime of the old key.
 	Lifetime *time.Duration
 	// Force allows the rotation even if the cluster then runs out of valid admin keys sooner.
 	Force bool

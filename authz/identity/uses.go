@@ -20,13 +20,12 @@ const (
 	useInterval = time.Hour
 	// flushInterval is how often Run calls Flush.
 	flushInterval = time.Minute
-	// usesAtOnce bounds a transaction.
+	// usesAtOnce limits how many uses one transaction stores.
 	usesAtOnce = 256
 )
 
-// Uses remembers when keys were last used and stores it from time to time: a log entry for
-// each request would cost more than the request. If a node stops, the uses that it has not
-// stored are lost.
+// Uses collects in memory when each key was last used, and stores these times periodically. A log entry for each request would
+// cost more than the request itself. If a node stops, the uses that it has not stored are lost.
 type Uses struct {
 	ledger *ledger.Ledger
 	logger *slog.Logger
@@ -105,7 +104,7 @@ func (u *Uses) due() ([]use, error) {
 	return due, err
 }
 
-// isDue returns the key if its last use is to be stored, or nil.
+// isDue returns the key if this use should be stored now, and nil otherwise.
 func (u use) isDue(v *state.View) (*stored, error) {
 	key, err := find(v, authz.Principal{}, u.id)
 	switch {
@@ -127,8 +126,8 @@ func planUses(p *ledger.Plan, uses []use) error {
 		if key == nil {
 			continue
 		}
-		// Require that the key's index entry is unchanged. It changes when the key is revoked or rotated, and the record of the last
-		// use must expire together with the key.
+		// Require that the key's index entry is unchanged. The record of the last use must expire together with the key, and a
+		// revocation or rotation changes both the key's expiry and that entry.
 		p.Require(command.KeyUnchanged(state.KeyIDKey(u.id), key.entry))
 		if _, err := p.RequireUnchanged(state.KeyUseKey(u.id)); err != nil {
 			return err

@@ -19,7 +19,8 @@ import (
 // CodeLifetime is the time that a person has to confirm a code.
 const CodeLifetime = 10 * time.Minute
 
-// Anybody can start a login, so these limits bound the records and, with CodeLifetime, the rate of writes.
+// Anybody can start a login, so these limits bound the number of login records. Together with CodeLifetime, they also bound the
+// rate of writes.
 const (
 	maxCodes           = 1000
 	maxCodesPerNetwork = 50

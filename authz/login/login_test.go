@@ -113,7 +113,7 @@ func pollLogin(deviceCode string) apitest.Ask {
 	return apitest.Ask{Method: "POST", Path: client.LoginPollPath, As: apitest.NoKey, Body: fmt.Sprintf(`{"device_code":%q}`, deviceCode)}
 }
 
-// start returns the device code, and the path of the user code.
+// start begins a login. It returns the device code, and the URL path for the user code.
 func (s *testServer) start() (deviceCode, path string) {
 	s.t.Helper()
 	l := apitest.Decode[client.Login](s.t, startLogin.Want(s.t, s.h, 200))

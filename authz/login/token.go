@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// maxTokens is the limit for one person. A further token replaces the oldest.
+	// maxTokens limits the login tokens of one person. At the limit, a new token replaces the oldest token.
 	maxTokens = 100
-	// cutoffLifetime is longer than the lifetime of any login token.
+	// cutoffLifetime is how long a cutoff (the time at which a person's tokens were revoked) is kept. It exceeds the lifetime
+	// of any login token.
 	cutoffLifetime = 30 * 24 * time.Hour
 )
 
@@ -124,7 +125,7 @@ func (l *Logins) issue(p *ledger.Plan, person *state.LoginPerson, issuesFor time
 
 type storedToken = state.Entry[*state.LoginToken]
 
-// tokensOf returns the tokens for ids of principals or verified names, the oldest first.
+// tokensOf returns the login tokens of the given users, the oldest first. Each of ids is a principal id or an authz.NameID.
 func tokensOf(v *state.View, ids ...string) (tokens []storedToken, err error) {
 	for e, err := range state.All[state.LoginToken](v, state.SpaceRange(state.SpaceLoginToken)) {
 		if err != nil {
@@ -162,7 +163,8 @@ func EndTokens(l *ledger.Ledger, p *ledger.Plan, ids ...string) (int, error) {
 	for _, e := range tokens {
 		p.Write(command.DeleteKey(e.Key))
 	}
-	// The cutoff also covers tokens that this view lacks. It uses wall-clock time, as the provider's tokens do.
+	// Also store a cutoff time, which revokes the tokens that are not in p.View. The cutoff is in wall-clock time, as the
+	// provider's tokens are.
 	now := l.NowIn(p.View)
 	for _, id := range ids {
 		if err := p.PutExpiring(state.LoginCutoffKey(id), &state.LoginCutoff{TimeMs: l.ClocksMs(now)}, now+uint64(cutoffLifetime.Milliseconds())); err != nil {

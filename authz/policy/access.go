@@ -27,7 +27,8 @@ type AccessQuery struct {
 	authz.Request
 	// Name selects the holders whose name contains this text, ignoring case.
 	Name string
-	// SeesGrantsOf reports whether the caller may see a holder's grants for a tenant. The tenant is "" for unlimited grants.
+	// SeesGrantsOf reports whether the caller may see a holder's grants for a tenant. The tenant is "" for grants that are not
+	// limited to a tenant.
 	SeesGrantsOf func(holder, tenant string) bool
 	// SeesKeys includes API keys and their groups in the result. SeesPolicies evaluates policies in addition to grants.
 	SeesKeys, SeesPolicies bool
@@ -53,11 +54,11 @@ type candidate struct {
 	grant.Holder
 	// stored is the holder's name in grant records, and position is its sort key in the list.
 	stored, position string
-	// key is nil unless the caller sees a valid key of the holder.
+	// key is the holder's valid API key. It is nil if there is no such key, or if the caller may not see the key.
 	key *state.APIKey
 	// hiddenKey is set instead of key if the caller may see the holder's grants, but not the key itself.
 	hiddenKey *state.APIKey
-	// ended is true for the holder of a grant that is an API key and no longer valid.
+	// ended is true if the holder has a grant, but is an API key that is no longer valid.
 	ended bool
 	// onlyInPolicies is true if no grant or key names the holder.
 	onlyInPolicies bool

@@ -27,9 +27,9 @@ type Access struct {
 	Rules []string
 	// Ended is true if the holder is a key that is no longer valid.
 	Ended bool
-	// Grants are the holder's own.
+	// Grants are the grants given to the holder itself. They exclude the grants of its groups.
 	Grants []grant.Grant
-	// Groups are the groups of a key that have permissions or grants here.
+	// Groups is set for an API key. It lists the key's groups that have permissions or grants on the resource.
 	Groups []string
 	// Policies lists the policies that permit the access, and the policies that forbid an action which Level or a grant
 	// would include.
@@ -108,7 +108,7 @@ func (p *Policies) newAccessScan(v *state.View, q AccessQuery) (s *accessScan, e
 
 // accessOf returns the permissions of a holder, and reports whether it belongs in the list.
 func (s *accessScan) accessOf(c *candidate) (Access, bool) {
-	// A caller with a tenant does not see all keys.
+	// A missing key shows that the key is no longer valid only if the caller sees all keys. A caller with a tenant does not.
 	if c.ended || c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
 		return Access{Holder: c.Holder, Ended: true, Grants: s.grants[c.stored]}, len(s.grants[c.stored]) > 0
 	}

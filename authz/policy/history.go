@@ -29,7 +29,7 @@ func (p *Policies) History(ctx context.Context, read ledger.Read, scope string, 
 	defer v.Close()
 	newest := h.GetVersion()
 	if page.Token != "" {
-		// A token is the last version of the page before, so new versions do not shift pages.
+		// The page token is the number of the last version on the previous page, so new versions do not shift pages.
 		before, err := strconv.ParseUint(page.Token, 10, 64)
 		if err != nil || before == 0 || before > newest {
 			return nil, ledger.Refuse(ledger.KindInvalid, "Invalid page token: it does not belong to this listing; start again without a token")

@@ -31,8 +31,8 @@ type Options struct {
 	ReadRestrictions bool
 	// Trino is true if there are principals with authz.TrinoPrefix.
 	Trino bool
-	// Issuers are the identity providers whose tokens this node accepts. Certificates is true if
-	// client certificates identify principals. Warnings can't look up such principals and their groups.
+	// Issuers are the identity providers whose tokens this node accepts. Certificates is true if client certificates identify
+	// principals. The checks that produce warnings can't look up principals from these sources, or their groups.
 	Issuers      []string
 	Certificates bool
 }
@@ -133,7 +133,7 @@ func (h *head) load(v *state.View, number uint64) (*state.PolicyVersion, error) 
 	return nil, ledger.Refuse(ledger.KindNoSuchPolicyVersion, "Version %d of %s was deleted; the oldest is %d", number, Name(h.scope), h.GetOldest())
 }
 
-// open returns a state and a scope's set in it. The caller closes the state.
+// open returns a view of the state, and the scope's policy set in that view. The caller must close the view.
 func (p *Policies) open(ctx context.Context, read ledger.Read, scope string) (*state.View, *head, error) {
 	v, err := p.ledger.View(ctx, read)
 	if err != nil {
@@ -176,7 +176,7 @@ type Difference struct {
 	Diff string
 }
 
-// Diff compares two versions of a scope's set. The second one is the current one by default.
+// Diff compares two versions of a scope's set. If to is nil, it compares from with the current version.
 func (p *Policies) Diff(ctx context.Context, read ledger.Read, scope string, from uint64, to *uint64) (*Difference, error) {
 	v, h, err := p.open(ctx, read, scope)
 	if err != nil {

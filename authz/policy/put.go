@@ -71,7 +71,7 @@ func (p *Policies) Rollback(ctx context.Context, ch ledger.Change, by By, scope 
 		if err != nil {
 			return nil, nil, err
 		}
-		// The text was valid when it was put, but maybe not for the schema of this binary.
+		// The text was valid when it was stored, but may be invalid under this binary's schema, so check it again.
 		set, err := p.compile(rec.GetText(), scope)
 		if err != nil {
 			return nil, nil, err
@@ -87,7 +87,7 @@ func (t *Terms) check() error {
 	return nil
 }
 
-// compile compiles a text or refuses it.
+// compile is like accept, but converts an error to a refusal for the client.
 func (p *Policies) compile(text, scope string) (*cedar.Set, error) {
 	set, err := p.accept(text, scope)
 	if err != nil {
@@ -216,7 +216,7 @@ func checkLockout(by By, scope string, set *cedar.Set, nowMs uint64, force bool)
 		by.Principal.ID, by.Principal.Name, authz.ActionManagePolicies, by.Resource)
 }
 
-// put adds a new version to the plan, and the deletion of the oldest ones.
+// put adds writes to the plan that store a new version, and that delete the oldest versions if the history exceeds its limits.
 func (h *head) put(v *state.View, plan *ledger.Plan, rec *state.PolicyVersion) error {
 	next := &state.PolicySet{
 		Version: rec.GetVersion(), Sha256: rec.GetSha256(), Oldest: max(h.GetOldest(), 1),

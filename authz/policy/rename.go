@@ -12,12 +12,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Rename is the move of a table or view to another name of its warehouse.
+// Rename describes the renaming of a table or view within its warehouse.
 type Rename struct {
 	From, To authz.Resource
 	// Dropped is true for an undrop under another name. The labels are then unknown.
 	Dropped bool
-	// ViewColumns is nil for a table, and if the view's schemas are unknown.
+	// ViewColumns has the schemas of a view. It is nil for a table, and for a view whose schemas are unknown.
 	ViewColumns *types.SchemaHistory
 	// ShowsPolicies is true if the caller may know the names of the policies.
 	ShowsPolicies bool

@@ -31,8 +31,7 @@ type Changed struct {
 // maxChanged bounds Replay.Changed.
 const maxChanged = 1000
 
-// Replay evaluates requests with the current policies, and with a scope's set replaced by a
-// text. It changes nothing.
+// Replay evaluates each request twice: with the current policies, and with text in place of the scope's policy set. It changes nothing.
 func (p *Policies) Replay(ctx context.Context, read ledger.Read, scope, text string, requests []authz.Request) (*Replay, error) {
 	candidate, err := p.compile(text, scope)
 	if err != nil {
@@ -78,13 +77,13 @@ func (p *Policies) Replay(ctx context.Context, read ledger.Read, scope, text str
 	return out, nil
 }
 
-// currentSets reads each current set of a state once.
+// currentSets caches the current policy sets of a state, so that each set is read only once.
 type currentSets struct {
 	view *state.View
 	sets map[string]*cedar.Set
 }
 
-// of returns the sets that apply to a resource. A deleted warehouse has none.
+// of returns the policy sets that apply to a resource. If the resource's warehouse was deleted, only the cluster's set applies.
 func (s *currentSets) of(r authz.Resource) (cedar.Sets, error) {
 	var out cedar.Sets
 	var err error

@@ -14,9 +14,9 @@ import (
 
 // Limits of the work for the warnings of one text.
 const (
-	// maxIDs is the number of different ids that are looked up.
+	// maxIDs is the maximum number of different ids that are looked up.
 	maxIDs = 20_000
-	// maxComparisons is the number of names that are read to find the intended ones.
+	// maxComparisons is the maximum number of names that are read to suggest corrections for mistyped ids.
 	maxComparisons = 300_000
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// maxMeant is the number of entities that a warning suggests: several keys can have one name.
+// maxMeant is the maximum number of entities that a warning suggests. It is above 1 because several keys can have the same name.
 const maxMeant = 3
 
 // entity is a user, a group or a tenant.
@@ -49,7 +49,7 @@ func (x *keyIndex) addMember(key *cedar.Probe, e entity, words ...string) {
 	}
 }
 
-// keyIndex reads the keys at its first call.
+// keyIndex returns the index of the API keys. The first call reads the keys and builds the index.
 func (l *lookup) keyIndex() *keyIndex {
 	if l.keys == nil {
 		l.keys = l.readKeys()

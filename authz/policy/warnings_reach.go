@@ -11,11 +11,12 @@ import (
 	"github.com/floeberg/floeberg/authz/cedar"
 )
 
-// Limits of the search for holders that can't reach their resource. Beyond them it gives no warning.
+// These constants limit the search for holders that can't navigate to their permitted resource. The search gives no warning
+// that would need more work.
 const (
-	// maxEvaluations is the number of policies that are evaluated.
+	// maxEvaluations is the maximum number of policies that are evaluated.
 	maxEvaluations = 150_000
-	// maxOtherSets is the number of other policy sets that are compiled.
+	// maxOtherSets is the maximum number of other policy sets that are compiled.
 	maxOtherSets = 16
 	// maxMembers limits how many API keys, each with different groups, are tested as sample members of a group or tenant.
 	maxMembers = 8

@@ -148,7 +148,7 @@ func BenchmarkValidate(b *testing.B) {
 		b.Fatal(err)
 	}
 	for name, head := range map[string]string{"head": teamInHead, "condition": teamInCondition} {
-		// The namespace is missing, and its warnings would fill the list.
+		// Remove the references to the namespace. It does not exist, and the warnings about that would fill the list.
 		text := qualified(strings.ReplaceAll(manyTeams(head, 5000), `in Namespace::"default/eu"`, `is Table in Warehouse::"default"`))
 		b.Run(name+"/compile", func(b *testing.B) {
 			for b.Loop() {

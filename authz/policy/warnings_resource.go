@@ -22,7 +22,7 @@ const (
 )
 
 const (
-	// maxScanned is the number of names that one scan reads.
+	// maxScanned is the maximum number of names that one scan reads.
 	maxScanned = 2000
 	// maxWords limits the path components of an id. No correction is suggested for a longer id.
 	maxWords = 32
@@ -81,7 +81,7 @@ func (l *lookup) sees(r authz.Resource) bool {
 	return l.May(load, r) || (load == authz.ActionGetConfig && l.May(authz.ActionShowWarehouse, r))
 }
 
-// split returns the place that directly contains a resource, and its name there.
+// split returns the parent of a resource, and the resource's name within that parent.
 func split(r authz.Resource) (place authz.Resource, name string) {
 	place = authz.Resource{Kind: authz.KindNamespace, Warehouse: r.Warehouse, Namespace: r.Namespace}
 	switch r.Kind {
@@ -127,7 +127,7 @@ func (l *lookup) has(in state.KeyRange, name string) bool {
 	return ok
 }
 
-// scan returns the first names of a range that begin with a prefix.
+// scan returns the names in a key range that begin with prefix. It stops at maxScanned names, or when the budget of comparisons is used up.
 func (l *lookup) scan(in state.KeyRange, prefix string) (names []string) {
 	err := l.view.Scan(state.KeysIn(in, state.NamesWith(prefix)), func(key []byte, _ state.Value) bool {
 		name, err := state.NameIn(in, key)
@@ -144,7 +144,7 @@ type search struct {
 	*lookup
 	// kind is the kind of resource that the mistyped id names.
 	kind authz.Kind
-	// typos is true if names may be misspelled. That needs scans.
+	// typos is true if the search also considers misspelled names, which requires scans.
 	typos bool
 	best  authz.Resource
 	cost  int

@@ -117,7 +117,7 @@ func TestWarnings(t *testing.T) {
 		checkWarning(t, open, seesAll, entity, want)
 	}
 
-	// An id that is refused gets a suggestion too, but only among the names that the viewer may see.
+	// The error for an invalid id also suggests a correction, but only from the names that the viewer may see.
 	blind := policy.Viewer{May: func(authz.Action, authz.Resource) bool { return false }}
 	for _, c := range []struct {
 		by                  policy.Viewer

@@ -11,8 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// ErrUnfit is returned when restrictions can't be applied to a table. Nothing of it may be read
-// then.
+// ErrUnfit is returned when restrictions can't be applied to a table. The table must then not be read at all.
 var ErrUnfit = errors.New("the restrictions do not fit the table")
 
 var errStaging = errors.New("restricted readers can't read the table or view in which dbt stages new rows; read the model instead")
@@ -31,9 +30,9 @@ type projection struct {
 // NoRows returns the strictest restriction: a reader must drop every row.
 func NoRows() *Bound { return &Bound{filter: []byte("false")} }
 
-// Bind combines the restrictions for a table. Rows must satisfy all filters. A column gets the
-// strictest of its masks, which also covers its nested fields and all other fields that ever
-// had its name. It returns nil if no restriction applies.
+// Bind combines the restrictions for a table. Rows must satisfy all filters. A column gets the strictest of its masks. That
+// mask also covers the column's nested fields, and all other fields that ever had the column's name. Bind returns nil if no
+// restriction applies.
 func (s Set) Bind(l *types.SchemaHistory) (*Bound, error) {
 	if s, _ = s.Split(l); len(s) == 0 {
 		return nil, nil
@@ -123,7 +122,8 @@ func (m *Mask) columnsAnywhere(l *types.SchemaHistory) (out []types.Column, _ er
 	return out, nil
 }
 
-// bindError adds the policy to an error, unless the cause is the table's metadata.
+// bindError wraps err in an UnfitError that names the policy or rule. It returns err unchanged if the table's metadata is
+// corrupt or unsupported.
 func (r *Restriction) bindError(err error) error {
 	if errors.Is(err, formaterr.ErrCorrupt) || errors.Is(err, formaterr.ErrUnsupported) {
 		return err
@@ -195,7 +195,7 @@ func (b *Bound) Masked() []int {
 	return out
 }
 
-// MaskOf returns the action for a field of Masked, and "" for other fields.
+// MaskOf returns the mask action for a field id that Masked returns, and "" for any other id.
 func (b *Bound) MaskOf(id int) Action {
 	i, masked := slices.BinarySearchFunc(b.columns, id, func(c projection, id int) int { return c.id - id })
 	if !masked {

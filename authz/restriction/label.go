@@ -23,7 +23,8 @@ func (r *Restriction) Resolve(records ...*state.Labels) *Restriction {
 		out.Unreadable = "the labels of the table are unknown"
 		return &out
 	}
-	// Labels outlive their columns. So a restriction that has only masks by label may not apply at all.
+	// A label remains after its column is dropped. So a restriction that only masks columns by label applies only if such a
+	// column is present.
 	out.IfPresent = !r.Restricts()
 	out.Masks = nil
 	for _, m := range r.Masks {
@@ -35,7 +36,7 @@ func (r *Restriction) Resolve(records ...*state.Labels) *Restriction {
 	return &out
 }
 
-// forLabelledColumns returns a copy of a mask by label for each column that has the label.
+// forLabelledColumns expands m, which selects columns by label. It returns a copy of m for each column that has the label.
 func (m *Mask) forLabelledColumns(records []*state.Labels) (out []Mask) {
 	ids, paths := map[int32]bool{}, map[string]bool{}
 	for _, rec := range records {

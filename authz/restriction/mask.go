@@ -15,7 +15,7 @@ type Action string
 const (
 	// ReplaceWithNull replaces all values with null.
 	ReplaceWithNull Action = "replace-with-null"
-	// MaskToFixedValue replaces all values with one that depends on the type.
+	// MaskToFixedValue replaces all values with a constant that depends on the column's type.
 	MaskToFixedValue Action = "mask-to-fixed-value"
 	// MaskAlphanum replaces letters and digits, and keeps some punctuation.
 	MaskAlphanum Action = "mask-alphanum"
@@ -62,7 +62,7 @@ func ActionNames() (names []string) {
 	return names
 }
 
-// Strictest returns the least strict action that reveals no more than either of two.
+// Strictest combines two actions. It returns the least strict action that is at least as strict as both a and b.
 func Strictest(a, b Action) Action {
 	for ; ; a = nextStricter[a] {
 		for at := b; at != ""; at = nextStricter[at] {

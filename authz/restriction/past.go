@@ -23,7 +23,7 @@ func (s Set) BindPast(then, today *types.SchemaHistory) (*Bound, error) {
 			return nil, fmt.Errorf("%w: a field was moved into or out of the one with id %d", ErrUnfit, c.id)
 		}
 	}
-	// Readers refuse the mask of a field that they don't know.
+	// Drop the masks of fields that the earlier version lacks, because readers reject a mask on an unknown field.
 	bound.columns = slices.DeleteFunc(bound.columns, func(c projection) bool {
 		known, err := then.ColumnByID(c.id)
 		return known == nil && err == nil

@@ -31,7 +31,7 @@ type Restriction struct {
 	Filter *types.Predicate
 	// Masks are the masked columns, sorted by name.
 	Masks []Mask
-	// Unreadable is the reason if this binary can't parse the restriction; nothing of the table may be read then.
+	// Unreadable is the parse error if this binary can't parse the restriction. The table must then not be read at all.
 	Unreadable string
 	// IfPresent limits the restriction to tables and views that have, or had, its columns in any letter case. A mask that does
 	// not fit a column's type then becomes the next stricter one.
@@ -183,7 +183,7 @@ func (s Set) HidesRows() bool {
 	return slices.ContainsFunc(s, func(r *Restriction) bool { return r.Filter != nil || r.Unreadable != "" })
 }
 
-// Includes reports whether the set has each restriction of another one.
+// Includes reports whether s contains every restriction in other.
 func (s Set) Includes(other Set) bool {
 	for _, wanted := range other {
 		digest := Set{wanted}.Digest()

@@ -37,7 +37,7 @@ type Change struct {
 	ID           string
 	Column, Mask string
 	Values       []string
-	// For and Except have holders as people write them.
+	// For and Except list holders in the form that users type, such as group:analysts.
 	For, Except []string
 	// AllowDefinerViews lets views that run as their creator read the data that the rule covers.
 	AllowDefinerViews bool
@@ -126,7 +126,8 @@ func noSuchPlace(on authz.Resource) error {
 // the same rule already exists, Create only updates whether it allows definer views, and extends a mask from an older
 // release to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
-	// Compute the report before the commit. If it failed afterwards, a successful change would be returned as an error.
+	// Compute the report before the commit. If computing the report failed after the commit, a successful change would be
+	// returned as an error.
 	out, wanted, err := s.report(ctx, &q)
 	if err != nil {
 		return nil, err
@@ -155,7 +156,7 @@ func (s *Rules) report(ctx context.Context, q *Change) (*Result, *state.Rule, er
 	if err = cmp.Or(err, requireRules(v)); err != nil {
 		return nil, nil, err
 	}
-	// Older members would leave the nested fields readable.
+	// Cover nested fields only once all nodes are upgraded, because older nodes would leave these fields readable.
 	wanted.Record.Nested = q.Type == Mask && v.CommandVersion >= command.ClaimsVersion
 	rec, _, err := v.Rules(q.On.RuleScope())
 	if err != nil {
@@ -206,7 +207,7 @@ func (s *Rules) Drop(ctx context.Context, ch ledger.Change, q Change) (*Result, 
 	if err != nil {
 		return nil, err
 	}
-	// A retry of a completed request returns this result.
+	// This initial result is returned unchanged if the request is a retry of a completed drop.
 	out := &Result{Rule: Rule{Record: &state.Rule{Column: q.Column, Mask: q.Mask}, ID: q.ID, Type: q.Type, On: grant.Place{Resource: q.On, Exists: true}}}
 	out.Index, err = s.edit(ctx, ch, q.On, func(v *state.View, rec *state.Rules) error {
 		wanted, err := s.resolve(v, &q)

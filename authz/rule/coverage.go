@@ -31,7 +31,8 @@ type Coverage struct {
 	// Covered objects have the rule's column, and Uncovered objects lack it. Denied objects have the column, but can't
 	// be read because the rule can't be applied to it. OwnerViews are the Uncovered views that run as their owner.
 	Covered, Uncovered, Denied, OwnerViews Sample
-	// NestedFields are covered by a mask. MissedFields are not, because the mask is from an older release.
+	// NestedFields are the nested fields that a mask covers. MissedFields are the nested fields that it misses because an older
+	// release created it.
 	NestedFields, MissedFields Sample
 	// These views run as their creator and read a restricted object. They are in StoppedViews if the rule denies such
 	// views, and otherwise in BypassingViews. Only Create and Preview fill in these fields.
@@ -202,7 +203,8 @@ func (s *coverageScan) walk(ctx context.Context, in authz.Resource, withTables b
 	}
 }
 
-// load reads a table or view once. It returns no error, because a damaged object must not prevent a mask on the others.
+// load reads a table or view, and caches the result. It returns no error, because one damaged object must not prevent masking
+// the other objects.
 func (s *coverageScan) load(on authz.Resource) object {
 	key := string(on.RuleScope().Key())
 	o, loaded := s.objects[key]

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// layout is the part of a table's metadata that orders its rows. Old specs and orders count, because their files may remain.
+// layout holds a table's partition specs and sort orders. It includes the old specs and orders, because files written with them
+// may still exist.
 type layout struct {
 	Specs  []transforms `json:"partition-specs"`
 	Orders []transforms `json:"sort-orders"`

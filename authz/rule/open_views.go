@@ -42,7 +42,7 @@ func (o *OpenViews) Problems(ctx context.Context) ([]health.Problem, error) {
 	return kindBypassed.Problems(s.lines()...), err
 }
 
-// bypassed names a restriction that views bypass, and the fix.
+// bypassed holds the name of a restriction that definer views bypass, and the advice on how to fix that.
 type bypassed struct{ name, fix string }
 
 type openSearch struct {

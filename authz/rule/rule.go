@@ -36,7 +36,7 @@ type Rules struct {
 	Reaches func(authz.Action, authz.Resource) (bool, error)
 	// Loads reports whether the principal of an API key is permitted to load a table or view.
 	Loads func(authz.Principal, authz.Resource) bool
-	// TableMetadata returns the pieces of a table's metadata. It may lack old snapshots.
+	// TableMetadata returns a table's metadata document, in pieces to be concatenated. The document may lack old snapshots.
 	TableMetadata func(authz.Resource) ([][]byte, error)
 }
 
@@ -50,7 +50,7 @@ type Rule struct {
 	Coverage *Coverage
 }
 
-// idOf returns the same id for rules with the same effect. Their lists must be sorted.
+// idOf returns a rule's id. Rules with the same effect have the same id. The rule's Values, For and Except must be sorted.
 func idOf(r *state.Rule) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q", types.FoldName(r.Column), r.Mask, r.Values, r.For, r.Except, r.Tenant))
 	return hex.EncodeToString(sum[:8])
@@ -107,7 +107,7 @@ func (r *Rule) Summary(withValues bool) string {
 	return text
 }
 
-// List is a page of rules. The rules on one name count as one entry.
+// List is a page of rules. All rules on one resource count as one entry of the page.
 type List struct {
 	Rules    []Rule
 	Warnings []string

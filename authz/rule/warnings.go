@@ -56,7 +56,7 @@ func (s *coverageScan) creationWarnings(ctx context.Context, r *Rule) ([]string,
 	return warnings, nil
 }
 
-// missedFieldsWarning says how to extend a mask to the nested fields.
+// missedFieldsWarning returns the warning for an old mask that leaves nested fields readable. It includes the command that extends the mask.
 func missedFieldsWarning(v *state.View, r *Rule) string {
 	path := r.On.Namespace
 	if r.On.Name != "" {

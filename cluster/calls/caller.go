@@ -28,14 +28,14 @@ const (
 	writeTimeout = 3 * time.Second
 	// DialTimeout bounds a new connection with its handshake.
 	DialTimeout = 2 * time.Second
-	// pingAfter is how long a connection may be silent before it gets a ping, and pingTimeout how long the response may
-	// take. The calls that nodes make every second arrive just before pingAfter, so a ping is rarely needed.
+	// pingAfter is how long a connection may be silent before it gets a ping. pingTimeout is how long the response may take.
+	// pingAfter is just above the one-second interval of the nodes' periodic calls, so a ping is rarely needed.
 	pingAfter   = 1100 * time.Millisecond
 	pingTimeout = time.Second
 
 	headerCluster = "Floeberg-Cluster"
-	// headerSuccessor is a response header. A recovered cluster puts its id there when it refuses a call from the
-	// cluster that it was recovered from.
+	// headerSuccessor is a response header. If cluster B was recovered from cluster A, B refuses the calls of A's nodes and
+	// sends B's id in this header.
 	headerSuccessor = "Floeberg-Successor"
 	contentType     = "application/x-protobuf"
 )
@@ -53,13 +53,13 @@ var ErrNotDialled = errors.New("no connection")
 // ErrUnknownCall is returned when the other node's binary is too old for a call.
 var ErrUnknownCall = errors.New("404 Not Found")
 
-// ErrRefused is returned when the other node has responded with an error, such as for a service that it lacks.
+// ErrRefused is returned when the other node has responded with an error, for example because that node lacks the called service.
 var ErrRefused = errors.New("503 Service Unavailable")
 
 // Caller makes calls to other nodes. It keeps one connection to each.
 type Caller struct {
-	// MetSuccessor is called if a node responds that its cluster was recovered from this one. Set it before the first
-	// call.
+	// MetSuccessor is called if another node responds that its cluster was recovered from this node's cluster. Set the field
+	// before the first call.
 	MetSuccessor func(clusterID, address string)
 
 	self      string
@@ -154,8 +154,8 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 	}
 }
 
-// Ask sends req to the node with the given id and returns the response. If that is the local node, it calls handle
-// directly and does not use resp.
+// Ask sends req to the node with the given id and returns the response. If id is the local node, Ask calls handle directly and
+// does not use resp.
 func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path string,
 	handle func(context.Context, Q) (A, error), req Q, resp A,
 ) (_ A, err error) {

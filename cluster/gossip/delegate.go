@@ -15,7 +15,7 @@ type delegate struct{ gossip *Gossip }
 func (d delegate) NodeMeta(limit int) []byte {
 	data, err := d.gossip.encodeMeta(limit)
 	if err != nil {
-		// The metadata fitted at the start. Only the short hash of the cluster's id was added since.
+		// This is unexpected: the metadata fitted at startup, and only the short hash of the cluster's id was added since.
 		d.gossip.logger.Error("metadata is too large for gossip", "error", err)
 		return nil
 	}

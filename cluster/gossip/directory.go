@@ -17,8 +17,7 @@ type Member struct {
 	*NodeMeta
 	// Address is its gossip address.
 	Address string
-	// absentUntil is set for a node that is new or shuts down gracefully. Until that time, raft is not expected to
-	// reach it.
+	// absentUntil is set for a node that is new or shuts down gracefully. Until that time, raft is not expected to reach the node.
 	absentUntil time.Time
 }
 

@@ -74,7 +74,7 @@ type Gossip struct {
 	// warnings limits how often key mismatches are logged.
 	warnings *logging.Repeats
 
-	// list is nil until the advertised address resolves. Until then, this node sees no other.
+	// list is nil until the advertised address resolves. Until then, this node sees no other node.
 	list   atomic.Pointer[memberlist.Memberlist]
 	opened chan struct{} // closed when list is set, or never will be
 	own    string        // this node's gossip address; valid if list is set
@@ -315,7 +315,7 @@ func (g *Gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 	}
 }
 
-// HasSearched reports whether each address to join was tried once.
+// HasSearched reports whether this node has tried each join address at least once.
 func (g *Gossip) HasSearched() bool { return g == nil || g.searched.Load() }
 
 // missing returns the gossip addresses of nodes that were seen before and are not live. If
@@ -391,8 +391,8 @@ func (g *Gossip) Close() error {
 		return nil
 	}
 	if !g.abandoned.Load() {
-		// Publish the metadata that says that this node is stopping. Leave would replace that message if it had not
-		// been sent yet.
+		// Publish the metadata that marks this node as stopping, and do so before Leave. Leave would replace the metadata
+		// message if that were still queued.
 		g.Refresh()
 		// If this fails, the others notice that the node is down.
 		if err := list.Leave(leaveTimeout); err != nil {

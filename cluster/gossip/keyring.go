@@ -82,7 +82,7 @@ func readKeyring(path string) ([][]byte, error) {
 	}
 	var keys [][]byte
 	if err == nil {
-		// Without the JSON error: it may quote the file.
+		// Don't return the JSON error, because it may quote keys from the file.
 		if json.Unmarshal(raw, &keys) != nil || len(keys) == 0 || slices.ContainsFunc(keys, func(k []byte) bool { return memberlist.ValidateKey(k) != nil }) {
 			err = errors.New("it is not a list of keys; restore the file, or remove it to begin with the key from the settings")
 		}
@@ -124,7 +124,7 @@ func (k *Keyring) IDs() []string {
 
 var errNotEncrypted = errors.New("gossip is not encrypted: start every node with a gossip key first")
 
-// Install adds a key to decrypt with.
+// Install adds a key to the keyring. The key is used only for decryption until Use is called.
 func (k *Keyring) Install(key []byte) error {
 	if err := memberlist.ValidateKey(key); err != nil {
 		return err
@@ -179,7 +179,7 @@ func (k *Keyring) Remove(id string) error {
 	})
 }
 
-// change writes the new keys to disk first, then uses them: every key in use is on disk.
+// change writes the new keys to disk before it applies them, so that every key in use is on disk.
 func (k *Keyring) change(next func([][]byte) ([][]byte, error), apply func() error) error {
 	if k == nil {
 		return errNotEncrypted

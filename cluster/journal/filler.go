@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 )
 
-// A disk that loses data often returns zeros, and zeros in place of the last batches would look like unused space. So
-// unused space has a filler, and no sector of the file ever consists of zeros.
+// A disk that loses data often returns zeros. If unused space were zeros too, lost batches at the end of the journal would look
+// like unused space. So unused space is filled with fillerByte, and no sector of an intact file consists of zeros.
 const (
 	fillerByte  = 0xA5
 	sectorBytes = 512
@@ -17,8 +17,8 @@ var (
 	zeros  [sectorBytes]byte
 )
 
-// newJournal returns the number of a new journal. It is even and not 0. Earlier releases fill their journals with
-// zeros and give them odd numbers; they read both kinds.
+// newJournal returns a random number that identifies a new journal. The number is even and not 0. Earlier releases use odd
+// numbers, and fill unused space with zeros. Those releases can read both kinds of journal.
 func newJournal() uint64 { return rand.Uint64()&^1 | 2 }
 
 // isFilled reports whether the unused space of a journal has the filler.

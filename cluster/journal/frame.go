@@ -40,7 +40,8 @@ func appendFrame(to []byte, journal uint64, b *Batch) []byte {
 	return append(to, filler[:-len(to)&(blockBytes-1)]...)
 }
 
-// parseFrame returns the batch that data begins with, and its journal. ok is false unless a whole frame is there.
+// parseFrame returns the batch at the start of data, and the number of its journal. ok is false unless data begins with a
+// complete, valid frame.
 func parseFrame(data []byte) (b Batch, journal uint64, ok bool) {
 	if len(data) < headerBytes || string(data[:len(magic)]) != magic {
 		return b, 0, false

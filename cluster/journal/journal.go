@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// The file consists of blocks, as large as the pages that a disk writes. Each batch begins with a block of its own, so
-// that a write that is interrupted can't damage an earlier batch.
+// The file consists of blocks, which are as large as the pages that a disk writes. Each batch starts in a new block, so that an
+// interrupted write can't damage an earlier batch.
 const (
 	blockBytes = 4096
 	fileBlocks = 1024
@@ -172,7 +172,7 @@ func (j *Journal) Bounds() (first, last uint64) {
 	return j.batches[0].First, end.First + uint64(len(end.Values)) - 1
 }
 
-// IsCrowded reports whether the values should move now, so that the journal does not get full.
+// IsCrowded reports whether the values should be moved to the database now, before the journal gets full.
 func (j *Journal) IsCrowded() bool {
 	j.mu.RLock()
 	defer j.mu.RUnlock()

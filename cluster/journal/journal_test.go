@@ -156,7 +156,7 @@ func TestInterruptedWrite(t *testing.T) {
 	})
 }
 
-// A journal refuses batches instead of overwriting values that have not moved, wherever in the file they are.
+// A journal refuses a batch that would overwrite values not yet moved to the database, wherever these values are in the file.
 func TestFullJournal(t *testing.T) {
 	t.Parallel()
 	d := open(t)
@@ -192,8 +192,8 @@ func TestFullJournal(t *testing.T) {
 	}
 }
 
-// After a flipped byte, no value is wrong, and only the last batch can be missing without an error: it looks like an
-// interrupted write.
+// After a byte is flipped, Read returns no wrong value. Only the last batch can be missing without an error, because damage to
+// that batch looks like an interrupted write.
 func TestFlippedByte(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -241,7 +241,7 @@ func TestFlippedByte(t *testing.T) {
 	}
 }
 
-// Zeros in place of the last batches are damage. In a journal of an earlier release they are unused space.
+// Zeros in place of the last batches are reported as damage. In a journal of an earlier release, such zeros count as unused space.
 func TestZeroedEnd(t *testing.T) {
 	t.Parallel()
 	d := open(t)

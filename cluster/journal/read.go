@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// ErrOtherJournal is returned if the file and the position are from different starts of a node.
+// ErrOtherJournal is returned if the position belongs to another journal than the file does. A node creates a new journal at each start.
 var ErrOtherJournal = errors.New("the position belongs to another journal")
 
 // Read is used after a crash. It returns the complete batches that follow the position moved. The last batch may be missing

@@ -1,5 +1,5 @@
-// Package logging writes the log lines of raft, memberlist and net/http to slog. It lowers the level of lines
-// that report no fault, and drops repeated warnings.
+// Package logging writes the log lines of raft, memberlist and net/http to slog. It lowers the level of harmless lines, and
+// drops repeated warnings.
 package logging
 
 import (
@@ -14,13 +14,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// routine are raft's warnings about steps of its protocol that report no fault.
+// routine lists the warnings that raft logs for normal steps of its protocol.
 var routine = map[string]bool{
-	// A new or removed node.
+	// Raft logs these on a new or removed node.
 	"no known peers, aborting election":                   true,
 	"not part of stable configuration, aborting election": true,
 	"heartbeat timeout reached, not part of a stable configuration or a non-voter, not triggering a leader election": true,
-	// A follower gets the entries that it missed.
+	// Raft logs these while a follower gets the entries that it missed.
 	"appendEntries rejected, sending older logs": true,
 	"previous log term mis-match":                true,
 	"clearing log suffix":                        true,
@@ -89,7 +89,7 @@ func (l *Raft) isExpected(msg string, args []any) bool {
 			if l.MayBeAbsent(string(v)) {
 				return true
 			}
-			// A node that has just started knows no leader.
+			// A node that has just started knows no leader, so its first heartbeat timeout is expected.
 			if v == "" && msg == "heartbeat timeout reached, starting election" {
 				return true
 			}

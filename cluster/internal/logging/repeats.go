@@ -9,7 +9,7 @@ import (
 // peer at every heartbeat.
 const repeatPause = 10 * time.Second
 
-// Repeats lets each kind of warning pass once per repeatPause, and counts the others.
+// Repeats lets each kind of warning pass once per repeatPause, and counts the warnings that it drops.
 type Repeats struct {
 	mu   sync.Mutex
 	seen map[string]*warning
@@ -20,7 +20,7 @@ type warning struct {
 	held int
 }
 
-// maxWarnings bounds the memory for kinds of warnings.
+// maxWarnings limits how many kinds of warnings Repeats remembers.
 const maxWarnings = 256
 
 // NewRepeats returns a filter that has seen no warning.

@@ -38,7 +38,7 @@ func (w *lineWriter) Write(p []byte) (int, error) {
 	}
 	var attrs []any
 	if level >= slog.LevelWarn {
-		// Equal warnings have the same text before the first colon.
+		// Two warnings count as the same kind if they have the same text before the first colon.
 		kind, _, _ := strings.Cut(strings.TrimPrefix(line, "memberlist: "), ":")
 		held, ok := w.repeats.Pass(kind)
 		if !ok {

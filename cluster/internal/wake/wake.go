@@ -3,8 +3,7 @@ package wake
 
 import "sync"
 
-// One wakes the goroutine that waits for a channel. If the goroutine is busy, its next wait returns at once. It never
-// blocks.
+// One wakes the goroutine that receives from soon. If that goroutine is busy, its next receive returns at once. One never blocks.
 func One(soon chan<- struct{}) {
 	select {
 	case soon <- struct{}{}:
