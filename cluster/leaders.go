@@ -8,10 +8,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// maxLeaders is how many changes of the leader a node remembers.
+// maxLeaders is how many leader changes a node remembers.
 const maxLeaders = 20
 
-// A node reports a problem if it sees frequentElections elections within electionWindow. A rolling restart of seven voters stays below that.
+// A node reports a problem if it sees frequentElections elections within electionWindow. A rolling restart of seven voters
+// causes fewer elections than that.
 const frequentElections, electionWindow = 7, 30 * time.Minute
 
 // Leadership records a leader, and the time at which this node learned of it. ID is "" for a period without a known leader.

@@ -15,7 +15,7 @@ type lifetime struct {
 	timeout time.Duration   // of a request without a deadline
 }
 
-// The pauses between two attempts at the leader.
+// These are the shortest and the longest pause between two attempts to call the leader.
 const (
 	firstPause = 5 * time.Millisecond
 	lastPause  = 100 * time.Millisecond

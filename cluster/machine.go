@@ -30,8 +30,8 @@ type Machine interface {
 	// CommandVersions returns the command version that is in use in the cluster and
 	// the newest one that this machine applies.
 	CommandVersions() (inUse, newest uint32)
-	// ChecksumAt returns the checksum of the state after an entry, and the entry's term.
-	// ok is false if the machine does not remember it.
+	// ChecksumAt returns the checksum of the state after an entry, and the entry's term. ok is false if the machine does not
+	// remember that checksum.
 	ChecksumAt(index uint64) (sum [16]byte, term uint64, ok bool)
 	// VerifyDisk reads the whole state from disk and compares it with its checksum.
 	VerifyDisk(ctx context.Context) (sum [16]byte, index uint64, err error)
@@ -56,7 +56,7 @@ type (
 	}
 )
 
-// commandVersion returns the command version in use: a leader writes entries in it.
+// commandVersion returns the command version that the cluster uses. A leader encodes its entries in this version.
 func commandVersion(m versioned) uint32 {
 	inUse, _ := m.CommandVersions()
 	return inUse
@@ -68,12 +68,12 @@ func newestCommand(m versioned) uint32 {
 	return newest
 }
 
-// watchedMachine wraps the state machine for raft. Before it applies a batch, it sends the commit index to the
-// followers, so that they apply the batch at the same time.
+// watchedMachine wraps the state machine for raft. Before it applies a batch, it sends the commit index to the followers, so
+// that the followers apply the batch at the same time.
 type watchedMachine struct {
 	Machine
 	log *raftstore.Log
-	// configuration learns of a committed membership change before raft responds to the caller that made it.
+	// configuration is updated with a committed membership change before raft responds to the caller that made the change.
 	configuration *configuration
 	catchUp       *catchUp
 	termHistory   *termHistory

@@ -12,7 +12,7 @@ import (
 // memberVersion describes the binary of a member.
 type memberVersion struct {
 	id string
-	// newest is the newest command version that it applies; 0 if that is unknown.
+	// newest is the newest command version that the member can apply; 0 if that is unknown.
 	newest uint32
 	// manual is set if the member runs with Options.ManualUpgrade. down is set if the member does not respond.
 	manual, down bool
@@ -60,7 +60,7 @@ func (u *upgrades) memberVersions(ctx context.Context) ([]memberVersion, error) 
 // the version can't be raised.
 type versionRule func(versions []memberVersion, inUse uint32) (uint32, error)
 
-// commonVersion is the rule for a new cluster: the newest version that every member applies.
+// commonVersion is the versionRule for a new cluster. It chooses the newest version that every member supports.
 func commonVersion(versions []memberVersion, inUse uint32) (to uint32, _ error) {
 	for _, p := range versions {
 		switch {

@@ -56,7 +56,7 @@ func termOf(t *testing.T, c *clustertest.Cluster) uint64 {
 	return c.Node(c.Leader()).Status().Term
 }
 
-// A removed node notices it, even if it was isolated or stopped, and causes no election.
+// A removed node notices its removal, even if it was isolated or stopped at that time, and causes no election.
 func TestRemovedNodes(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"there", "cut off", "stopped", "leaving"} {

@@ -37,8 +37,8 @@ type Membership struct {
 	notJoined     func() string
 }
 
-// Remove removes a node permanently. A leader hands its leadership over first. It is not an error if the node was
-// removed before.
+// Remove removes a node permanently. If that node is the leader, it first transfers leadership. It is not an error if the node
+// was removed before.
 func (m *Membership) Remove(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_REMOVE, Id: id})
 }
@@ -59,7 +59,7 @@ func (m *Membership) Transfer(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_TRANSFER, Id: id})
 }
 
-// Leave removes this node from its cluster permanently. The process keeps running, and serves nothing.
+// Leave removes this node from its cluster permanently. The process keeps running, but serves no requests.
 func (m *Membership) Leave(ctx context.Context) error {
 	if m.life.isRemoved() {
 		return nil

@@ -252,7 +252,7 @@ func TestChangesWithoutQuorum(t *testing.T) {
 	})
 }
 
-// The autopilot does not promote a node with --nonvoter or a demoted one. An operator can.
+// The autopilot promotes neither a node with --nonvoter nor a demoted node. An operator can promote both.
 func TestNonvoters(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -392,7 +392,7 @@ func TestRemoveDeadAfter(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		// A running node also counts as dead while it does not respond.
+		// Keep the limit generous, because a running node also counts as dead while it does not respond.
 		const limit = 3 * time.Second
 		c := clustertest.Start(t, clustertest.Options{Nodes: 5, Adjust: quick(5, func(_ int, o *cluster.Options) { o.RemoveDeadAfter = limit })})
 		leader := c.Leader()
@@ -406,7 +406,7 @@ func TestRemoveDeadAfter(t *testing.T) {
 		c.KillNode(others[1])
 		want := voters(clustertest.ID(leader), clustertest.ID(others[2]), clustertest.ID(others[3]))
 		awaitRoles(t, c, leader, want)
-		// Three voters are left. The autopilot removes none of them, however long one is dead.
+		// Three voters are left. The autopilot removes none of them, no matter how long one of them stays dead.
 		c.KillNode(others[2])
 		var since time.Time // when this term's leader first reported the node as down
 		var term uint64

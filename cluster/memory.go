@@ -11,14 +11,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// The names of the notes that memory stores.
+// These are the names under which the type memory stores its data in the Raft log's database; see notes.
 const (
 	termHistoryNote = "lineage"
 	divergenceNote  = "witness"
 )
 
-// memory persists the results of handshakes in the background. Commits don't wait for these writes, because losing a
-// result can't cause a false alarm.
+// memory persists the results of handshakes in the background. Commits don't wait for these writes, because a lost result can't
+// make a healthy node look like an old copy or a diverged node.
 type memory struct {
 	notes       notes
 	termHistory *termHistory

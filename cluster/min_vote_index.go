@@ -10,9 +10,9 @@ const minVoteIndexNote = "floor"
 
 var errBelowMinVoteIndex = errors.New("this node has not caught up since a leader let it in, and the caller has not applied that change")
 
-// minVoteIndex prevents a node that may have forgotten entries from voting for peers whose outdated configuration still
-// lists it as a voter. It holds the leader's commit index at the time when the node was admitted as a nonvoter. The
-// section "Nodes without their data" of DESIGN.md has the reasons.
+// minVoteIndex protects against votes from a node that may have forgotten entries. Such a node must not vote for a peer whose
+// outdated configuration still lists the node as a voter. minVoteIndex holds the leader's commit index at the time when the
+// node was admitted as a nonvoter. The section "Nodes without their data" of DESIGN.md has the reasons.
 type minVoteIndex struct {
 	notes notes
 	mark  atomic.Pointer[minVotePosition]
@@ -40,7 +40,7 @@ func (v *minVoteIndex) set(index uint64, clusterID string) error {
 	return nil
 }
 
-// check returns an error if both this node's last entry and a peer's last applied one are below the minimum index.
+// check returns an error if this node's last index and the peer's applied index are both below the minimum index.
 func (v *minVoteIndex) check(last uint64, peer *Handshake) error {
 	m := v.mark.Load()
 	if m == nil || max(last, peer.GetOwn().GetIndex()) >= m.index {

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// A node that was removed while it was down still has the old voter configuration. One of those voters has since lost
-// its disk and rejoined, but has no log entry yet. If it voted for the removed node, the log would fork.
+// A node that was removed while it was down still has the old voter configuration. One of those voters has since lost its disk
+// and rejoined, but has no log entry yet. If this emptied node voted for the removed node, the log would fork.
 func TestRemovedNodeGetsNoVoteFromAnEmptiedOne(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -23,7 +23,8 @@ func TestRemovedNodeGetsNoVoteFromAnEmptiedOne(t *testing.T) {
 		mustPropose(t, c.Node(leader), put("a", "1"))
 		c.EmptyNode(emptied)
 		c.StartNode(emptied)
-		// The leader demotes the emptied node, and sends entries only after its next heartbeat.
+		// Wait until the leader has demoted the emptied node. The node has no entries yet, because the leader sends them only
+		// after its next heartbeat.
 		for before := c.Node(leader).Status().CommitIndex; c.Node(leader).Status().CommitIndex == before; {
 			time.Sleep(time.Millisecond)
 		}

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// Three of four voters are running. The one with the longest log was just promoted to voter, and another one has missed that promotion.
+// Three of four voters are running. The voter with the longest log was just promoted. Another voter has missed that promotion,
+// but must still vote for the promoted node.
 func TestVoterThatMissedAPromotionElectsTheNewVoter(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

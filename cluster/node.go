@@ -45,7 +45,7 @@ type Node struct {
 	gossip    *gossip.Gossip // nil without gossip
 	calls     *calls.Server
 
-	// These hold state that several components share.
+	// These components hold state that several components share.
 	life          *lifetime
 	identity      *identity
 	clock         *clock
@@ -59,7 +59,7 @@ type Node struct {
 	memory        *memory
 	succession    *succession
 
-	// These do the node's work.
+	// These components do the node's work.
 	helloClient  *helloClient
 	peers        *peers
 	statusPoller *statusPoller
@@ -131,9 +131,9 @@ func (n *Node) Votes() bool {
 // CommitIndex returns the last entry that this node knows to be committed.
 func (n *Node) CommitIndex() uint64 { return n.raft.CommitIndex() }
 
-// Committed returns committed entries of this node's log in order, beginning with from. They are the same on every node
-// and never change. maxEntries and maxBytes limit the result, but the first entry may exceed maxBytes. The result is
-// empty if from is not committed yet. It returns ErrLogCut if a snapshot has replaced the entries.
+// Committed returns committed entries of this node's log in order, beginning with from. Committed entries are the same on every
+// node and never change. maxEntries and maxBytes limit the result, but the first entry may exceed maxBytes. The result is empty
+// if from is not committed yet. It returns ErrLogCut if a snapshot has replaced the entries.
 func (n *Node) Committed(from uint64, maxEntries, maxBytes int) ([]fsm.Entry, error) {
 	log, commit := n.store.Log(), n.raft.CommitIndex()
 	var out []fsm.Entry

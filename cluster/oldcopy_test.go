@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// copyFolder copies the directory of a node, which it stops meanwhile. It returns a function that puts the copy back.
+// copyFolder stops a node, copies its directory, and starts the node again. It returns a function that puts the copy back.
 func copyFolder(t *testing.T, c *clustertest.Cluster, i int) (putBack func()) {
 	t.Helper()
 	image := filepath.Join(t.TempDir(), "image")
@@ -227,8 +227,8 @@ func TestNodeWithLostChangesStops(t *testing.T) {
 	}
 }
 
-// Nodes with two diverged logs meet, and neither has a majority. The advice must not blame the network, or choose a
-// side by its term.
+// Nodes with two diverged logs meet, and neither side has a quorum. The advice to the operator must neither blame the network
+// nor choose a side by its term.
 func TestAdviceForTwoHistories(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -258,8 +258,8 @@ func TestAdviceForTwoHistories(t *testing.T) {
 	})
 }
 
-// The only voter restarts from a copy of its directory that predates the join of a second node. The second node must
-// stop, because its membership was lost and not removed.
+// The only voter restarts from a copy of its directory that predates the join of a second node. The second node must stop,
+// because its membership was lost with the newer entries, and not ended by a removal.
 func TestForgottenNodeStops(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ elections, later int }{
@@ -323,8 +323,8 @@ func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 	}
 }
 
-// A node of the old cluster still runs during a recovery, and remembers the log position that a member had reached
-// before it was emptied. It must not mark that member as an old copy.
+// A node of the old cluster still runs during a recovery. It remembers the log position that a member had reached before that
+// member was emptied. The old node must not mark the member as an old copy.
 func TestOldClusterDoesNotMarkRecoveredNodesAsOldCopies(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

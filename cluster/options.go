@@ -66,11 +66,11 @@ type Options struct {
 	// HeartbeatTimeout is how long a leader may be silent before the followers replace it. A crashed leader is replaced at once.
 	// Default: 350 ms, longer than the usual stalls of a busy virtual machine.
 	HeartbeatTimeout time.Duration
-	// ElectionTimeout is how long a candidate waits before it tries again. It waits for twice the HeartbeatTimeout at least.
-	// Default: HeartbeatTimeout.
+	// ElectionTimeout is how long a candidate waits before it tries again. The effective value is at least twice the
+	// HeartbeatTimeout. Default: HeartbeatTimeout.
 	ElectionTimeout time.Duration
-	// CommitTimeout is how often an idle leader looks for entries or a commit index that a follower lacks. It
-	// limits the speed of catching up. Default: 50 ms.
+	// CommitTimeout is how often an idle leader checks whether a follower lacks entries or the latest commit index. This
+	// interval limits how fast a follower catches up. Default: 50 ms.
 	CommitTimeout time.Duration
 	// SnapshotThreshold is the number of entries after which a snapshot is taken and the log is compacted. Snapshots
 	// are only needed for log compaction, because the state machine is durable. Default: 32768.
@@ -126,8 +126,8 @@ type Options struct {
 	// Halt is called once after a fatal error, in a goroutine of its own. The caller must stop the node then. Default:
 	// the error is only logged.
 	Halt func(error)
-	// Dial opens outgoing connections, below TLS. Tests set it, OpenListener and OpenGossip to run
-	// nodes on a network in memory. Default: TCP.
+	// Dial opens outgoing connections, below TLS. Tests set Dial, OpenListener and OpenGossip to run nodes on an in-memory
+	// network. Default: TCP.
 	Dial Dial
 	// OpenListener opens the cluster port at Listen, below TLS. Default: TCP.
 	OpenListener func(address string) (net.Listener, error)
@@ -155,7 +155,7 @@ func (o *Options) expects() uint32 {
 	return uint32(o.BootstrapExpect)
 }
 
-// raftElectionTimeout returns the election timeout for raft, which refuses one below its heartbeat timeout.
+// raftElectionTimeout returns the election timeout to pass to raft. Raft rejects an election timeout below its heartbeat timeout.
 func (o *Options) raftElectionTimeout() time.Duration {
 	return max(o.ElectionTimeout, fallbackFactor*o.HeartbeatTimeout)
 }
@@ -215,8 +215,7 @@ func (o Options) withDefaults() (Options, error) {
 	return o, o.validate()
 }
 
-// maxIDBytes bounds the node's id. Gossiped metadata has the id and two addresses, and must
-// fit memberlist's limit.
+// maxIDBytes bounds the node's id. The gossiped metadata contains this id and two addresses, and must fit memberlist's limit.
 const maxIDBytes = 128
 
 func (o Options) validate() error {

@@ -30,7 +30,7 @@ func TestReplicationAfterARestart(t *testing.T) {
 	})
 }
 
-// A transfer selects a node that is up.
+// A leadership transfer chooses a running node as the successor.
 func TestTransferWithAStoppedNode(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

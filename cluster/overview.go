@@ -62,8 +62,8 @@ type MemberInfo struct {
 	LastContact *time.Duration
 }
 
-// Overview gets the leader's view of the cluster. If no leader responds, this node asks all members itself, since
-// operators need the overview most then.
+// Overview gets the leader's view of the cluster. If no leader responds, this node asks all members itself, because operators
+// need the overview most when there is no leader.
 func (n *Node) Overview(ctx context.Context) (Overview, error) {
 	if err := n.life.checkRemoved(); err != nil {
 		return Overview{}, err
@@ -198,7 +198,7 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 	return o, members
 }
 
-// memberInfo combines a member's status with what gossip last knew of it.
+// memberInfo combines a member's status with the metadata that the member last gossiped.
 func (n *Node) memberInfo(s memberStatus, leader string, commit uint64) MemberInfo {
 	id := string(s.server.ID)
 	m := MemberInfo{ID: id, Role: RoleNonvoter, Cluster: string(s.server.Address)}
@@ -229,8 +229,8 @@ func (n *Node) memberInfo(s memberStatus, leader string, commit uint64) MemberIn
 	return m
 }
 
-// lastContact returns how long ago the leader heard from a member. If there is no leader, it returns how long ago the
-// member heard from its previous leader.
+// lastContact returns how long ago the leader heard from a member. If there is no leader, it returns how long ago the member
+// heard from the previous leader.
 func (n *Node) lastContact(s memberStatus, leader string) *time.Duration {
 	var ago time.Duration
 	switch {

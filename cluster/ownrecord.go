@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// updateRecord changes the cluster's record, and waits until this node has the result. change may be called several times.
+// updateRecord changes the cluster's record (state.Cluster), and waits until this node has applied the change. It retries after
+// a conflict, so change may be called several times.
 func (n *Node) updateRecord(ctx context.Context, change func(*state.Cluster)) error {
 	ctx, cancel := n.life.withDeadline(ctx)
 	defer cancel()

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// The leader is cut off five times during writes through all nodes. The others go on each time, every
-// acknowledged write remains, and no refused one appears.
+// The leader is cut off five times while all nodes receive writes. The other nodes continue each time. Every acknowledged write
+// remains, and no refused write appears.
 func TestLeaderIsCutOff(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

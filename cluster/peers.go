@@ -51,8 +51,8 @@ func (p *peers) address(id string) (string, error) {
 	return "", fmt.Errorf("%w: %s", ErrNoSuchNode, id)
 }
 
-// otherAddresses returns the cluster addresses at which other nodes may respond. For nodes that gossip sees, that is
-// the address that they gossip.
+// otherAddresses returns the cluster addresses at which other nodes may respond. For a node that is visible in gossip, it
+// returns the gossiped address.
 func (p *peers) otherAddresses() []string {
 	var out []string
 	seen := map[string]bool{p.self.Cluster: true}

@@ -78,7 +78,7 @@ func TestNobodyCanCallLeader(t *testing.T) {
 		if now := c.Node(c.Leader()).Status().Term; now != term {
 			t.Errorf("%d more elections", now-term)
 		}
-		// No node can connect to the former leader, but it can still ask the others who leads.
+		// No node can connect to the former leader, but the former leader can still ask the other nodes for the current leader.
 		if o, err := c.Node(leader).Overview(t.Context()); err != nil || o.Leader != clustertest.ID(c.Leader()) {
 			t.Errorf("the former leader says that %q leads (%v)", o.Leader, err)
 		}

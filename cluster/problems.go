@@ -103,7 +103,7 @@ func (n *Node) machineProblems() []health.Problem {
 	return append(out, n.OtherClusterProblems()...)
 }
 
-// OtherClusterProblems returns a problem if this node sees nodes of another cluster. The Overview includes it.
+// OtherClusterProblems returns a problem if this node sees nodes of another cluster. Overview includes this problem too.
 func (n *Node) OtherClusterProblems() []health.Problem {
 	foreign := n.ForeignNodes()
 	if len(foreign) == 0 {

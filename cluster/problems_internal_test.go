@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// These problems are tested without a simulated cluster, because they take too long to arise or need an older release.
+// These problems are tested without a simulated cluster, because they either take too long to arise or need a node of an older release.
 func TestProblemsOfLongDuration(t *testing.T) {
 	t.Parallel()
 	if upgradeKind(time.Hour).Code != "upgrade-pending" || upgradeKind(8*24*time.Hour).Code != "upgrade-stalled" {

@@ -27,7 +27,7 @@ type proposals struct {
 	}
 	clock  *clock
 	caller *calls.Caller
-	// readIndex contacts the leader, from which a restarted node learns the cluster time.
+	// readIndex requests a read index from the leader. A restarted node learns the cluster time from the response.
 	readIndex func(context.Context) (uint64, error)
 	// checkSuccessor returns ErrSuperseded if the leader would refuse a transaction because another cluster has
 	// replaced this one.
@@ -115,8 +115,8 @@ func (q *proposals) complete(ctx context.Context, tx *command.Transaction) error
 	return nil
 }
 
-// A transaction expires a little before its context. The margin is a tenth of the remaining time, but at most
-// maxMargin. A retry within this margin gets a definite result.
+// A transaction's deadline is slightly earlier than the deadline of its context. The margin is a tenth of the remaining time,
+// but at most maxMargin. A retry within this margin gets a definite result.
 const (
 	marginShare = 10
 	maxMargin   = 500 // in milliseconds
@@ -156,8 +156,8 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 			Revision: proposed.GetRevision(), Index: proposed.GetIndex(),
 		}
 		if result.Outcome == command.Forgotten && t.maybeLogged {
-			// The state machine forgets ids some time after their deadline, so the outcome
-			// of the earlier attempt is lost.
+			// The state machine forgets a transaction's id some time after the transaction's deadline. So the outcome of the
+			// earlier attempt is unknown.
 			return command.Result{}, true, fmt.Errorf("%w: the retry arrived long after the deadline", ErrUnknown)
 		}
 		if result.Outcome == command.Forgotten {

@@ -43,7 +43,8 @@ func TestDiskAccessesOfAQuietCluster(t *testing.T) {
 		probes.Store(0)
 		const writes = 40
 		write(writes)
-		// Each node writes the entry and the marks. In these 20 s it also saves the handshakes ten times, and moves the journal twice.
+		// For each write, a node stores the entry and updates its file "acknowledged". In these 20 s it also saves the
+		// handshake results ten times, and moves the journal's entries to the database twice.
 		if limit := int64(3 * (2*writes + 11 + 3)); log.Load() > limit || probes.Load() > 0 {
 			t.Errorf("%d accesses to the logs and %d probes, want at most %d and none", log.Load(), probes.Load(), limit)
 		}

@@ -36,7 +36,7 @@ type readIndexes struct {
 	toLeader           *termStream
 }
 
-// open creates the rounds and streams. The other fields must already be set.
+// open creates the components that batch and send the requests (see rounds and termStream). The other fields must already be set.
 func (r *readIndexes) open() {
 	r.toLeader = &termStream{open: r.openStream}
 	r.voters = &voters{self: r.self, termOf: r.termOf, known: make(map[raft.Server]*voter)}

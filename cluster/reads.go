@@ -149,9 +149,9 @@ func (r *reads) catchUp(ctx context.Context) error {
 	return err
 }
 
-// WaitApplied waits until this node has applied the entry. It returns ErrUnavailable if the
-// context ends or the node is removed. If the node's disk fails or is too slow to follow the leader, it does not
-// wait for longer than ReadyDelay. A node that was cut off waits, because it catches up as soon as it returns.
+// WaitApplied waits until this node has applied the entry. It returns ErrUnavailable if the context ends or the node is
+// removed. If the node's disk fails or is too slow to follow the leader, it does not wait for longer than ReadyDelay. If the
+// node is only partitioned, WaitApplied keeps waiting, because the node catches up as soon as it reconnects.
 func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
 	return n.reads.waitApplied(ctx, index)
 }
@@ -236,7 +236,7 @@ func (r *reads) holds(p *readIndex) bool {
 	return applied >= p.index
 }
 
-// recordReadIndex remembers a read index unless there is a later one.
+// recordReadIndex stores a read index, unless a later read index is already stored.
 func (r *reads) recordReadIndex(p readIndex) {
 	for {
 		was := r.confirmed.Load()

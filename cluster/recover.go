@@ -20,13 +20,13 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// RaftFiles are the Raft files of a stopped node: log, term, vote and snapshots. A cluster that has lost its majority
-// permanently is recovered from them.
+// RaftFiles are the Raft files of a stopped node: log, term, vote and snapshots. A cluster that has permanently lost its quorum
+// can be recovered from these files.
 type RaftFiles struct {
 	store *raftstore.Store
 	opts  raftstore.Options
 	facts Facts
-	// committedRevision is the revision before Replay, which applies entries that may be uncommitted.
+	// committedRevision is the catalog's revision before Replay ran. Later revisions may come from uncommitted entries.
 	committedRevision uint64
 }
 
@@ -214,8 +214,9 @@ func (r *RaftFiles) Replay(ctx context.Context, machine *fsm.Machine) error {
 	if err != nil {
 		return err
 	}
-	// Start after the snapshot: it can end with raft-internal entries that the state machine never saw and the log no
-	// longer has. List the snapshots again, because Check may have quarantined the one in Facts.
+	// Start after the snapshot's index. The snapshot can end with raft-internal entries, which the state machine never saw and
+	// which are no longer in the log. List the snapshots again, because Check may have quarantined the snapshot that Facts
+	// describes.
 	snaps, err := r.store.Snapshots().List()
 	if err != nil {
 		return fmt.Errorf("cluster: snapshots: %w", err)
@@ -286,8 +287,8 @@ func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) 
 }
 
 // Found writes the Raft files of a recovered cluster into a new directory. They consist of the old term and vote, and a
-// snapshot of machine with servers as its configuration. The machine must have replayed the whole log. The cluster gets
-// a new id.
+// snapshot of machine with servers as its configuration. The machine must have replayed the whole log. The recovered cluster
+// gets a new id.
 func (r *RaftFiles) Found(dir string, machine *fsm.Machine, servers []Server) (err error) {
 	lastIndex, err := r.newIdentity(machine)
 	if err != nil {

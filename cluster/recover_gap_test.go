@@ -14,8 +14,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// A snapshot can end with entries that no state machine sees, so its state is behind its index. A node that has
-// received such a snapshot has none of those entries in its log.
+// A snapshot can end with raft-internal entries that the state machine never sees, so the state's applied index is below the
+// snapshot's index. A node that has received such a snapshot has none of those entries in its log. A recovery from that node
+// must still work.
 func TestRecoverAfterASnapshotThatEndsWithRaftsOwnEntries(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -91,7 +91,7 @@ func recoverNode(t *testing.T, c *clustertest.Cluster, i int, others ...int) {
 	}
 }
 
-// A recovered cluster with new, empty voters needs their votes from the start.
+// If a recovered cluster has new, empty voters, these must be able to vote from the start, because the quorum needs them.
 func TestRecoverWithEmptyVoters(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -121,8 +121,8 @@ func TestRecoverWithEmptyVoters(t *testing.T) {
 	})
 }
 
-// leaveOneUntold stops all nodes, the leader last, with a write in its log that no other node has.
-// It returns the leader.
+// leaveOneUntold stops all nodes, the leader last. The leader's log then ends with a write that no other node has.
+// leaveOneUntold returns the leader.
 func leaveOneUntold(t *testing.T, c *clustertest.Cluster, name string) int {
 	t.Helper()
 	for {
@@ -137,7 +137,7 @@ func leaveOneUntold(t *testing.T, c *clustertest.Cluster, name string) int {
 			c.KillNode(leader)
 			return leader
 		}
-		// The leader noticed that it was alone before the write arrived.
+		// The leader noticed that it was alone before the write arrived, so the write is not in its log. Try again.
 		if !errors.Is(err, cluster.ErrUnavailable) {
 			t.Fatalf("a proposal without a majority: %v", err)
 		}
@@ -176,8 +176,8 @@ func TestRecoverWithUncommittedChanges(t *testing.T) {
 	})
 }
 
-// After the loss of two of three nodes, the remaining one has all acknowledged writes and continues
-// alone: with its state, from a snapshot and the log, or from the log alone.
+// After the loss of two of three nodes, the remaining node has all acknowledged writes and continues alone. The test recovers
+// it in three ways: from its state, from a snapshot and the log, and from the log alone.
 func TestRecover(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ snapshot, stateLost bool }{
@@ -289,8 +289,9 @@ func awaitReady(c *clustertest.Cluster, i int) {
 	})
 }
 
-// A cluster is recovered from a node that was only cut off, or whose majority comes back. In any order of events,
-// neither cluster loses an acknowledged write, and each reports that the other exists.
+// A cluster is recovered from one node while the old quorum is still alive: either the node was only partitioned, or the
+// quorum comes back later. In any order of events, neither cluster loses an acknowledged write, and each reports that the
+// other exists.
 func TestRecoverWhileTheMajorityLives(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

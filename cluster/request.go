@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
-// WithRequestID adds a client's request with this id to a context. Calls to other nodes send the id.
+// WithRequestID returns a context that carries the id of a client's request. Calls to other nodes pass this id on.
 func WithRequestID(ctx context.Context, id string) context.Context {
 	return trace.With(ctx, &trace.Request{ID: id})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/damage"
 )
 
-// takeImage copies the folder of a node. It returns a function that puts the copy back.
+// takeImage copies the directory of a node. It returns a function that puts the copy back.
 func takeImage(t *testing.T, c *clustertest.Cluster, i int) (putBack func()) {
 	t.Helper()
 	image := filepath.Join(t.TempDir(), "image")
@@ -58,7 +58,8 @@ func TestAdviceWithoutALeader(t *testing.T) {
 	})
 }
 
-// After a revert, the cluster uses the same indexes in the same term.
+// After a revert to a disk image, the cluster reuses indexes for different entries, even in the same term. Fingerprints must
+// tell these entries apart.
 func TestFingerprintsTellHistoriesApart(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -92,7 +93,8 @@ func TestFingerprintsTellHistoriesApart(t *testing.T) {
 			t.Fatalf("%+v has not passed %+v in its term", now, abandoned)
 		}
 		check("ahead of it")
-		// A leader that resumes from an image of its memory continues its term.
+		// A leader that resumes from a memory image continues its term, so only the content distinguishes its entries from the
+		// abandoned ones.
 		resumed := n.Fingerprint()
 		if resumed.Content += 2; n.HasApplied(resumed) {
 			t.Error("the node has another entry of its own term")

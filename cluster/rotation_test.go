@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// dialTLS connects to a node as a client with some certificates, and accepts any server certificate.
+// dialTLS connects to a node with the given client certificates, and accepts any server certificate.
 func dialTLS(t *testing.T, c *clustertest.Cluster, i int, own ...tls.Certificate) *tls.Conn {
 	t.Helper()
 	raw, err := c.Network.Dial(t.Context(), "client", c.Address(i))
@@ -90,7 +90,7 @@ func TestCertificateReload(t *testing.T) {
 		ca.issue("n1", 101)
 		awaitSerial(c, t, 0, 101)
 
-		// Invalid files leave the old certificate in effect, as does a certificate that the other nodes would refuse.
+		// The old certificate stays in effect if the new files are invalid, or if the other nodes would refuse the new certificate.
 		cert := filepath.Join(ca.dir, "n1.pem")
 		if err := os.WriteFile(cert, []byte("no certificate"), 0o600); err != nil {
 			t.Fatal(err)
@@ -131,8 +131,8 @@ func orMissing(there bool) string {
 	return "not yet"
 }
 
-// A change of the CA takes three steps without an interruption: trust both, replace the certificates, trust only the
-// new one. Then nodes with an old certificate are disconnected.
+// The CA can be replaced without an interruption in three steps: trust both CAs, replace the certificates, and trust only the
+// new CA. After the last step, nodes with an old certificate are disconnected.
 func TestCARotation(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -60,7 +60,7 @@ func (m flushingMachine) Flush() error {
 	return m.Machine.Flush()
 }
 
-// A node flushes its state before it uses the cluster's id. Backups need the id, so the node is not ready meanwhile.
+// A node flushes its state before it uses the cluster's id. The node is not ready until then, because backups need the id.
 func TestReadyNeedsTheClusterID(t *testing.T) {
 	t.Parallel()
 	flushed := make(chan struct{})

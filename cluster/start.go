@@ -242,14 +242,14 @@ func (n *Node) raftConfig(logger *logging.Raft) *raft.Config {
 	conf.TrailingLogs = n.opts.TrailingLogs
 	conf.NoSnapshotRestoreOnStart = true // openStore has already restored the snapshot if needed
 	conf.NoLegacyTelemetry = true
-	// memberCheck ends raft after a removal, and logs the reason.
+	// Raft need not shut itself down after a removal: memberCheck does that, and also logs the reason.
 	conf.ShutdownOnRemove = false
 	conf.Logger = logger
 	return conf
 }
 
-// committedIn returns the commit index; ok is false if r does not lead in the term. It
-// must read the term after the index.
+// committedIn returns the commit index; ok is false if r does not lead in the term. The term must be read after the index, to
+// show that the index was read in that term.
 func committedIn(r *raft.Raft, term uint64) (index uint64, ok bool) {
 	if r == nil {
 		return 0, false

@@ -171,7 +171,7 @@ func (n *Node) ForeignNodes() []string {
 	return append(n.gossip.ForeignNodes(time.Time{}), n.Predecessors()...)
 }
 
-// Stats are values for metrics.
+// Stats holds the values that the node's metrics report.
 type Stats struct {
 	State         string
 	Term          uint64
@@ -224,8 +224,8 @@ func (n *Node) Stats() (Stats, error) {
 	return f, err
 }
 
-// FoundNoCluster reports whether this node is new, and has searched for a cluster without success. It waits for other
-// new nodes then, or for an operator.
+// FoundNoCluster reports whether this node is new, and has searched for a cluster without success. The node then waits for
+// other new nodes, or for an operator.
 func (n *Node) FoundNoCluster() bool { return !n.InCluster() && n.joining.foundNoCluster.Load() }
 
 // LastProgress returns when this node last made progress in catching up after its start, by log entries or by a

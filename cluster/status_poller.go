@@ -11,8 +11,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// statusPoller asks members for their status. If this node leads, each request also carries its commit index and its
-// time.
+// statusPoller asks members for their status. If this node leads, each request also carries this node's commit index and time.
 type statusPoller struct {
 	consensus interface {
 		leads() bool
@@ -21,7 +20,7 @@ type statusPoller struct {
 	clock   *clock
 	machine versioned
 	caller  *calls.Caller
-	// ownStatus handles the request for this node.
+	// ownStatus handles a status request that is addressed to this node itself.
 	ownStatus func(context.Context, *StatusRequest) (*StatusResponse, error)
 }
 

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// HandOver marks the node as not ready, and transfers leadership if it leads. The node still serves and forwards
-// requests, so that those in flight can finish. Shutdown calls HandOver.
+// HandOver marks the node as not ready, and transfers leadership if it leads. The node still serves and forwards requests, so
+// that requests in flight can finish. Shutdown calls HandOver.
 func (n *Node) HandOver(ctx context.Context) {
 	n.draining.Store(true)
 	resigned := n.consensus.resigned.Next()
 	if !n.consensus.isLeader() || n.handover.isOnlyVoter() || n.store.EndedRaft() {
-		// There is nothing to transfer, or file damage has stopped raft and a transfer would block forever.
+		// Either there is no leadership to transfer, or file damage has stopped raft, so that a transfer would block forever.
 		return
 	}
 	// Cancel the transfer if this node resigns because its disk hangs: raft does not respond while it waits for the

@@ -33,7 +33,7 @@ type succession struct {
 	// met is the last successor that this process has found. recordSoon wakes watchSuccession to store it in the state.
 	met        atomic.Pointer[state.Successor]
 	recordSoon chan struct{}
-	// seen is set once this process has known a successor. Until then a proposal need not read the state.
+	// seen is set once this process has learned of any successor. Until then, proposals skip the lookup of the successor in the state.
 	seen atomic.Bool
 
 	mu           sync.Mutex
@@ -87,8 +87,8 @@ func (s *succession) meet(clusterID, address string) {
 	wake.One(s.recordSoon)
 }
 
-// successorIn returns the successor in the cluster record. If there is none, it returns the successor that this process
-// has found, unless an operator has dismissed it. The result may be nil.
+// successorIn returns the successor in the cluster record. If the record has none, it returns the successor that this process
+// has found, unless an operator has dismissed that successor with Keep. The result may be nil.
 func (s *succession) successorIn(rec *state.Cluster) *state.Successor {
 	if met := s.met.Load(); rec.GetSuccessor() == nil && !slices.Contains(rec.GetDismissedSuccessors(), met.GetId()) {
 		return met
@@ -135,8 +135,9 @@ func supersededWarning(by *state.Successor) string {
 		by.GetId(), by.GetAddress())
 }
 
-// watchSuccession calls the nodes of other clusters that gossip sees, because only their response identifies a
-// successor. It writes a successor into the state, so that all nodes know it, even after a restart.
+// watchSuccession calls the nodes of other clusters that are visible in gossip, because only the response to a call shows
+// whether a cluster is a successor. It writes a successor into the replicated state, so that all nodes know the successor, even
+// after a restart.
 func (n *Node) watchSuccession(ctx context.Context) {
 	s := n.succession
 	for {

@@ -31,7 +31,8 @@ func keepOldCluster(t *testing.T, c *clustertest.Cluster, i int) {
 	}
 }
 
-// The old majority returns after a recovery. The recovered node has no gossip, so only calls connect the two.
+// The old quorum returns after a recovery, and must stop accepting changes. The recovered node has no gossip, so the two
+// clusters find each other only through calls.
 func TestPredecessorStopsTakingChanges(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -13,11 +13,12 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// firstTakeoverPause is the pause after the first poll of the voters. After a crash, they all notice at about the same time.
+// firstTakeoverPause is the pause after the first poll of the voters. It is short, because all voters notice a leader's crash
+// at about the same time.
 const firstTakeoverPause = 2 * time.Millisecond
 
-// takeover starts an election as soon as a quorum has lost the leader. The votes are raft's, so a wrong decision costs only
-// an election. The section "Failover" of DESIGN.md has the reasons.
+// takeover starts an election as soon as a quorum has lost the leader. Raft still runs the election itself, so a wrong decision
+// to start one is safe and costs only that election. The section "Failover" of DESIGN.md has the reasons.
 type takeover struct {
 	self string
 	// timeout is Options.HeartbeatTimeout.
@@ -108,8 +109,8 @@ func (t *takeover) poll(ctx context.Context, voters []raft.Server) (statuses []*
 	return statuses
 }
 
-// mayBeRival reports whether a voter could start an election at the same time as the successor. That is possible if the
-// voter still knows a leader, and so has not offered to take over yet. It is also possible if raft's timeout has made it a
+// mayBeRival reports whether a voter could start an election at the same time as the successor. That is possible if the voter
+// still knows a leader, and so has not offered to take over yet. It is also possible if raft's timeout has made the voter a
 // candidate.
 func mayBeRival(s *StatusResponse) bool {
 	return s.GetLeaderId() != "" || s.GetState() == raft.Candidate.String()

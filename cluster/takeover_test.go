@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// failOver injects a fault, and writes and reads through a follower. That must end within a limit of virtual time, after one election.
+// failOver injects a fault, and then writes and reads through a follower. Both must finish within limit, in virtual time, and
+// after exactly one election.
 func failOver(t *testing.T, c *clustertest.Cluster, limit time.Duration, fault func(leader int)) {
 	t.Helper()
 	leader, follower := c.Leader(), c.Node(c.Follower())

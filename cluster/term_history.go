@@ -19,14 +19,14 @@ const maxSpans = 256
 // gaps. If the spans of two nodes contradict each other, the nodes have committed different entries.
 type termHistory struct {
 	machine applier
-	// saveSoon gets a message when a term has begun.
+	// saveSoon is signaled when a new term has begun.
 	saveSoon chan<- struct{}
 
 	mu    sync.Mutex
 	spans []*TermSpan // sorted by term
 }
 
-// openingOf hashes the first command of a term, to distinguish two leaders that had the same term. It is never 0.
+// openingOf hashes the first command of a term, to distinguish two leaders that had the same term. The result is never 0.
 func openingOf(entry *raft.Log) uint64 { return xxh3.Hash(entry.Data) | 1 }
 
 // observe records each change of term in entries, which were just passed to the state machine. index and term identify

@@ -151,7 +151,7 @@ func TestNodeThatStartsEarlyIsNotAhead(t *testing.T) {
 	})
 }
 
-// An isolated node's time advances while the other nodes are down. It must not be ahead of replicated time after it reconnects.
+// An isolated node's time advances while the other nodes are down. After the node reconnects, its time must not be ahead of replicated time.
 func TestNodeThatMissesAStartIsNotAhead(t *testing.T) {
 	inLeaping(t, func(_ *testing.T, c *leaping) {
 		c.StopNode(0)

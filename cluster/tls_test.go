@@ -67,7 +67,7 @@ func (a *testCA) write(name, kind string, der []byte) string {
 	return path
 }
 
-// issue writes a node's files. The certificate deliberately has no address.
+// issue writes a node's TLS files. The certificate deliberately names no address, because nodes must not verify addresses.
 func (a *testCA) issue(name string, serial int64) *cluster.TLSFiles {
 	a.t.Helper()
 	return a.issueLike(name, &x509.Certificate{

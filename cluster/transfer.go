@@ -11,14 +11,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// handOverTries is how often a leader tries to hand over: under load, the successor
-// may not catch up in time.
+// handOverTries is how many times a leader tries to transfer leadership. Under load, the successor may not catch up in time at
+// the first attempt.
 const handOverTries = 3
 
 // handover hands this node's leadership to another voter.
 type handover struct {
 	self string
-	// timeout bounds each status request to the voters that could lead, and the wait until one has the whole log.
+	// timeout limits each status request to a possible successor. It also limits the wait until a successor has the whole log.
 	timeout time.Duration
 	raft    interface {
 		State() raft.RaftState
@@ -31,7 +31,7 @@ type handover struct {
 	setHandingOver func(bool)
 }
 
-// handOver hands leadership to a voter, to any if id is empty. It tries more than once.
+// handOver transfers leadership to the voter id, or to any voter if id is empty. It makes up to handOverTries attempts.
 func (h *handover) handOver(ctx context.Context, id string) (err error) {
 	for range handOverTries {
 		if err = h.handOverOnce(ctx, id); err == nil || ctx.Err() != nil || h.raft.State() != raft.Leader {
@@ -41,9 +41,10 @@ func (h *handover) handOver(ctx context.Context, id string) (err error) {
 	return err
 }
 
-// handOverOnce makes one attempt to transfer leadership, and must be called on the leader. It first asks the successor for
-// its status, because raft refuses all writes during a transfer, and a transfer to a node that is down takes long. It does
-// not let raft choose the successor: raft goes by the entries that it last sent, which doesn't show whether a node is up.
+// handOverOnce makes one attempt to transfer leadership, and must be called on the leader. It first asks the successor for its
+// status, because raft refuses all writes during a transfer, and a transfer to a node that is down takes long. handOverOnce
+// does not let raft choose the successor, because raft chooses by the entries that it last sent to each node. These don't show
+// whether a node is up.
 func (h *handover) handOverOnce(ctx context.Context, id string) error {
 	to, err := h.successor(ctx, id)
 	if err != nil {
@@ -68,7 +69,7 @@ func (h *handover) handOverOnce(ctx context.Context, id string) error {
 	}
 }
 
-// successor returns the voter that is to lead next: the named one, or the first that has the whole log.
+// successor returns the voter that is to lead next: the voter id or, if id is empty, the first voter that has the whole log.
 func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -24,7 +24,7 @@ type lossyDialer struct {
 	came int // number of reads that returned data after the drop
 }
 
-// loseResponse drops the first response that arrives from the given address once due returns true.
+// loseResponse waits until due returns true, and then drops the next response from the given address.
 func (w *lossyDialer) loseResponse(from string, due func() bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -131,8 +131,8 @@ func TestTransferWithALostResponse(t *testing.T) {
 	}
 }
 
-// A voter with an empty directory responds to status requests but accepts no entries. A leadership transfer to it must
-// not block writes.
+// A voter with an empty directory responds to status requests but accepts no entries. A leadership transfer to such a voter
+// must not block writes.
 func TestTransferToAVoterThatTakesNoEntries(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

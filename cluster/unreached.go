@@ -8,26 +8,26 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// unreachedPauses returns the backoff between attempts to transfer leadership. An unreachable leader may be the only
-// node that can connect to the others. It is then reelected, so each attempt only costs an election.
+// unreachedPauses returns the backoff between attempts to transfer leadership. An unreachable leader may be the only node that
+// can connect to the others. That leader is then reelected, so each attempt costs an election and gains nothing.
 func unreachedPauses() backoff.Pauses {
 	return backoff.Pauses{First: 10 * time.Second, Longest: 10 * time.Minute}
 }
 
-// unreached hands leadership over if a majority of the voters can't call this node. Only the autopilot's goroutine uses it.
+// unreached transfers leadership if a quorum of the voters can't call this node. Only the autopilot's goroutine uses this type.
 type unreached struct {
 	handOver func(ctx context.Context, id string) error
 	logger   *slog.Logger
 
-	// reportedIn is the term of the last status poll if a majority reported that they can't call this node; otherwise
-	// 0.
+	// reportedIn is the term of the last status poll, if a quorum of voters reported in that poll that they can't call this
+	// node. Otherwise it is 0.
 	reportedIn uint64
 	pauses     backoff.Pauses
 	notBefore  time.Time
 }
 
-// observe gets the result of each status poll of this node as leader. The leader hands over after two failing status
-// polls in a row, because a term's first status poll may still describe the previous leader.
+// observe receives the result of each status poll while this node leads. It transfers leadership only after two polls in a row
+// have shown the problem, because a term's first poll may still describe the previous leader.
 func (u *unreached) observe(ctx context.Context, term uint64, members []memberStatus) {
 	voters := 0
 	var failing []string

@@ -25,7 +25,7 @@ type unsettled struct {
 	index, term uint64
 	// permissionKeys are the keys in these entries that affect permissions. The ranges may include other keys too.
 	permissionKeys []state.KeyRange
-	// blank is set if the node started without a log. It may have served any entry before losing its data, so it
+	// blank is set if the node started without a log. The node may have served any entry before losing its data, so the node
 	// remains unsettled until it has caught up.
 	blank    bool
 	progress *catchUp

@@ -173,8 +173,8 @@ func checkCompatible(hello *HelloResponse, inUse uint32) error {
 	return nil
 }
 
-// checkKnown refuses a log that ends with a command which this binary does not know. The state machine would stop there
-// as well, but only after the node has joined.
+// checkKnown returns an error if the log ends with a command that this binary does not know. The state machine would stop at
+// that command too, but only after the node has joined the cluster.
 func checkKnown(log *raftstore.Log, newest uint32) error {
 	return log.Backwards(func(entry *raft.Log) (done bool, err error) {
 		if entry.Type != raft.LogCommand {

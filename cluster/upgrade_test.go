@@ -105,7 +105,7 @@ func TestRollingUpgrade(t *testing.T) {
 		awaitVersion(c, newer)
 		write("c")
 
-		// The older binary finds the newer version in the state, or in the log if the state is missing or behind.
+		// An older binary refuses to start. It finds the newer version in the state, or in the log if the state is missing or behind.
 		for _, want := range []error{fsm.ErrNewerCommands, cluster.ErrTooOld} {
 			i := c.Follower()
 			c.StopNode(i)
@@ -127,7 +127,7 @@ func TestRollingUpgrade(t *testing.T) {
 	})
 }
 
-// The version of a member that was never seen is unknown.
+// The leader does not raise the command version while a member is down that it has never seen, because that member's version is unknown.
 func TestUpgradeWithAStoppedNode(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -22,8 +22,8 @@ import (
 const (
 	// verifyWait is how long a node may take to reach the index of a comparison.
 	verifyWait = 5 * time.Second
-	// verifyTries limits the attempts of a comparison, each at the latest applied index. A retry is needed if a node
-	// has restarted or restored a snapshot after the chosen index, and so has no checksum for it.
+	// verifyTries limits the attempts of a comparison, each at the latest applied index. A retry is needed if a node has
+	// restarted or restored a snapshot after the chosen index, and so has no checksum for that index.
 	verifyTries = 3
 	// maxDiskVerifyTime limits how long a member may take to verify its disk.
 	maxDiskVerifyTime = time.Hour
@@ -123,8 +123,8 @@ type Verifier struct {
 // Verified returns the last automatic comparison that this node made as leader, or nil if there is none.
 func (v *Verifier) Verified() *Verification { return v.last.Load() }
 
-// Verify compares the state of all members at one index. If deep is set, each member also reads its whole disk; one
-// that finds damage responds and then stops permanently. Verify can be called on any node.
+// Verify compares the state of all members at one index. If deep is set, each member also reads all its data from disk. A
+// member that finds damage responds and then stops permanently. Verify can be called on any node.
 func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) {
 	ctx, cancel := v.life.withDeadline(ctx)
 	defer cancel()
@@ -192,7 +192,7 @@ func (v *Verifier) ask(ctx context.Context, servers []raft.Server, req *VerifyRe
 	})
 }
 
-// compare finds the state that most members have. If two groups are equally large, both
+// compare finds the state that most members have. If there is a tie between two groups of members, the members of both groups
 // count as different.
 func compare(index uint64, responses []NodeVerification) Verification {
 	v := Verification{Index: index, Nodes: responses}

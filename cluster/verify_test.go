@@ -260,7 +260,7 @@ func TestDeepVerifyFindsFlippedBytes(t *testing.T) {
 				damage(t, c.Dir(i))
 				var v cluster.Verification
 				c.Await("the damage to be found", func() string {
-					// Right after an entry has moved from the journal, it may still be read from there.
+					// Retry, because an entry that has just moved to the database may still be read from the journal.
 					if v = verify(t, c.Node(c.Leader()), true); v.OK() || results(v)[clustertest.ID(i)] != cluster.VerifiedDamaged {
 						return fmt.Sprintf("%+v", v)
 					}

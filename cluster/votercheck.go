@@ -11,7 +11,7 @@ import (
 type voterCheck struct {
 	self string
 	life *lifetime
-	// silence is the longest time since a voter's last accepted request for which the voter still counts as responding.
+	// silence is how long a voter may go without accepting a request and still count as responding.
 	silence  time.Duration
 	term     func() uint64
 	statuses func(context.Context, []raft.Server) []memberStatus
@@ -33,9 +33,8 @@ func (c *voterCheck) respondingVoters(ctx context.Context, servers []raft.Server
 	return out
 }
 
-// acceptsLeader reports whether a voter accepts this node as its leader. If the voter
-// has not responded in this term, which may just have begun, it has time until the
-// deadline.
+// acceptsLeader reports whether a voter accepts this node as its leader. If the voter has not responded in this term yet,
+// acceptsLeader waits until the deadline, because the term may just have begun.
 func (c *voterCheck) acceptsLeader(ctx context.Context, voter raft.ServerID, deadline time.Time) bool {
 	pauses := leaderPauses()
 	for {

@@ -11,8 +11,8 @@ import (
 type withdrawal struct {
 	since  time.Time
 	reason string
-	// leader is the voter that says it leads; the zero value if there is none. This node's raft can't learn of a
-	// new leader, because it would have to write the term.
+	// leader is the voter that claims to lead; the zero value if there is none. It is stored here because this node's raft
+	// can't learn of a new leader: raft would first have to write the new term to the hanging disk.
 	leader raft.Server
 }
 
@@ -61,7 +61,7 @@ func (c *consensus) resign() {
 	c.leaderChanged.Changed()
 }
 
-// hasResigned reports whether raft takes this node for the leader, although it has resigned.
+// hasResigned reports whether this node has resigned while raft still considers it the leader.
 func (c *consensus) hasResigned() bool {
 	return c.raft.State() == raft.Leader && c.raft.CurrentTerm() <= c.resignedTerm.Load()
 }

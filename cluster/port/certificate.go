@@ -67,7 +67,7 @@ func (c *credentials) certificates() []Certificate {
 	chain := c.files.Current().chain
 	own := Certificate{Use: CertificateNode, Subject: chain[0].Subject.String(), Expires: chain[0].NotAfter}
 	root := chain[len(chain)-1]
-	// The certificate is useless once an intermediate one has expired.
+	// Also check the intermediate certificates, because the node's certificate is useless once one of them has expired.
 	for i := 1; i < len(chain)-1; i++ {
 		if chain[i].NotAfter.Before(own.Expires) {
 			own.Expires = chain[i].NotAfter
@@ -107,8 +107,8 @@ func (p *Port) admit(conn *trackedConn, peer peerOf) error {
 	return p.tls.verify(peer.chain, peer.usage)
 }
 
-// recheck closes connections whose peer certificate is no longer trusted. Removing a CA from the bundle thus locks out
-// the nodes whose certificates it has signed.
+// recheck closes connections whose peer certificate is no longer trusted. Removing a CA from the bundle thus locks out the
+// nodes whose certificates that CA has signed.
 func (p *Port) recheck() {
 	p.mu.Lock()
 	open := make(map[*trackedConn]peerOf, len(p.conns))

@@ -5,22 +5,22 @@ import (
 	"io"
 )
 
-// The first byte of a connection, inside TLS if it is on, is the kind of stream. A
-// connection with any other first byte is closed.
+// The first byte of a connection selects the kind of stream. With TLS, this is the first byte after the handshake. A connection
+// with any other first byte is closed.
 const (
 	streamRaft byte = 0x01
 	streamCall byte = 0x02
 	streamTerm byte = 0x03
 )
 
-// Raft streams and term streams begin with a header: the hash of the cluster's id, zeros
-// if the sender does not know it yet, and the length and id of the target node. Their
-// messages have neither, and addresses get reused: without the header, a node could
-// take messages for another one. In a term stream, the id of the sender follows.
+// Raft streams and term streams begin with a header. It has the hash of the cluster's id (zeros if the sender does not know the
+// id yet), and then the length and the id of the target node. In a term stream, the id of the sender follows. The header is
+// needed because the messages name neither the cluster nor the target, and addresses get reused. Without the header, a node
+// could accept messages that are meant for another node.
 
 const clusterHashSize = 8
 
-// CallHeader returns the beginning of a stream of calls.
+// CallHeader returns the first bytes of a stream that carries node-to-node calls.
 func CallHeader() []byte { return []byte{streamCall} }
 
 // RaftHeader returns the beginning of a Raft stream to a node.

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// FuzzStreamHeader checks that a header is read as it was written or refused, without reading more
-// bytes than it has.
+// FuzzStreamHeader checks that a header is either refused or read back as it was written, and that the reader consumes no bytes
+// beyond the header.
 func FuzzStreamHeader(f *testing.F) {
 	f.Add(streamHeader(streamRaft, "", "n1")[1:])
 	f.Add(streamHeader(streamRaft, "0198f2e4-9f8e-7c3a-8e7b-5a3d2c1b0a99", "node-1")[1:])

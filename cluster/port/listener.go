@@ -57,5 +57,5 @@ func (l *Listener) Close() error {
 // other nodes.
 func (l *Listener) Addr() net.Addr { return l.addr }
 
-// Closed is closed with the listener.
+// Closed returns a channel that is closed when the listener is closed.
 func (l *Listener) Closed() <-chan struct{} { return l.closed }

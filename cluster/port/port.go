@@ -22,7 +22,7 @@ const (
 	// handshakeTimeout bounds TLS and the stream's header, so that a peer that connects and
 	// sends nothing does not occupy a slot for long.
 	handshakeTimeout = 5 * time.Second
-	// maxHandshakes bounds the connections without a complete header.
+	// maxHandshakes limits the number of connections that have not sent a complete header yet.
 	maxHandshakes = 256
 	// With these keep-alive settings the kernel notices a dead peer within three seconds.
 	idleProbe     = time.Second
@@ -48,7 +48,7 @@ func listenTCP(address string) (net.Listener, error) {
 var (
 	// ErrClosed is returned once the port is closed.
 	ErrClosed = errors.New("cluster: the node is shut down")
-	// ErrOtherCluster is the reason why a stream or a call of another cluster's node is refused.
+	// ErrOtherCluster is the error for refusing a stream or a call from a node of another cluster.
 	ErrOtherCluster = errors.New("the node belongs to another cluster")
 )
 
@@ -58,10 +58,10 @@ type Options struct {
 	Listen, Advertise string
 	// TLS are the files for mutual TLS. Default: plain TCP.
 	TLS *tlsfiles.Files
-	// CertificatesRead is called when these files were read again.
+	// CertificatesRead is called after each reload of the TLS files.
 	CertificatesRead func(err error)
-	// Accepts returns an error if this node must not accept a Raft stream or a term stream for a node. hash is the
-	// sender's ClusterHash; nil if it does not know its cluster yet.
+	// Accepts returns an error if this node must refuse a Raft stream or a term stream that is addressed to node. hash is the
+	// sender's ClusterHash, or nil if the sender does not know its cluster yet.
 	Accepts func(hash []byte, node string) error
 	// Dial and OpenListener are the network below TLS. Default: TCP.
 	Dial         func(ctx context.Context, address string) (net.Conn, error)
@@ -161,7 +161,7 @@ func (p *Port) accept() {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			// Mostly too many open files. The pause lets other connections close.
+			// The usual cause is too many open files. Pause, so that other connections can close.
 			p.logger.Error("accepting a connection failed", "error", err)
 			time.Sleep(10 * time.Millisecond)
 			continue
@@ -189,7 +189,7 @@ func (p *Port) route(raw *trackedConn) {
 	kind, conn, err := p.handshake(raw)
 	<-p.slots
 	if err != nil {
-		// For example a port scan. Operators need not act on it.
+		// The cause may be a port scan, for example. Log at the debug level, because operators need not act.
 		p.logger.Debug("connection refused", "remote", conn.RemoteAddr().String(), "error", err)
 		_ = conn.Close()
 		return
@@ -239,8 +239,8 @@ func (p *Port) handshake(raw *trackedConn) (byte, net.Conn, error) {
 	return first[0], conn, conn.SetDeadline(time.Time{})
 }
 
-// plainConn hides TLS from net/http, which would negotiate a protocol with it. The first
-// byte has selected the protocol already.
+// plainConn hides TLS from net/http, which would otherwise look for a protocol negotiated by TLS. The stream's first byte has
+// already selected the protocol.
 type plainConn struct{ net.Conn }
 
 // Dial opens a connection to another node and sends the stream's header.
@@ -281,8 +281,8 @@ func (p *Port) Dial(ctx context.Context, address string, header []byte) (net.Con
 	return conn, nil
 }
 
-// track remembers a connection until it is closed, so that Close can close all of them.
-// Otherwise raft's handlers and pools would wait for the other side.
+// track remembers a connection until it is closed, so that Close can close all of them. Otherwise raft's handlers and pools
+// would wait until the peers close the connections.
 func (p *Port) track(conn net.Conn) (*trackedConn, bool) {
 	tracked := &trackedConn{Conn: conn, port: p}
 	p.mu.Lock()

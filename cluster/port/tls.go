@@ -78,7 +78,7 @@ func readIdentity(files tlsfiles.Files) (*identity, error) {
 		Certificates: []tls.Certificate{*cert},
 		ClientAuth:   tls.RequireAndVerifyClientCert,
 		ClientCAs:    ca,
-		// A session ticket would outlive a change of the CA.
+		// Disable session tickets, because a ticket would still be accepted after the CA was replaced.
 		SessionTicketsDisabled: true,
 	}
 	id.client = &tls.Config{
@@ -95,7 +95,7 @@ func readIdentity(files tlsfiles.Files) (*identity, error) {
 	return id, nil
 }
 
-// explainRefusal says how to replace this node's certificate if other nodes would refuse it.
+// explainRefusal handles the error for a certificate that other nodes would refuse. It adds advice on how to replace this node's certificate.
 func explainRefusal(err error, files tlsfiles.Files) error {
 	var unknownCA x509.UnknownAuthorityError
 	var invalid x509.CertificateInvalidError

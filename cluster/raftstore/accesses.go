@@ -27,7 +27,7 @@ func entriesWrite(entries []*raft.Log) disk.Access {
 	return a
 }
 
-// deletion returns the disk access that deletes entries. Its size is estimated at one page per entry, the least that
+// deletion returns the disk access that deletes entries. Its size is estimated at one page per entry, which is the minimum that
 // bolt must read.
 func (l *Log) deletion(low, high uint64) disk.Access {
 	const pageBytes = 4096

@@ -16,10 +16,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// acknowledgedFile stores the marks. Its name sorts first, so that a tool that copies a running node's directory copies it before the log.
+// acknowledgedFile stores the marks (see the type marks). Its name sorts first, so that a tool that copies a running node's
+// directory copies this file before the log.
 const acknowledgedFile = "acknowledged"
 
-// syncDelay is how long changed marks may stay unsynced. A power cut loses only these changes; kill -9 loses none.
+// syncDelay is how long changed marks may stay unsynced. A power cut can lose only the changes of this period, and kill -9 loses no changes.
 const syncDelay = 200 * time.Millisecond
 
 // position is the place of an entry in the log.
@@ -40,9 +41,9 @@ type marks struct {
 	term, vote uint64
 	// last is the end of the log.
 	last position
-	// committed is the last entry that the state machine got.
+	// committed is the last entry that was passed to the state machine.
 	committed position
-	// exact is set after a clean stop: the state machine never got an entry after committed.
+	// exact is set after a clean stop. It means that no entry after the field committed was ever passed to the state machine.
 	exact bool
 }
 
@@ -87,23 +88,23 @@ type acknowledged struct {
 	mu    sync.Mutex
 	file  *os.File // nil unless it is open
 	marks marks
-	// committed is the last entry that is known to be committed. A hanging disk does not block its readers.
+	// committed is the last entry that is known to be committed. It is atomic, so that it can be read while the disk hangs.
 	committed atomic.Uint64
-	// unsynced gets a message after a write.
+	// unsynced is signaled after each write, so that syncMarks syncs the file.
 	unsynced chan struct{}
 	lastSync atomic.Pointer[Sync]
 }
 
-// Sync is a successful write of one sector, with its sync.
+// Sync describes a successful write and sync of one sector.
 type Sync struct {
 	Began time.Time
 	Took  time.Duration
 }
 
-// LastSync returns the last sync of the marks, which follows each change of the log; nil if there was none.
+// LastSync returns the last sync of acknowledgedFile, or nil if there was none. Such a sync follows each change of the log.
 func (s *Store) LastSync() *Sync { return s.acknowledged.lastSync.Load() }
 
-// open writes the first marks.
+// open opens or creates the file, and writes the initial marks.
 func (a *acknowledged) open(path string, first marks) (err error) {
 	if a.file, err = os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 var (
 	// logBucket has the entries by their index.
 	logBucket = []byte("logs")
-	// valueBucket has term, vote and the keys of this package.
+	// valueBucket has the term, the vote, and the keys that this package adds.
 	valueBucket = []byte("conf")
 )
 
@@ -39,8 +39,8 @@ func openBolt(path string) (*raftboltdb.BoltStore, *bbolt.DB, error) {
 // errLibrary is returned if raft-boltdb has changed its private fields.
 var errLibrary = errors.New("this binary was built with an unsupported version of hashicorp/raft-boltdb: BoltStore.conn is not its database")
 
-// databaseOf returns the database of the library's store, which is a private field. The journal needs it, to move its
-// entries and record its position in one transaction.
+// databaseOf returns the bolt database from a private field of the library's store. Direct access is needed to move the
+// journal's entries and record the journal's position in one transaction.
 func databaseOf(store any) (*bbolt.DB, error) {
 	field := reflect.ValueOf(store).Elem().FieldByName("conn")
 	if !field.IsValid() || field.Type() != reflect.TypeFor[*bbolt.DB]() || field.IsNil() {

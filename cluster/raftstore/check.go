@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// State is the state machine that log and snapshots must match.
+// State is the state machine, which the log and the snapshots must be consistent with.
 type State interface {
 	// Applied returns the last entry whose effects are in the state.
 	Applied() (index, term uint64)
@@ -52,8 +52,8 @@ func (s *Store) Check(machine State) (noRestore bool, err error) {
 	return !machine.NeedsRestore(snapshot.index), nil
 }
 
-// usable returns the position of the snapshot that the node will start from; zero if there is none.
-// If the state must be restored, it opens the snapshot, and takes the one before if that is damaged.
+// usable returns the position of the snapshot that the node will start from; zero if there is none. If the state must be
+// restored, usable opens the newest snapshot to verify it, and falls back to the previous snapshot if the newest is damaged.
 func (s *Store) usable(machine State) (position, error) {
 	for {
 		snaps, err := s.snapshots.List()

@@ -2,10 +2,10 @@ package raftstore
 
 import "github.com/hashicorp/raft"
 
-// Committed returns the last entry that this node knows to be committed, also from before its start.
+// Committed returns the last entry that this node knows to be committed. The value survives a restart.
 func (s *Store) Committed() uint64 { return s.acknowledged.committed.Load() }
 
-// MarkCommitted records a committed entry. The state machine's goroutine calls it before it applies the entry.
+// MarkCommitted records that an entry is committed. The state machine's goroutine calls MarkCommitted before applying the entry.
 func (l *Log) MarkCommitted(entry *raft.Log) {
 	a := &l.store.acknowledged
 	if entry.Index > a.committed.Load() {
@@ -18,7 +18,8 @@ func (l *Log) MarkCommitted(entry *raft.Log) {
 // the state machine has certainly applied no entry after Committed.
 func (s *Store) Uncertain() uint64 { return s.uncertain.index }
 
-// closeMarks records a clean stop. The marks are not exact while the entries from an earlier crash are unsettled.
+// closeMarks records a clean stop in acknowledgedFile. It does not set marks.exact while it is still unknown whether the
+// entries from before an earlier crash were committed; see Uncertain.
 func (s *Store) closeMarks() error {
 	if s.applied.Load() != nil {
 		committed := s.Committed()

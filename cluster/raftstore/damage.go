@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// RepairHint explains how to repair a node with damaged files. The node must be
-// removed first: a voter without its term and vote could vote twice.
+// RepairHint explains how to repair a node with damaged files. The node must first be removed from the cluster, because a voter
+// without its term and vote could vote twice.
 const RepairHint = `take this node out of the cluster ("floeberg cluster remove" with its id, on another node); if that succeeds, ` +
 	`move its data aside ("floeberg cluster reset") and start it again, and it gets the data of the others; ` + KeepHint
 
@@ -63,9 +63,8 @@ func (d *damage) endRaft() {
 // errUnreadable is returned when bolt panics.
 var errUnreadable = errors.New("its pages can't be read")
 
-// catchPanic calls into bolt and turns a panic into an error. Bolt maps its file into
-// memory without checking it: it panics on a damaged page, and reading a page fails with
-// a memory fault if the disk can't deliver it.
+// catchPanic calls into bolt and turns a panic into an error. Bolt maps its file into memory without checking the content. So
+// bolt panics on a damaged page, and a page that the disk can't read causes a memory fault.
 func catchPanic(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

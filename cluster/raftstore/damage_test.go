@@ -53,7 +53,7 @@ func wholeLog(t *testing.T, entries uint64) string {
 	return dir
 }
 
-// copyWith returns a copy of a folder with a changed log.
+// copyWith returns a new directory with a copy of the log file whole, modified by change.
 func copyWith(t *testing.T, whole []byte, change func([]byte) []byte) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "raft")
@@ -217,7 +217,7 @@ func TestShortLog(t *testing.T) {
 	}
 }
 
-// A missing entry in the middle is damage. Entries that were truncated are not.
+// A missing entry in the middle of the log counts as damage. Entries that were removed by truncation don't.
 func TestMissingEntry(t *testing.T) {
 	t.Parallel()
 	s, err := openIn(wholeLog(t, 60))
@@ -251,7 +251,7 @@ func TestMissingEntry(t *testing.T) {
 	}
 }
 
-// Entries without a checksum from earlier versions remain readable, and new entries get one.
+// Entries that earlier versions wrote without a checksum remain readable, and new entries get a checksum.
 func TestLogWithoutChecksums(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "raft")

@@ -75,8 +75,8 @@ func (f *follower) expectAfterRestart(terms ...uint64) {
 	}
 }
 
-// Installing a snapshot does not validate the follower's earlier log entries. If they stayed in its log, it would later
-// send them to new nodes, and archive them, although they may never have been committed.
+// Installing a snapshot does not validate the follower's earlier log entries. These entries may never have been committed. If
+// the follower kept them, it would later send them to new nodes and archive them.
 func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
 	t.Parallel()
 	f := newFollower(t, newTestStore(t))
@@ -100,7 +100,7 @@ func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
 	f.expectAfterRestart(log[index:]...)
 }
 
-// A leader may overwrite a follower's uncommitted entries. If it tries to overwrite a committed entry, the follower's
+// A leader may overwrite a follower's uncommitted entries. If the leader tries to overwrite a committed entry, the follower's
 // log stays unchanged.
 func TestFollowerKeepsCommittedEntries(t *testing.T) {
 	t.Parallel()

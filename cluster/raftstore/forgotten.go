@@ -22,8 +22,8 @@ func lost(path, format string, args ...any) error {
 		`If the quorum is permanently lost, see "floeberg cluster recover"`, ErrLogLost, path, fmt.Sprintf(format, args...), RepairHint)
 }
 
-// checkPresent returns an error if the log's file is missing or empty, and other files show that it had content.
-// It runs before bolt creates the file.
+// checkPresent returns an error if the log's file is missing or empty, although other files show that the log had content.
+// checkPresent must run before bolt creates the file.
 func (s *Store) checkPresent(known marks) error {
 	info, err := os.Stat(s.path())
 	how := "is missing"
@@ -62,7 +62,7 @@ func (c *contents) reaches(p position) bool {
 // end returns the last index that the log or the newest snapshot covers.
 func (c *contents) end() uint64 { return max(c.last.index, c.snapshot.index) }
 
-// readContents reads term, vote and the end of the log. left are the batches that a crash has left in the journal.
+// readContents reads the term, the vote and the end of the log. The argument left holds the batches that a crash has left in the journal.
 func (s *Store) readContents(left []journal.Batch) (c contents, err error) {
 	if c.term, err = s.Term(); err != nil {
 		return c, err
@@ -158,9 +158,9 @@ func checkEnd(c contents, known marks, files string) error {
 	return lost(files, "lacks entries: this node has had entry %d, and log and snapshots now end at %d", had, c.end())
 }
 
-// checkUnknownJournal handles a journal for which the database stores no position. It returns an error if the log lacks
-// the journal's last entry. Such a journal can also be harmless: a crash just after its creation, or just before its
-// removal, leaves one.
+// checkUnknownJournal handles a journal for which the database stores no position. It returns an error if the log lacks the
+// journal's last entry. A missing position alone is harmless: it also results from a crash just after the journal was created,
+// or just before it was removed.
 func (s *Store) checkUnknownJournal(c contents) error {
 	batches, err := journal.ReadAll(s.journalPath())
 	if err != nil {

@@ -25,7 +25,7 @@ func setTerm(t testing.TB, s *Store, term uint64) {
 	must(t, (&stable{s}).SetUint64(keyTerm, term))
 }
 
-// copyOf returns a copy of a folder.
+// copyOf returns a copy of a directory.
 func copyOf(t *testing.T, dir string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "raft")
@@ -108,8 +108,8 @@ func zeroedFrom(batch int) loss {
 	}
 }
 
-// A node refuses a directory that has lost data, at every start, and does not delete the journal. Most losses are
-// detected even without the marks in acknowledgedFile. A recovery can read all remaining entries.
+// A node refuses, at every start, a directory that has lost data, and does not delete the journal. Most losses are detected
+// even without the marks in acknowledgedFile. A recovery can read all remaining entries.
 func TestForgottenData(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)
@@ -217,7 +217,7 @@ func TestEmptyLogBesideASnapshot(t *testing.T) {
 	}
 }
 
-// These are the directories that a badly timed crash or an earlier release leaves. They have lost nothing.
+// A badly timed crash or an earlier release can leave these directories. They have lost no data, so the node must accept them.
 func TestNoFalseAlarm(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)
@@ -273,7 +273,7 @@ func TestNoFalseAlarm(t *testing.T) {
 	}
 }
 
-// installSnapshot replaces the log by a snapshot of a later entry with an earlier term.
+// installSnapshot replaces the log with a snapshot that has a higher index and a lower term than the log's last entry.
 func installSnapshot(s *Store) error {
 	sink, err := s.snapshots.Create(1, 30, 2, raft.Configuration{}, 1, nil)
 	if err != nil {

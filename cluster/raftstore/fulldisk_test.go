@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The journal's space exists, so it can still be written when the disk is full. The node must notice before the
-// journal is full, and lose nothing.
+// The journal's file is preallocated, so it can still be written when the disk is full. The node must notice the full disk
+// before the journal fills up, and must lose no entries.
 func TestJournalOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -56,7 +56,7 @@ func TestJournalOnAFullDisk(t *testing.T) {
 	if err := log.StoreLog(entryOf(last + 1)); err == nil {
 		t.Error("the disk is still full")
 	}
-	// A stop keeps the entries in the journal, and the next start finds them.
+	// Closing the store leaves the entries in the journal, and the next start finds them there.
 	if err := s.Close(); err != nil || !hasJournal(s.dir) {
 		t.Errorf("close: %v", err)
 	}

@@ -12,20 +12,20 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Raft reads up to 64 entries for one request to a follower, and keeps up to 128
-// batches of them for the state machine. With large entries that would be gigabytes. So raft gets
-// large entries without their data, and Load reads the data just before it is sent or applied.
+// Raft reads up to 64 entries for one request to a follower, and keeps up to 128 such batches for the state machine. With large
+// entries that would be gigabytes. So raft gets large entries without their data, and Load reads the data just before it is
+// sent or applied.
 const (
 	// largeData is the entry size at or above which raft gets an entry without its data.
 	largeData = 64 << 10
-	// loadBytes is the size after which Load stops.
+	// loadBytes is the total size of entries at which Load stops loading.
 	loadBytes = 4 << 20
 )
 
 // entryFormat is the format of entries in bolt.
 var entryFormat codec.MsgpackHandle
 
-// checkBuffers hold the data of entries that are read only to check their seals.
+// checkBuffers hold the data of entries that are read only to verify their checksums (see seal.go).
 var checkBuffers = sync.Pool{New: func() any { return new([largeData]byte) }}
 
 // readForRaft reads an entry, but omits data that raft does not need. At startup, raft reads all entries since the last
@@ -87,8 +87,8 @@ func loadPages(value, buffer []byte) []byte {
 	return slices.Grow(buffer[:0], len(value))
 }
 
-// Load fills in the omitted data of entries. It stops once the total size reaches loadBytes, so it may return only a prefix
-// of entries. It leaves entries up to the index applied unchanged, because the state machine skips them.
+// Load fills in the omitted data of entries. It stops once the total size reaches loadBytes, so it may return only a prefix of
+// entries. Entries whose index is at most the argument applied stay without data, because the state machine skips them.
 func (l *Log) Load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
 	var loaded []*raft.Log
 	for size := 0; len(loaded) < len(entries) && size < loadBytes; {

@@ -24,11 +24,11 @@ import (
 //
 // The journal's file exists while raft runs, and after a crash. Opening the store moves its entries and removes it.
 
-// journalFile is the journal's name, which internal/datadir also knows.
+// journalFile is the name of the journal file. Package internal/datadir has its own copy of this name, so change both together.
 const journalFile = "journal"
 
-// moveInterval is how long entries stay in the journal at most, unless bolt can't be written.
-// They are durable there, and each move costs two syncs.
+// moveInterval is the longest time that entries stay in the journal, unless bolt can't be written. There is no hurry: the
+// entries are already durable in the journal, and each move costs two syncs.
 const moveInterval = 10 * time.Second
 
 // moveRetry is the pause after a move has failed.
@@ -37,8 +37,8 @@ const moveRetry = time.Second
 // keyJournal stores the journal position up to which entries were moved to bolt. The key is absent if there is no journal.
 var keyJournal = []byte("floeberg.journal")
 
-// keyWritten stores the position of the last batch that was moved from the journal's file to bolt. keyJournal can be ahead
-// of it, because failed writes also advance keyJournal.
+// keyWritten stores the position of the last batch that was moved from the journal's file to bolt. keyJournal can be ahead of
+// keyWritten, because failed writes also advance keyJournal.
 var keyWritten = []byte("floeberg.journal-written")
 
 func encodePosition(p journal.Position) []byte {
@@ -87,7 +87,7 @@ func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	return left, true, err
 }
 
-// checkWritten returns an error if the journal with the given number ends before a batch that was already moved from it to
+// checkWritten returns an error if the journal with the given number lacks a batch that was already moved from that journal to
 // bolt. The journal file is then an older copy, and may lack later batches too.
 func (s *Store) checkWritten(number []byte) error {
 	written, err := s.get(keyWritten)
@@ -135,7 +135,7 @@ func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 	return err
 }
 
-// move moves all batches from the journal to bolt. It also writes the batches in more, which follow them and bypass the journal.
+// move moves all batches from the journal to bolt. It then writes the batches in the argument more, which bypass the journal.
 func (s *Store) move(more ...journal.Batch) error {
 	s.moving.Lock()
 	defer s.moving.Unlock()
@@ -215,7 +215,7 @@ func (s *Store) runJournal() {
 	}
 }
 
-// closeJournal moves all entries to bolt. If that fails, the next start does it.
+// closeJournal moves all entries to bolt. If that fails, the next start moves them.
 func (s *Store) closeJournal() error {
 	batches, last, _ := s.journal.Pending()
 	if last == (journal.Position{}) || s.damage.err() != nil {

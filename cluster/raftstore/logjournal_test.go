@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// startJournal starts the journal as Start does, and waits until it takes entries.
+// startJournal starts the journal as Start does, and waits until the journal accepts entries.
 func startJournal(t testing.TB, s *Store) {
 	t.Helper()
 	s.mover.Go(s.runJournal)
@@ -30,7 +30,7 @@ func hasJournal(dir string) bool {
 	return err == nil
 }
 
-// crashed opens a copy of the store's files, as a process does that starts after another one was killed.
+// crashed simulates a restart after the process was killed: it opens a copy of the store's current files.
 func crashed(t testing.TB, s *Store) *Store {
 	t.Helper()
 	s.moving.Lock() // no file changes meanwhile
@@ -46,8 +46,8 @@ func crashed(t testing.TB, s *Store) *Store {
 	return after
 }
 
-// After a crash at any time, the log has exactly the entries that it had before: none is lost, and none that was
-// deleted or replaced returns.
+// After a crash at any time, the log has exactly the entries that it had before. No entry is lost, and no deleted or replaced
+// entry comes back.
 func TestLogAfterCrashes(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -125,7 +125,7 @@ func TestLogAfterCrashes(t *testing.T) {
 	}
 }
 
-// A damaged or missing journal is damage of acknowledged entries, and the error says how to repair the node.
+// A damaged or missing journal counts as damage to acknowledged entries. The error says how to repair the node.
 func TestDamagedJournal(t *testing.T) {
 	t.Parallel()
 	for what, damage := range map[string]func(path string) error{

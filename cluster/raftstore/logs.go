@@ -10,9 +10,8 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// Log is the log store that raft gets. It checks the seal of each entry that it reads. A
-// leader steps down if a write fails, and the node gives that as the reason why it is not
-// ready.
+// Log is the log store that raft uses. It verifies the checksum of each entry that it reads (see seal.go). If a write fails, a
+// leader steps down, and the node reports the failure as the reason why it is not ready.
 type Log struct{ store *Store }
 
 var _ raft.LogStore = (*Log)(nil)
@@ -40,9 +39,9 @@ func (l *Log) LastIndex() (index uint64, err error) {
 	return max(index, inJournal), err
 }
 
-// GetLog implements raft.LogStore. It omits the data of large entries; see largeData. If the entry is damaged and raft reads
-// it for replication, GetLog returns an error. If raft reads it to apply it, an error would make raft panic, so GetLog ends
-// raft's goroutine instead.
+// GetLog implements raft.LogStore. It omits the data of large entries; see largeData. If the entry is damaged and raft reads it
+// for replication, GetLog returns an error. If raft reads the damaged entry in order to apply it, an error would make raft
+// panic, so GetLog ends raft's goroutine instead.
 func (l *Log) GetLog(index uint64, entry *raft.Log) error {
 	err := l.readForRaft(index, entry)
 	if !errors.Is(err, ErrDamaged) {
@@ -101,8 +100,8 @@ func (l *Log) readBelow(size int, index uint64, entry *raft.Log, buffer []byte) 
 	return nil
 }
 
-// missing returns the error for an entry that is not in the log. If raft has applied it, a
-// snapshot has replaced it. Otherwise the file is damaged.
+// missing returns the error for an entry that is not in the log. That is raft.ErrLogNotFound if the index is beyond the log's
+// end, or if raft has applied the entry, so that a snapshot may have replaced it. Otherwise the file is damaged.
 func (l *Log) missing(index uint64) error {
 	last, err := l.LastIndex()
 	if err != nil {
@@ -111,7 +110,7 @@ func (l *Log) missing(index uint64) error {
 	if applied := l.store.applied.Load(); applied == nil || index <= (*applied)() || index > last {
 		return raft.ErrLogNotFound
 	}
-	// Read again: raft may have replaced it meanwhile with another leader's entry.
+	// Read again, because raft may have replaced the entry with another leader's entry in the meantime.
 	found := false
 	err = l.view(index, func(value []byte) error {
 		found = value != nil

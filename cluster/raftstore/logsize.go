@@ -19,7 +19,7 @@ func (l *Log) needsTrim() bool {
 	return l.store.obsolete.Load() > 0 && int64(l.store.db.Stats().FreeAlloc) < l.store.spare.Load()
 }
 
-// Trim deletes obsolete entries if new ones need their space.
+// Trim deletes obsolete entries if new entries need the space.
 func (l *Log) Trim() error {
 	if !l.needsTrim() {
 		return nil
@@ -51,8 +51,8 @@ func (l *Log) Trim() error {
 	return l.deleteNow(0, last)
 }
 
-// Cut removes old entries once the log reaches three quarters of size bytes. It keeps half of size, for nodes that are
-// slightly behind. It removes entries only if cover reports that a snapshot includes the last of them.
+// Cut removes old entries once the log reaches three quarters of size, in bytes. It keeps the newest size/2 bytes for nodes
+// that are slightly behind. It removes entries only if the callback cover reports that a snapshot includes all of them.
 func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
 	remove, limit := l.DeleteRange, size/4*3
 	if l.store.obsolete.Load() > 0 {
@@ -105,5 +105,5 @@ func (l *Log) BytesAfter(index uint64) (size int64, _ error) {
 
 func (l *Log) usedBytes(tx *bbolt.Tx) int64 { return tx.Size() - int64(l.store.db.Stats().FreeAlloc) }
 
-// TrimSoon gets a message when Trim should be called.
+// TrimSoon returns a channel that is signaled when Trim should be called.
 func (l *Log) TrimSoon() <-chan struct{} { return l.store.trimSoon }

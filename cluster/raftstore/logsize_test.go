@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// storeEntries appends entries to the log, in batches of 200 KB or one entry.
+// storeEntries appends entries to the log, in batches of 200 KB, or one at a time if they are larger.
 func storeEntries(tb testing.TB, l *Log, from, to uint64, size int) {
 	tb.Helper()
 	for from <= to {
@@ -73,8 +73,7 @@ func testCut(t *testing.T, entries uint64, size, maxFree int) {
 	}
 }
 
-// BenchmarkStoreLog appends entries of 2 KB to an empty log, and to one of 200 MB of which nearly all
-// was cut.
+// BenchmarkStoreLog appends entries of 2 KB to an empty log, and to a log of 200 MB from which nearly all entries were cut.
 func BenchmarkStoreLog(b *testing.B) {
 	for _, entries := range []uint64{0, 100_000} {
 		b.Run(fmt.Sprint("after ", entries), func(b *testing.B) {

@@ -16,8 +16,8 @@ import (
 // StoreLog implements raft.LogStore.
 func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs implements raft.LogStore. If the entries replace deleted ones, it retries until they are written:
-// after an error, raft would look for the deleted ones forever.
+// StoreLogs implements raft.LogStore. If the new entries replace a deleted suffix of the log, StoreLogs retries until the write
+// succeeds. If it returned an error, raft would look for the deleted entries forever.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
 	write := l.store.writes.Observe
 	if l.store.replacing.Swap(false) {
@@ -133,7 +133,7 @@ const (
 	lastRetry  = 2 * time.Second
 )
 
-// persist retries a write whose error raft can't handle. Meanwhile the node takes no part in elections.
+// persist retries a write until it succeeds, for callers in raft that can't handle an error. Meanwhile the node takes no part in elections.
 func (s *Store) persist(write func() error) error {
 	pauses := backoff.Pauses{First: firstRetry, Longest: lastRetry}
 	for {
@@ -149,7 +149,7 @@ func (s *Store) persist(write func() error) error {
 		select {
 		case <-time.After(pauses.Next()):
 		case <-s.closed:
-			// The node is being shut down. Ending raft's goroutine leaves the file as after a crash.
+			// The node is shutting down, so end raft's goroutine. That leaves the file in the same state as a crash would.
 			runtime.Goexit()
 		}
 	}

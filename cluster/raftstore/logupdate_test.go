@@ -60,7 +60,7 @@ func TestFailedReplacementOfEntries(t *testing.T) {
 	}
 }
 
-// After a transaction that failed and took effect, another one could damage the file. The node stops, and can start again.
+// If a transaction fails but takes effect anyway, a further transaction could damage the file. So the node stops, and can then be restarted.
 func TestNoWriteAfterUnfinishedWrite(t *testing.T) {
 	t.Parallel()
 	writes := map[string]func(s *Store) error{

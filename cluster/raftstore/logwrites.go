@@ -22,7 +22,7 @@ const (
 // Writes observes the writes to the raft log: whether they fail and how long they take.
 type Writes struct {
 	mu sync.Mutex
-	// began is when the latest write began; zero if it has ended.
+	// began is when the write in progress began; zero if there is none.
 	began time.Time
 	// slow is the duration of the last slow write, and slowAt is when it ended. slowRun counts consecutive slow writes.
 	slow    time.Duration

@@ -2,7 +2,7 @@ package raftstore
 
 import "errors"
 
-// notePrefix keeps the keys of notes apart from those of raft and of the store.
+// notePrefix separates the keys of notes (see SetNote) from the other keys in the database.
 const notePrefix = "floeberg.note."
 
 // Note returns a value that SetNote has written; nil if there is none.

@@ -27,7 +27,7 @@ func (l *Log) checkReplace(from uint64) error {
 	}
 	if len(snapshots) > 0 && from <= snapshots[0].Index {
 		// After a snapshot from the leader, the log may still have older entries that were never committed, and those may be
-		// replaced. If the log contains the snapshot's last entry, it has no such entries.
+		// replaced. If the log contains the snapshot's last entry, the log has no such older entries.
 		var entry raft.Log
 		if err := l.read(snapshots[0].Index, &entry); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 			return err

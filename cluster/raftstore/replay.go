@@ -56,8 +56,7 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 	}
 	applied, term := machine.Applied()
 	s.appliedBefore = applied
-	// Mark the last applied entry as committed. An earlier release, which may have written the state, did not record
-	// that.
+	// Mark the last applied entry as committed. The state may have been written by an earlier release, which did not record the commit index.
 	s.Log().MarkCommitted(&raft.Log{Index: applied, Term: term})
 	s.acknowledged.committed.Store(max(s.Committed(), snapshot))
 	return nil
@@ -79,7 +78,8 @@ func (s *Store) readAhead() {
 // replayBatch is how many entries Forwards reads at once.
 const replayBatch = 64
 
-// Forwards passes the command and configuration entries with indexes from first to last to visit, in batches.
+// Forwards reads the entries with indexes from first to last. It passes the command and configuration entries among them to
+// visit, in batches.
 func (l *Log) Forwards(ctx context.Context, first, last uint64, visit func([]*raft.Log) error) error {
 	for next := first; next <= last; {
 		if err := ctx.Err(); err != nil {

@@ -12,13 +12,13 @@ import (
 	"github.com/floeberg/floeberg/cluster/journal"
 )
 
-// salvagedFile is the copy of LogFile on which a salvaged store works.
+// salvagedFile is the name of the copy of LogFile that Salvage works on.
 const salvagedFile = LogFile + ".salvaged"
 
-// Salvage opens the remaining Raft files of a directory that Open or Check refuses, so that a cluster can be recovered
-// from them. The resulting log consists of the entries in LogFile, plus the journal entries that follow the log, the
-// snapshot or the state without a gap. Salvage works on a copy of LogFile, so a node still refuses the directory
-// afterwards. Raft must not be started with the returned store.
+// Salvage opens the remaining Raft files of a directory that Open or Check refuses, so that a cluster can be recovered from
+// these files. The resulting log starts with the entries in LogFile. Journal entries are added if they continue the log, the
+// snapshot or the state without a gap. Salvage works on a copy of LogFile, so a node still refuses the directory afterwards.
+// Raft must not be started with the returned store.
 func Salvage(opts Options, machine State) (_ *Store, err error) {
 	s := newStore(opts)
 	s.file = salvagedFile
@@ -74,7 +74,7 @@ func (s *Store) salvage(machine State) error {
 	if err != nil {
 		return err
 	}
-	// The recovered cluster has a new id, so the vote does not matter.
+	// Store the highest known term. It does not matter for whom the node has voted, because the recovered cluster has a new id.
 	for _, key := range [][]byte{keyTerm, keyVoteTerm} {
 		if err := s.set(key, binary.BigEndian.AppendUint64(nil, max(term, known.term, end.term, base.term))); err != nil {
 			return err
@@ -83,8 +83,8 @@ func (s *Store) salvage(machine State) error {
 	return nil
 }
 
-// salvageJournal appends the journal batches that follow the log's end, or base, without a gap. It returns the new end
-// of the log.
+// salvageJournal appends the journal batches that continue without a gap from the log's end or from the position base. It
+// returns the new end of the log.
 func (s *Store) salvageJournal(base position) (end position, err error) {
 	if end, err = s.lastPosition(nil); err != nil {
 		return end, err
@@ -117,7 +117,7 @@ func (s *Store) salvageJournal(base position) (end position, err error) {
 	return end, s.put(added, journal.Position{})
 }
 
-// copyFile copies a file. A missing one is copied as an empty one.
+// copyFile copies a file. If the source is missing, it creates an empty file.
 func copyFile(from, to string) (err error) {
 	out, err := os.OpenFile(to, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

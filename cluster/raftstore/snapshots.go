@@ -21,8 +21,7 @@ import (
 )
 
 const (
-	// snapshotFolder is where raft writes snapshots. The names of unfinished ones end with
-	// partialSuffix.
+	// snapshotFolder is where raft writes snapshots. The names of unfinished snapshots end with partialSuffix.
 	snapshotFolder = "snapshots"
 	partialSuffix  = ".tmp"
 	// damagedFolder keeps damaged snapshots for inspection.
@@ -40,12 +39,12 @@ type snapshotFiles struct {
 	raft.SnapshotStore
 	dir    string
 	logger hclog.Logger
-	// lost gets a message when a damaged snapshot was moved away.
+	// lost is signaled when a damaged snapshot was moved aside.
 	lost chan struct{}
 }
 
 func openSnapshots(dir string, logger hclog.Logger) (*snapshotFiles, error) {
-	// Raft retains all snapshots, and removeOld removes them.
+	// Tell raft to retain all snapshots, because removeOld removes the old ones instead.
 	files, err := raft.NewFileSnapshotStoreWithLogger(dir, math.MaxInt, logger)
 	if err != nil {
 		return nil, err
@@ -120,7 +119,7 @@ func (f *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	return nil, nil, f.quarantine(id, stateFile, err)
 }
 
-// checkMeta checks the checksum of metaFile. A snapshot that has only just been finished has none yet.
+// checkMeta checks the checksum of metaFile. A snapshot that has only just been finished has no checksum yet.
 func (f *snapshotFiles) checkMeta(id string) error {
 	want, err := f.sum(id)
 	if errors.Is(err, os.ErrNotExist) {
@@ -194,7 +193,7 @@ func (f *snapshotFiles) Create(version raft.SnapshotVersion, index, term uint64,
 	return sealing, nil
 }
 
-// removePartial removes the folder of an unfinished snapshot. Raft leaves it behind if a write fails.
+// removePartial removes the directory of an unfinished snapshot. Raft leaves that directory behind if a write fails.
 func (f *snapshotFiles) removePartial(id string) error {
 	return os.RemoveAll(f.path(id+partialSuffix, ""))
 }
@@ -203,7 +202,7 @@ func (f *snapshotFiles) removePartial(id string) error {
 type sealingSink struct {
 	raft.SnapshotSink
 	files *snapshotFiles
-	// state is stateFile, opened a second time for discard.
+	// state is a second handle to stateFile, which the method discard uses to truncate the file.
 	state *os.File
 }
 
@@ -235,8 +234,8 @@ func (s *sealingSink) Close() error {
 	return errors.Join(s.files.removeOld(s.ID()), s.files.seal(s.ID()))
 }
 
-// removeOld removes all snapshots except the latest retainSnapshots and the one that was just written. The snapshot
-// just written can be older than those, if the node has received later snapshots and failed to restore them.
+// removeOld removes old snapshots. It keeps the latest retainSnapshots snapshots, and the snapshot that was just written. The
+// latter may not be among the latest, if the node has received later snapshots and failed to restore them.
 func (f *snapshotFiles) removeOld(written string) error {
 	snapshots, err := f.SnapshotStore.List()
 	for i, snapshot := range snapshots {

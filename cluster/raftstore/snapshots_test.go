@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// withSnapshots returns a folder with a log and snapshots at some indexes.
+// withSnapshots returns a directory with a log, and with snapshots at the given indexes.
 func withSnapshots(t *testing.T, entries uint64, indexes ...uint64) string {
 	t.Helper()
 	dir := wholeLog(t, entries)
@@ -51,7 +51,7 @@ func indexes(t *testing.T, s *Store) (out []uint64) {
 	return out
 }
 
-// While raft finishes a snapshot and removes old ones, others list them.
+// Other goroutines can list the snapshots while raft finishes a new snapshot and removes old ones.
 func TestSnapshotsAreListedMeanwhile(t *testing.T) {
 	t.Parallel()
 	s, err := openIn(withSnapshots(t, 10, 5))
@@ -92,7 +92,7 @@ func TestSnapshotsAreListedMeanwhile(t *testing.T) {
 	}
 }
 
-// A new snapshot is kept even if later ones exist, which the node received but could not restore.
+// A new snapshot is kept even if there are snapshots with higher indexes, which the node has received but could not restore.
 func TestNewSnapshotIsKept(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct{ written, want []uint64 }{
@@ -246,7 +246,7 @@ func TestDamagedSnapshotIsNotSent(t *testing.T) {
 	}
 }
 
-// A snapshot without its content is replaced like a damaged one. Otherwise a leader would try to send it forever.
+// A snapshot whose state file is missing is replaced like a damaged snapshot. Otherwise a leader would try to send it forever.
 func TestSnapshotWithoutItsContent(t *testing.T) {
 	t.Parallel()
 	s, err := openIn(withSnapshots(t, 60, 30, 50))

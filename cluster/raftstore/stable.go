@@ -39,7 +39,7 @@ func (s *stable) Get(key []byte) ([]byte, error) { return s.store.get(key) }
 // GetUint64 implements raft.StableStore.
 func (s *stable) GetUint64(key []byte) (uint64, error) { return s.store.getUint64(key) }
 
-// markVote copies a term or vote that was just written under key into the marks; see acknowledgedFile.
+// markVote records in acknowledgedFile the term or vote that was just written under key; see the type marks.
 func (s *Store) markVote(key []byte) (err error) {
 	var term uint64
 	switch {
@@ -87,8 +87,8 @@ func (s *Store) getUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-// keySealed stores the index of the first entry that must have a seal. Earlier entries may have been written by an
-// older binary.
+// keySealed stores the index of the first entry that must have a seal (a checksum; see seal.go). Earlier entries may have been
+// written by an older binary.
 var keySealed = []byte("floeberg.sealed-from")
 
 // The keys of raft's vote, in the order of their writes.
@@ -128,8 +128,8 @@ func (s *Store) seal(known marks) error {
 	return nil
 }
 
-// keyRecovered stores this node's last index at the time when the cluster was recovered from its data. If the log still
-// ends at that index, the recovered cluster has not had a leader yet.
+// keyRecovered is set if the cluster was recovered from this node's data. It stores the node's last index at that time. If the
+// log still ends at that index, the recovered cluster has not had a leader yet.
 var keyRecovered = []byte("floeberg.founded-anew-at")
 
 // Term returns the newest term that the node knows; 0 if there is none.

@@ -14,7 +14,7 @@ import (
 // StoppedFile is the name of the file that records why a node was stopped permanently.
 const StoppedFile = "STOPPED"
 
-// MarkStopped records why the node of a folder must not start again.
+// MarkStopped records in dir why the node with this directory must not start again.
 func MarkStopped(dir string, reason error) error {
 	path := filepath.Join(dir, StoppedFile)
 	if _, err := os.Stat(path); err == nil {
@@ -24,7 +24,7 @@ func MarkStopped(dir string, reason error) error {
 	return disk.Replace(path, text)
 }
 
-// CheckStopped returns an error if the node of this folder was stopped for good.
+// CheckStopped returns an error if the node with this directory was stopped permanently.
 func CheckStopped(dir string) error {
 	reason, err := os.ReadFile(filepath.Join(dir, StoppedFile))
 	if errors.Is(err, os.ErrNotExist) {

@@ -36,19 +36,19 @@ const (
 var keyTerm = []byte("CurrentTerm")
 
 var (
-	// ErrInUse is returned when another process holds the folder.
+	// ErrInUse is returned when another process holds the directory.
 	ErrInUse = errors.New("cluster: the data directory is in use by another process")
 	// ErrLogLost is returned when the node's files show that the log has lost entries, its term or its vote.
 	ErrLogLost = errors.New("cluster: the raft log has lost data")
 	// ErrDamaged is returned when a file does not match its checksum, or when further writes could damage it.
 	ErrDamaged = errors.New("cluster: damaged file")
-	// ErrStopped is returned when a node must not run with the folder; see MarkStopped.
+	// ErrStopped is returned when a node must not run with the directory; see MarkStopped.
 	ErrStopped = errors.New("cluster: this node was stopped permanently")
 )
 
 // Options configure a store. Only Dir is required.
 type Options struct {
-	// Dir is the folder of the files.
+	// Dir is the directory of the files.
 	Dir string
 	// Watch carries out each write to the log; see disk.Watch.Do.
 	Watch func(a disk.Access, write func() error) error
@@ -110,10 +110,10 @@ type Store struct {
 	// been applied before a crash: the end of the log at startup. It is zero after a clean stop.
 	acknowledged acknowledged
 	uncertain    position
-	// sealedFrom is the first entry that must have a seal; 0 until it is known.
+	// sealedFrom is the first entry that must have a seal (a checksum; see seal.go); 0 until it is known.
 	sealedFrom uint64
 	damage     damage
-	// appliedBefore is the last entry that the state has when raft starts.
+	// appliedBefore is the index of the last entry that the state had applied when raft started.
 	appliedBefore uint64
 	// obsolete is the last entry that the log no longer needs; 0 if none is left to delete. trimSoon
 	// wakes the caller of Trim.
@@ -123,7 +123,7 @@ type Store struct {
 	trimSoon chan struct{}
 	// updating is held during each write to bolt.
 	updating sync.Mutex
-	// replacing is set from the deletion of the log's end until the entries that replace it are written.
+	// replacing is set when a suffix of the log was deleted, until the entries that replace the suffix are written.
 	replacing atomic.Bool
 	// applied returns the last entry that raft has applied; nil until raft runs.
 	applied atomic.Pointer[func() uint64]
@@ -205,7 +205,7 @@ func (s *Store) Log() *Log { return &Log{s} }
 // Snapshots returns the snapshots.
 func (s *Store) Snapshots() raft.SnapshotStore { return s.snapshots }
 
-// SnapshotLost gets a message when a damaged snapshot was moved away.
+// SnapshotLost returns a channel that is signaled when a damaged snapshot was moved aside.
 func (s *Store) SnapshotLost() <-chan struct{} { return s.files.lost }
 
 // Writes returns the health of the writes to the log.

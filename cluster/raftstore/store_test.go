@@ -23,7 +23,7 @@ func newTestStore(t *testing.T) *Store {
 
 var errNoSpace = errors.New("no space left on device")
 
-// If a term can't be saved, the node retries. Raft would end the process.
+// If a term can't be saved, the store retries the write. If it returned the error, raft would panic.
 func TestTermOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	s := newTestStore(t)

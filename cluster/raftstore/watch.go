@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// watchedSnapshots reports the duration and size of snapshots and their
-// configuration. The configuration in a snapshot is always committed.
+// watchedSnapshots reports the duration, the size and the Raft configuration of each snapshot. The configuration in a snapshot
+// is always committed.
 type watchedSnapshots struct {
 	raft.SnapshotStore
 	store *Store
@@ -18,7 +18,7 @@ type watchedSnapshots struct {
 func (t *watchedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, trans raft.Transport,
 ) (raft.SnapshotSink, error) {
-	// A snapshot of a later entry than raft has applied here comes from the leader.
+	// If the snapshot's index is beyond this node's applied index, the snapshot comes from the leader.
 	applied := t.store.applied.Load()
 	fromLeader := applied != nil && index > (*applied)()
 	if fromLeader {

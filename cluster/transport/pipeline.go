@@ -30,7 +30,7 @@ type pipeline struct {
 	peer      raft.ServerID
 	transport *Transport
 
-	// out has room for all responses, because raft stops reading at the first refusal.
+	// out is buffered for all responses in flight, because raft stops reading from it at the first refusal.
 	out    chan raft.AppendFuture
 	kick   chan struct{}
 	closed chan struct{}
@@ -44,7 +44,7 @@ type pipeline struct {
 	underWay []flight
 	// last is the end of the last request, as endOf returns it; nil if there is none, or after an error.
 	last *raft.AppendEntriesRequest
-	// confirmed is when the follower accepted a request; zero after a refusal or an error.
+	// confirmed is when the follower last accepted a request; zero after a refusal or an error.
 	confirmed time.Time
 }
 
@@ -115,8 +115,8 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 func (p *pipeline) isRedundant(args *raft.AppendEntriesRequest) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// Never skip a request while others are in flight. A leadership transfer repeats its request in a tight loop until those
-	// have a response, and only sending slows that loop down.
+	// Never skip a request while others are in flight. A leadership transfer repeats its request in a tight loop until the
+	// requests in flight have a response, and only sending slows that loop down.
 	idle := len(p.underWay) == 0 && time.Since(p.confirmed) < repeatInterval
 	if !idle || p.last == nil || len(args.Entries) > 0 {
 		return false
@@ -210,8 +210,8 @@ func (p *pipeline) announceLoop() {
 	}
 }
 
-// announce sends the commit index if the follower does not have it yet and no other request
-// is under way. Otherwise relay wakes the loop again after the last response.
+// announce sends the commit index if the follower does not have it yet and no other request is under way. If requests are under
+// way, relay triggers another attempt after the last response.
 func (p *pipeline) announce() {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
@@ -228,6 +228,6 @@ func (p *pipeline) announce() {
 	}
 	req := *last
 	req.LeaderCommitIndex = commit
-	// Raft's own next request gets the same error, and raft closes the pipeline then.
+	// Ignore an error here. Raft's own next request gets the same error, and raft then closes the pipeline.
 	_, _ = p.send(&req, new(raft.AppendEntriesResponse), true)
 }

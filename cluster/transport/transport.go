@@ -27,10 +27,9 @@ const (
 	maxInFlight = 2
 )
 
-// Transport is raft's network transport with four additions: it records which peers accept
-// this node as leader (see acks), it announces commits (see pipeline), it waits for
-// peers that are down (see awaitReturn), and it can give up leadership (see withdrawal).
-// It must have RequestPreVote: without it, raft silently turns pre-vote off.
+// Transport is raft's network transport with four additions: it records which peers accept this node as leader (see acks), it
+// announces commits (see pipeline), it waits for peers that are down (see awaitReturn), and it can give up leadership (see
+// withdrawal). Transport must have the method RequestPreVote, because otherwise raft silently turns pre-vote off.
 type Transport struct {
 	*raft.NetworkTransport
 	acks     *acks
@@ -42,8 +41,8 @@ type Transport struct {
 
 	mu        sync.Mutex
 	pipelines map[*pipeline]struct{}
-	// ends holds, for each peer, the log position after the last request that it accepted outside a pipeline. The
-	// peer's next pipeline starts from that position, so it can announce even the first commit of a term.
+	// ends holds, for each peer, the log position after the last request that the peer accepted outside a pipeline. The peer's
+	// next pipeline starts from that position, so that the pipeline can announce even the first commit of a term.
 	ends map[raft.ServerID]*raft.AppendEntriesRequest
 }
 
@@ -144,9 +143,9 @@ func limitCommit(args *raft.AppendEntriesRequest) {
 	args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
 }
 
-// SetHeartbeatHandler implements raft.Transport. Raft handles heartbeats outside its main loop, so that they don't wait
-// for the disk. A heartbeat that changes the term races with the main loop, and could lower the term below one in which
-// this node has voted. So heartbeats that change the term or the role are routed through the main loop.
+// SetHeartbeatHandler implements raft.Transport. Raft handles heartbeats outside its main loop, so that they don't wait for the
+// disk. A heartbeat that changes the term races with the main loop, and could set the term back to before a term in which this
+// node has voted. So heartbeats that change the term or the role are routed through the main loop.
 func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
 		if args, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && t.opts.Follows(args.Term) {
@@ -179,13 +178,13 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	}
 	err := t.NetworkTransport.InstallSnapshot(id, withID(id, target), args, resp, data)
 	if err != nil {
-		// The snapshot data can't be read twice, so leave the retry to raft, but delay it until the peer is back.
+		// The snapshot data can't be read twice, so leave the retry to raft. Delay that retry until the peer is back.
 		t.awaitReturn(id, args.Term)
 	}
 	return err
 }
 
-// isHeartbeat reports whether a request is a heartbeat, by the same rule as its receiver.
+// isHeartbeat reports whether a request is a heartbeat, by the same rule that the receiving transport uses.
 func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 	return args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
 }

@@ -72,7 +72,7 @@ func openStore(t *testing.T, dir string) *raftstore.Store {
 	return store
 }
 
-// This test fails if the library's private field changes. A node refuses to start then.
+// This test fails if the library's private field changes. After such a change, a node would refuse to start.
 func TestSendingEnd(t *testing.T) {
 	t.Parallel()
 	tr := connected(t, Options{})
@@ -172,7 +172,7 @@ func TestFollowerCommitsOnlyComparedEntries(t *testing.T) {
 	}
 }
 
-// Raft silently turns pre-vote off if its transport lacks the method.
+// Raft silently turns pre-vote off if its transport lacks the method RequestPreVote.
 func TestTransportInterfaces(t *testing.T) {
 	t.Parallel()
 	var tr any = &Transport{}

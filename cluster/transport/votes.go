@@ -23,15 +23,15 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 	return withFreshStream(func() error { return t.NetworkTransport.RequestVote(id, withID(id, target), &request, resp) })
 }
 
-// RequestPreVote implements raft.WithPreVote. A pre-vote can't omit the candidate's id. So if it is refused, it is retried
-// with the id of each other voter.
+// RequestPreVote implements raft.WithPreVote. A pre-vote request can't omit the candidate's id. So if the peer refuses the
+// request, RequestPreVote repeats it with the id of each other voter.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.withdrawal.abstains.Load() {
 		return errWithdrawn
 	}
 	if t.opts.CandidateFollows() {
 		// A candidate that receives a snapshot records the sender as its leader, but stays a candidate, and so never forgets
-		// that leader. It would refuse all other candidates until the sender is back.
+		// that leader. Such a node would refuse all other candidates until the sender is back.
 		t.ForgetLeader(args.Term - 1)
 	}
 	request := *args

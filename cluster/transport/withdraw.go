@@ -8,8 +8,8 @@ import (
 // errWithdrawn is returned for a request that this node must not send.
 var errWithdrawn = errors.New("this node has given up its role")
 
-// withdrawal lets a node give up leadership without raft's main loop, which may be blocked on the disk. To the other nodes
-// it looks like a one-way partition, so it can't violate Raft's guarantees.
+// withdrawal lets a node give up leadership without raft's main loop, which may be blocked on the disk. To the other nodes a
+// withdrawal looks like a one-way partition, so a withdrawal can't violate Raft's guarantees.
 type withdrawal struct {
 	resigned atomic.Uint64
 	abstains atomic.Bool

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// The text output shows the options of a change, such as a purge, and its warehouse unless that is the default one.
+// The text output shows the options of a change, such as a purge. It also shows the change's warehouse, unless that is the default warehouse.
 func TestAuditListText(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)
@@ -32,7 +32,7 @@ func TestAuditListText(t *testing.T) {
 	}
 }
 
-// If a node does not respond, the command must call an empty list incomplete, and not say that no record matches.
+// If a node does not respond, the command must report an empty list as incomplete. It must not say that no record matches.
 func TestAuditListWithoutANode(t *testing.T) {
 	t.Parallel()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -48,12 +48,12 @@ func printAccess(cmd *cobra.Command, r *cli.Remote, args []string, kind string) 
 	return cli.WriteSection(r.Out, []string{header, "LEVEL", "THROUGH"}, accessRows(&list))
 }
 
-// kindForAccess returns the kind of the object with a name. A missing one counts as a table.
+// kindForAccess returns the kind of the object with the given name. A missing object counts as a table.
 func kindForAccess(ctx context.Context, r *cli.Remote, name client.Name) (string, error) {
 	if len(name) < 2 {
 		return string(client.KindNamespace), nil
 	}
-	// Listings also show the tables and views that a mask keeps the caller from loading.
+	// Search the listings instead of loading the object, because a mask may prevent the caller from loading a table or view.
 	parent, _ := name.Split()
 	for _, kind := range []client.Kind{client.KindTable, client.KindView} {
 		names, err := cli.AllNames(r.Entries(ctx, kind, parent))

@@ -133,7 +133,7 @@ func showNewKey[B any](cmd *cobra.Command, r *cli.Remote, op management.Operatio
 	})
 }
 
-// secretLost adds advice to an error after which it is unknown whether the key was created.
+// secretLost adds advice to an error that leaves it unknown whether the key was created.
 func secretLost(err error) error {
 	var refusal *client.Error
 	if errors.As(err, &refusal) && refusal.Status < 500 {
@@ -149,7 +149,8 @@ func oldKeyText(k *management.Key) string {
 	return "which is valid until " + cli.TimeOr(k.ExpiresAt, "never")
 }
 
-// refuseSecret refuses a key in place of its id, so that it does not get into addresses and logs.
+// refuseSecret returns an error if an argument is a secret key or token instead of a key's id or name. This keeps the secret
+// out of URLs and logs.
 func refuseSecret(args ...string) error {
 	if slices.ContainsFunc(args, authn.IsLoginToken) {
 		return cli.Usagef("this is a login token, not a key: to revoke it, run floeberg login URL --key - with it, and then floeberg logout")

@@ -25,9 +25,9 @@ func runbook(t *testing.T) (commands []string) {
 	return commands
 }
 
-// The test runs the commands of docs/authentication.md. The leaked key comes from a rotation, so its id differs from
-// its principal's id. It was used to create a second key, which has created a third. The first and the third have
-// dropped tables.
+// The test runs the commands of docs/authentication.md. The leaked key comes from a rotation, so its id differs from its
+// principal's id. The leaked key was used to create a second key, and the second to create a third. The leaked key and the
+// third key were used to drop tables.
 func TestLeakedKeyRunbook(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)
@@ -88,7 +88,7 @@ func TestLeakedKeyRunbook(t *testing.T) {
 		}
 	}
 
-	// The names in the lists work as filters, also those of revoked keys.
+	// The names that the lists show also work as filters, even the names of revoked keys.
 	stdout, _ := n.Run(t, clitest.ExitDone, "audit", "list", "--principal", "ci", "--action", "DropTable", "--since", "1d")
 	if !strings.Contains(stdout, "sales.orders") {
 		t.Errorf("by name: %s", stdout)

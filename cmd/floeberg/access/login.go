@@ -144,8 +144,9 @@ func login(cmd *cobra.Command, p *cli.Printer, args []string) error {
 
 func hasKey(c contexts.Context) bool { return c.Token != "" && !authn.IsLoginToken(c.Token) }
 
-// keepKey refuses to overwrite a context whose API key may still be valid, because it may be the only copy of the key. successor
-// is the principal id of the new key. If the old key has the same principal, as after a rotation, it may be overwritten.
+// keepKey refuses to overwrite a context whose API key may still be valid, because the context may hold the only copy of that
+// key. successor is the principal id of the new key. If the old key has the same principal, as after a rotation, the context
+// may be overwritten.
 func keepKey(cmd *cobra.Command, old contexts.Context, successor string) error {
 	if !hasKey(old) {
 		return nil

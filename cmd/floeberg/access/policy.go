@@ -225,7 +225,7 @@ func versionArg(text string) (uint64, error) {
 	return version, nil
 }
 
-// printPolicyChange prints the new version without its text, which the caller knows.
+// printPolicyChange prints the new version. It omits the policy text, because the user has just supplied it.
 func printPolicyChange(r *cli.Remote, file string, v *management.PolicyChange) error {
 	v.Text = nil
 	fmt.Fprint(r.Err, warningLines(file, &v.PolicyWarnings))

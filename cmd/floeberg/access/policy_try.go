@@ -55,7 +55,7 @@ func (p *policySet) try(ctx context.Context, body management.TryPolicies) (*mana
 	return trial, nil
 }
 
-// WriteTrial prints the decisions that other policies would change.
+// WriteTrial prints the past decisions that the tested policies would change.
 func WriteTrial(w io.Writer, trial *management.PolicyTrial) error {
 	if _, err := fmt.Fprintf(w, "%d of the last %d decisions would change\n", len(trial.Changed)+trial.More, trial.Decisions); err != nil {
 		return err

@@ -44,7 +44,8 @@ func restrictionCommand(noun, short, long string) *cobra.Command {
 	return cmd
 }
 
-// columnValue refuses a second column. A plain flag would keep only the last one, and leave the first unmasked.
+// columnValue is a flag value that refuses to be set twice. A plain flag would keep only the last column, and leave the first
+// column unmasked.
 type columnValue string
 
 func (c *columnValue) String() string { return string(*c) }

@@ -170,7 +170,7 @@ func TestApplyNeedsAndKeepsItsPermissions(t *testing.T) {
 	n.unchanging(t).apply(t, clitest.ExitFailed, inlinePolicies("[cluster]", permitGuests)+salesSection, "--prune --yes", "your own permission")
 	n.unchanging(t).apply(t, clitest.ExitFailed, inlinePolicies(warehouseSection, "forbid (principal, action, resource);"), "--yes", "your own permission")
 
-	// If a new key reuses the name of a revoked one, its mask must be created before its grant.
+	// If a new key reuses the name of a revoked key, the new key's mask must be created before its grant.
 	for _, caller := range []*testServer{owner, n} {
 		n.RunAll(t, "key revoke bi --yes")
 		n.prints(t, clitest.ExitDone, "apply --export", "the key has ended")
@@ -232,8 +232,8 @@ func TestApplyAsksBeforeDeletingSooner(t *testing.T) {
 	for _, file := range []string{warehouseSection, salesSection} {
 		still.apply(t, clitest.ExitFailed, file+"properties = {}", "--prune", "remove property", "! this can delete data sooner", "--yes")
 	}
-	// The retention moves from the warehouse to the namespace and back. It is set in the new place before it is removed
-	// from the old one.
+	// The retention moves from the warehouse to the namespace and back. Each time, apply sets it in the new place before
+	// removing it from the old place.
 	n.apply(t, clitest.ExitDone, warehouseSection+"maintenance = 'all'\nproperties = {}\n"+salesSection+age+"900000000",
 		"--prune --yes", "sales] set property", "set maintenance", "default] remove property")
 	n.apply(t, clitest.ExitDone, warehouseSection+age+"900000000\n"+salesSection+"properties = {}", "--prune --yes",
@@ -262,7 +262,8 @@ func TestApplyKeepsLinesWithEndedKeys(t *testing.T) {
 		t.Errorf("the plan id depends on the caller: %s, %s", byAdmin, byOwner)
 	}
 
-	// The nodes can't resolve a name that two revoked keys share.
+	// Revoke a second key with the same name. The nodes can't resolve a name that two revoked keys share, but apply must still
+	// find no changes.
 	n.RunAll(t, "key create etl", "key revoke etl --yes")
 	n.unchanging(t).apply(t, clitest.ExitDone, file, "--prune", "no changes")
 	// The stored mask names the revoked key, so it does not cover a new key with the same name.

@@ -17,11 +17,12 @@ const Name = "apply"
 var (
 	// errDiffers is returned when a dry run finds a difference.
 	errDiffers = errors.New("the cluster differs from the files; nothing was changed")
-	// errWaiting is returned when only grants that need an absent table or namespace are left.
+	// errWaiting is returned when the only remaining changes are grants on tables or namespaces that don't exist yet.
 	errWaiting = errors.New("some grants are waiting: apply again when their tables exist")
 )
 
-// ExitCode returns the exit code for an error. An invalid command line gets 1, so that no script takes it for a difference.
+// ExitCode returns the exit code for an error. An invalid command line gets 1, because scripts read code 2 as a difference
+// between the files and the cluster.
 func ExitCode(err error) int {
 	switch {
 	case errors.Is(err, errDiffers):

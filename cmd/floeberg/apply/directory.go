@@ -26,7 +26,8 @@ func expandDirectories(paths []string) (files []string, _ error) {
 	return files, nil
 }
 
-// tomlFiles skips hidden names. Unlike filepath.WalkDir it follows links, so that no team's masks are left out.
+// tomlFiles returns the TOML files below a directory, skipping hidden files and directories. Unlike filepath.WalkDir it follows
+// symbolic links, because skipping a linked directory could leave out a team's masks.
 func tomlFiles(directory string) (files []string, _ error) {
 	entries, err := os.ReadDir(directory)
 	if err != nil {

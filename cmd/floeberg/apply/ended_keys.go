@@ -31,7 +31,7 @@ func (l *live) isUnlistedKey(ctx context.Context, holder string) bool {
 	return !slices.ContainsFunc(l.validKeys(ctx), func(k management.Key) bool { return name == k.Name || name == k.ID || name == k.Principal })
 }
 
-// checkKey refuses a key that has ended.
+// checkKey fails the plan if holder is an API key that is expired, revoked or unknown.
 func (p *plan) checkKey(ctx context.Context, at value, holder string) {
 	if p.isUnlistedKey(ctx, holder) {
 		p.refuseKey(at, holder)
@@ -46,8 +46,8 @@ func (p *plan) warnEnded(at value, holder string) {
 	p.warnf("%v", at.errorf("API key %s has ended: remove it here, or create it again", strings.TrimPrefix(holder, keyPrefix)))
 }
 
-// endedGrantees finds the expired or revoked keys that match holder and have grants on, above or below a place. It returns them as
-// exact holders. It searches the grants because they outlive a key's record.
+// endedGrantees finds the expired or revoked keys that match holder and have grants on, above or below a place. It returns the
+// keys as KIND:ID (see exactHolder). It searches the grants, because a grant outlives the record of its key.
 func (l *live) endedGrantees(ctx context.Context, on place, holder string) []string {
 	exact := map[string]bool{}
 	for _, g := range l.grants(ctx, on) {
@@ -58,7 +58,7 @@ func (l *live) endedGrantees(ctx context.Context, on place, holder string) []str
 	return sortedKeys(exact)
 }
 
-// endedKeys returns the keys of a rule that have ended or never existed.
+// endedKeys returns the API keys among a rule's holders that are expired, revoked or unknown.
 func (l *live) endedKeys(ctx context.Context, on place, r rule) (ended []string) {
 	for _, holder := range slices.Concat(r.For, r.Except) {
 		hasEnded := l.isUnlistedKey(ctx, holder)
@@ -72,7 +72,8 @@ func (l *live) endedKeys(ctx context.Context, on place, r rule) (ended []string)
 	return ended
 }
 
-// previewHolder asks a node to resolve one holder of a rule. It returns the exact holder, or "" if the holder is an invalid key.
+// previewHolder asks a node to resolve one holder of a rule. It returns the holder as KIND:ID (see exactHolder), or "" if the
+// holder is an invalid key.
 func (l *live) previewHolder(ctx context.Context, on place, r rule, holder string) string {
 	if l.isUnlistedKey(ctx, holder) {
 		return ""
@@ -90,7 +91,8 @@ func (l *live) previewHolder(ctx context.Context, on place, r rule, holder strin
 	})
 }
 
-// matchesByHolder reports whether a rule equals a stored one. It resolves each holder separately, and compares ended keys by name.
+// matchesByHolder reports whether a rule equals a stored one. It resolves each holder separately, and compares expired and
+// revoked keys by name.
 func (l *live) matchesByHolder(ctx context.Context, on place, r rule, old management.Restriction) bool {
 	sameHolders := func(written []string, stored []management.GrantHolder) bool {
 		matched := map[int]bool{}

@@ -25,7 +25,7 @@ type exporter struct {
 	lines  map[string][]string
 }
 
-// export prints nothing unless it has read everything.
+// export prints the cluster's state as a TOML file. If any read fails, it prints no part of that file.
 func export(ctx context.Context, r *cli.Remote) error {
 	e := &exporter{live: live{client: r.Client, cache: map[string]any{}}, out: r.Printer, lines: map[string][]string{}}
 	e.addPolicies(ctx, place{kind: kindCluster})
@@ -117,7 +117,7 @@ func (e *exporter) addNamespaces(ctx context.Context, wh *management.Warehouse) 
 	return namespaces
 }
 
-// addAccess adds the grants, masks and filters of a warehouse. Each gets its own line, for small diffs.
+// addAccess adds the grants, masks and filters of a warehouse. Each of them gets its own line, to keep diffs small.
 func (e *exporter) addAccess(ctx context.Context, warehouse place) {
 	lists := map[string][]string{}
 	add := func(on place, tenant, key, item string) {

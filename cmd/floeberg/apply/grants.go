@@ -33,7 +33,7 @@ func readGrants(v value) (grants []grant) {
 // holderPrefix matches the beginning of each holder in a text.
 var holderPrefix = regexp.MustCompile(`(^|[,; ])(group|key|user):`)
 
-// readHolder checks the form of a holder. The nodes resolve keys and users.
+// readHolder checks only the syntax of a holder. Keys and users are resolved later, by the nodes.
 func readHolder(v value) string {
 	text := v.text()
 	kind, name, _ := strings.Cut(text, ":")
@@ -48,7 +48,7 @@ func readHolder(v value) string {
 // exactHolder returns the holder as KIND:ID. Unlike a name, this form is unambiguous.
 func exactHolder(h management.GrantHolder) string { return h.Kind + ":" + h.ID }
 
-// portableHolder returns a holder's name. If that name could refer to another key or account, it returns the exact holder instead.
+// portableHolder returns a holder's name. If that name could refer to another key or account, it returns KIND:ID instead (see exactHolder).
 func (l *live) portableHolder(ctx context.Context, h management.GrantHolder) string {
 	if h.Kind == "user" && !strings.HasPrefix(h.ID, authz.NamePrefix) {
 		return exactHolder(h)
@@ -62,8 +62,8 @@ func (l *live) portableHolder(ctx context.Context, h management.GrantHolder) str
 	return h.String()
 }
 
-// resolveHolder resolves a holder from a file to the matching exact holders that have grants on, above or below a place. It fails if
-// the holder is unknown.
+// resolveHolder resolves a holder from a file. It returns the matching holders that have grants on, above or below a place, as
+// KIND:ID (see exactHolder). It fails if the holder is unknown.
 func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder string) []string {
 	if strings.HasPrefix(holder, authz.HolderGroup) {
 		return []string{holder}

@@ -158,8 +158,8 @@ func (l *live) exists(ctx context.Context, on place) bool {
 	return true
 }
 
-// hasTable reports whether a table or view exists. It also finds one that listings hide, if the caller may see its
-// grants.
+// hasTable reports whether a table or view exists. It also finds an object that listings hide, if the caller may see the grants
+// on that object.
 func (l *live) hasTable(ctx context.Context, on place) bool {
 	if slices.ContainsFunc(l.tables(ctx, on.parent()), on.is) {
 		return true

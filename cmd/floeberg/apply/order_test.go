@@ -52,8 +52,8 @@ func TestApplyInterruptedAtEachRequest(t *testing.T) {
 			t.Fatal("the test can't detect a leak")
 		}
 	}
-	// From one file to the other, a forbid policy moves between the cluster and the warehouse, masks and filters change
-	// their resource and their holders, and a grant with a mask is added or removed.
+	// The files differ in three ways. A forbid policy moves between the cluster and the warehouse. Masks and filters change
+	// their resource and their holders. A grant with a mask is added or removed.
 	const read = "read = ['group:analysts']\n"
 	const restricted = "masks = [{column = 'email', except = ['group:admin']}]\nfilters = [{column = 'region', in = ['EU']}]\n"
 	const both = "[namespace.default.hr]\n" + read + salesSection + read

@@ -20,7 +20,7 @@ const (
 	kindTable     = "table"
 )
 
-// place is the subject of a section.
+// place is the cluster, warehouse, namespace or table that a section of a file describes.
 type place struct {
 	kind, warehouse string
 	path            client.Name
@@ -44,7 +44,7 @@ func (p place) String() string {
 	return "[" + header + "]"
 }
 
-// compare sorts parents first.
+// compare orders places so that a parent comes before its children.
 func (p place) compare(other place) int {
 	return cmp.Or(cmp.Compare(p.warehouse, other.warehouse), slices.Compare(p.path, other.path), cmp.Compare(p.kind, other.kind))
 }
@@ -59,7 +59,7 @@ func (p place) parent() place {
 	return place{kindNamespace, p.warehouse, p.path[:len(p.path)-1]}
 }
 
-// covers reports whether the permissions on a place apply to another one.
+// covers reports whether the permissions on p also apply to other.
 func (p place) covers(other place) bool {
 	return p.kind == kindCluster || (p.warehouse == other.warehouse && p.resource().Covers(other.resource()))
 }

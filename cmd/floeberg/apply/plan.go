@@ -38,7 +38,7 @@ const (
 	kept    status = "kept"    // a removal without --prune
 )
 
-// step is one changing request. The exported fields are those of --output json.
+// step is one request that changes the cluster. The exported fields appear in the output of --output json.
 type step struct {
 	Status  status `json:"status"`
 	Section string `json:"section"`
@@ -53,7 +53,7 @@ type step struct {
 	rank  int // the order within the phase
 	// identity is used instead of Change to compute the plan's id. It is set if Change is incomplete or depends on the caller.
 	identity string
-	// holder is set for a grant, and policies for their update.
+	// holder is set if the step changes a grant. policies is set if the step updates policies.
 	holder   string
 	policies *policies
 	send     func(context.Context) (warnings []string, _ error)
@@ -71,17 +71,17 @@ type plan struct {
 	sections []*section
 	steps    []*step
 	warnings []string
-	// generations has the generation that the next update of each warehouse expects.
+	// generations maps each warehouse to the Generation that its next update expects. That number changes with each change of the warehouse.
 	generations map[string]uint64
 	// revoked has the grants that the steps revoke.
 	revoked []management.Grant
 	// dropped has the masks and filters that the steps drop.
 	dropped []management.Restriction
-	// newLocations has the steps that allow further locations.
+	// newLocations has the steps that add allowed storage locations to a warehouse.
 	newLocations []*step
 }
 
-// newPlan changes nothing.
+// newPlan compares the sections with the cluster and returns the steps that would make them equal. It does not change the cluster.
 func newPlan(ctx context.Context, c *client.Client, sections []*section, o options) (*plan, error) {
 	p := &plan{live: live{client: c, cache: map[string]any{}}, sections: sections, options: o, steps: []*step{}, generations: map[string]uint64{}}
 	for _, s := range sections {
@@ -114,7 +114,8 @@ func (p *plan) add(on place, at value, in phase, change string) *step {
 	return s
 }
 
-// needsPrune marks a step that removes something as kept, unless --prune is set.
+// needsPrune is called for a step that removes something. Unless --prune is set, it gives the step the status kept, so that the
+// step does not run.
 func (p *plan) needsPrune(s *step) {
 	if !p.prune {
 		s.Status, s.Risk = kept, ""
@@ -127,7 +128,7 @@ func (p *plan) warnf(format string, args ...any) {
 	}
 }
 
-// warn prints p.warnings[from:]. It omits a warning that a mask still applies if the plan drops that mask.
+// warn prints p.warnings[from:]. It omits the warnings that mention a mask or filter which the plan drops.
 func (p *plan) warn(out *cli.Printer, from int) {
 	out.Warn(slices.DeleteFunc(slices.Clone(p.warnings[from:]), func(text string) bool {
 		return slices.ContainsFunc(p.dropped, func(r management.Restriction) bool { return strings.Contains(text, r.ID) })
@@ -146,12 +147,12 @@ func find[T any](items []*T, matches func(*T) bool) *T {
 	return nil
 }
 
-// section returns an empty section if the files have none for the place.
+// section returns the section for a place, or an empty section if the files have none.
 func (p *plan) section(on place) *section {
 	return cmp.Or(find(p.sections, func(s *section) bool { return s.is(on) }), &section{})
 }
 
-// claimant returns the outermost section that claims a place, or nil.
+// claimant returns the outermost section that manages the grants and restrictions on a place (see place.claims), or nil.
 func (p *plan) claimant(on place) *section {
 	return find(p.sections, func(s *section) bool { return s.claims(on) })
 }

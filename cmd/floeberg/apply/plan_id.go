@@ -26,7 +26,7 @@ func (p *plan) id() string {
 	return hex.EncodeToString(sum[:planIDBytes])
 }
 
-// checkID refuses a plan with another id, unless it changes nothing.
+// checkID returns an error if the plan's id differs from expected. A plan without pending changes is always accepted.
 func (p *plan) checkID(expected string) error {
 	if len(p.with(pending)) == 0 || p.id() == strings.TrimSpace(expected) {
 		return nil

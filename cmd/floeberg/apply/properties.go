@@ -21,7 +21,8 @@ import (
 
 const riskDeletion = "this can delete data sooner"
 
-// maxRank exceeds the depth of any namespace.
+// maxRank is larger than the depth of any namespace, so a step with the rank -maxRank or maxRank sorts before or after the
+// steps ranked by depth.
 const maxRank = 100
 
 func (p *plan) planProperties(ctx context.Context, s *section) {
@@ -70,7 +71,7 @@ func checkProperty(key, text string) (err error) {
 	return err
 }
 
-// changeProperty sets a property, or removes it for nil.
+// changeProperty adds a step that sets a property, or that removes the property if to is nil.
 func (p *plan) changeProperty(ctx context.Context, s *section, at value, key string, to *string) *step {
 	change, body := p.add(s.place, at, phaseNamespace, "remove property "+key), management.UpdateWarehouse{RemoveProperties: []string{key}}
 	if to != nil {
@@ -90,8 +91,8 @@ func (p *plan) changeProperty(ctx context.Context, s *section, at value, key str
 	}
 	before, after := p.inherited(ctx, s.place, key)
 	change.orderByRetention(key, before, after)
-	// Set values from the leaves up, and then remove values from the root down. Otherwise a table could temporarily inherit a value
-	// that is neither its old one nor its new one.
+	// Set values from the leaves up, and then remove values from the root down. Otherwise a table could temporarily inherit a
+	// value that is neither its old value nor its new value.
 	if to == nil {
 		change.rank += 1 + len(s.path)
 	} else {

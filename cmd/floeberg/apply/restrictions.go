@@ -155,8 +155,8 @@ func (p *plan) createRule(ctx context.Context, top, on place, r rule) *step {
 	return create
 }
 
-// findRule returns the index of a rule among the cluster's, or -1. If the comparison is inconclusive, it asks a node to
-// check the rule and compute its id and its coverage.
+// findRule returns the index of r in the cluster's current rules, or -1. If comparing them locally is inconclusive, it asks a
+// node to check r and to compute r's id and coverage.
 func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) (int, *management.Coverage) {
 	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
 	// Trust a match by name only if the caller can list keys. Otherwise the stored rule may refer to an earlier API key

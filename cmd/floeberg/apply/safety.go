@@ -13,7 +13,8 @@ import (
 
 func overlap(a, b *step) bool { return a.on.covers(b.on) || b.on.covers(a.on) }
 
-// checkOrder refuses the changes that have no safe order. A warehouse without tables and views has nothing to reveal.
+// checkOrder fails the plan if two of its changes could reveal data in between, in either order. It exempts a warehouse without
+// tables and views, which has no data to reveal.
 func (p *plan) checkOrder(ctx context.Context) {
 	steps := p.with(pending)
 	refuse := func(s *step, advice string, conflicts ...phase) {
@@ -46,7 +47,7 @@ func (p *plan) isKnownEmpty(ctx context.Context, warehouse string) bool {
 	return counts.Tables+counts.Views == 0
 }
 
-// checkKept refuses a change that relies on a removal which needs --prune.
+// checkKept fails the plan if a risky change is safe only together with a removal, and that removal is skipped because --prune is not set.
 func (p *plan) checkKept() {
 	left := p.with(kept)
 	for _, s := range p.with(pending) {
