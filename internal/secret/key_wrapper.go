@@ -9,7 +9,7 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// keyWrapper wraps data keys, with a key that the node holds or one in a key management service.
+// keyWrapper wraps data keys with a secret key. That key is either on the node or in a key management service.
 type keyWrapper interface {
 	// encrypt wraps a data key.
 	encrypt(ctx context.Context, plain []byte) ([]byte, error)

@@ -10,10 +10,10 @@ import (
 // Owner is a component that stores encrypted secrets in the state. A key rotation asks each Owner for the secrets to
 // re-encrypt.
 type Owner interface {
-	// Kind is the first part of its secrets' purposes: "warehouse" of
-	// "warehouse/prod/credentials". It is stored, so it must never change.
+	// Kind is the first part of the purpose of each of the Owner's secrets, such as "warehouse" in "warehouse/prod/credentials".
+	// The kind is stored, so it must never change.
 	Kind() string
-	// Sealed calls fn with each of its secrets in a state.
+	// Sealed calls fn with each of the Owner's encrypted secrets in v.
 	Sealed(v *state.View, fn func(Record) error) error
 }
 

@@ -28,9 +28,9 @@ type Rotation struct {
 	Index uint64
 }
 
-// Rotate creates a data key, wrapped by this node's secret key, encrypts all secrets with
-// it, and deletes the data keys that are no longer used. If it is interrupted, the leader
-// completes it; calling Rotate again creates one more key.
+// Rotate creates a data key and wraps it with this node's secret key. It then encrypts all secrets with the new data key, and
+// deletes the data keys that are no longer used. The leader completes an interrupted rotation; calling Rotate again creates one
+// more key.
 //
 // Unless force is set, it refuses if a node lacks the secret key or if this node can't
 // decrypt all secrets.
@@ -130,9 +130,8 @@ func (b *Encrypter) activate(ctx context.Context, rec *state.DataKey) error {
 	}
 }
 
-// reencryptAll encrypts all secrets with the active data key and deletes unused data keys.
-// It is idempotent and may run on several nodes at once: a secret is replaced only if its
-// value has not changed since it was read.
+// reencryptAll encrypts all secrets with the active data key and deletes unused data keys. It is idempotent and may run on
+// several nodes at once: a secret is replaced only if the value that contains the secret is unchanged since it was read.
 func (b *Encrypter) reencryptAll(ctx context.Context, out *Rotation) error {
 	for {
 		r, err := b.planRotation(ctx)
@@ -201,8 +200,7 @@ func (b *Encrypter) planRotation(ctx context.Context) (*rotationPlan, error) {
 	return r, nil
 }
 
-// planRecord adds the transaction that encrypts a secret with the active data key, if it
-// uses another one.
+// planRecord adds a transaction to r that encrypts a secret with the active data key, unless the secret already uses that key.
 func (b *Encrypter) planRecord(ctx context.Context, r *rotationPlan, rec Record) error {
 	id, err := sealedBy(rec.Sealed)
 	if err != nil {
@@ -270,8 +268,7 @@ func (b *Encrypter) planReplacement(ctx context.Context, r *rotationPlan, rec Re
 	return nil
 }
 
-// forgetUnused deletes the data keys that no secret uses. No new secret can use them: see
-// Precondition.
+// forgetUnused deletes the data keys that no secret uses. No new secret can use these keys: see Precondition.
 func (b *Encrypter) forgetUnused(ctx context.Context, r *rotationPlan, out *Rotation) error {
 	for _, kind := range r.known.Kinds {
 		if !slices.ContainsFunc(b.opts.Owners, func(o Owner) bool { return o.Kind() == kind }) {

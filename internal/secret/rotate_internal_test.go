@@ -157,7 +157,7 @@ func TestRotationIsResumed(t *testing.T) {
 	})
 }
 
-// A binary that does not know some kind of secret deletes no data key, because those secrets may need it.
+// If the state has secrets of a kind that a binary does not know, that binary deletes no data key. Those secrets may need any of the keys.
 func TestUnknownKind(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)

@@ -21,7 +21,7 @@ const (
 	sealedBytes   = headerBytes + chacha20poly1305.NonceSizeX + chacha20poly1305.Overhead // of nothing
 )
 
-// sealedFor begins the associated data: it separates this use of the key from others.
+// sealedFor is the prefix of the associated data. It separates this use of the key from other uses.
 const sealedFor = "floeberg sealed secret\x00"
 
 // keyID names a data key.

@@ -131,7 +131,7 @@ func TestVaultRenewals(t *testing.T) {
 	}
 }
 
-// A key that can't be used any more is logged within an hour, since the node could not decrypt after a restart.
+// If a secret key becomes unusable, the node logs that within an hour, because it could not decrypt secrets after a restart.
 func TestClusterKeysAreCheckedHourly(t *testing.T) {
 	text, _ := NewKey()
 	file := keyFile(t, text)

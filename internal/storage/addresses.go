@@ -13,11 +13,12 @@ import (
 	"time"
 )
 
-// keepFailedFor limits the size of failedAddresses, because the addresses of a cloud's store change all the time.
+// keepFailedFor is the age after which an entry may be dropped from failedAddresses. The set would otherwise grow forever,
+// because the addresses of a cloud's store change all the time.
 const keepFailedFor = time.Hour
 
-// failedAddresses has the addresses, as IP:port, that new connections avoid while the host name has another one.
-// All stores share it, because each check of a warehouse opens its store again.
+// failedAddresses has the addresses, as IP:port, that have failed. New connections avoid them as long as the host name has
+// another address. All stores share the set, because each check of a warehouse opens the warehouse's store again.
 var failedAddresses = addressSet{added: make(map[string]time.Time)}
 
 var errAvoided = errors.New("this address has failed before")
@@ -47,7 +48,7 @@ func (s *addressSet) has(address string) bool {
 	return found
 }
 
-// failoverDialer skips failed addresses. A net.Dialer alone always takes the first one that accepts the connection.
+// failoverDialer skips failed addresses. A net.Dialer alone always takes the first address that accepts the connection.
 type failoverDialer struct{ net.Dialer }
 
 func (d *failoverDialer) dial(ctx context.Context, network, host string) (net.Conn, error) {

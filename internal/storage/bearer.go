@@ -32,7 +32,7 @@ type Bearer struct {
 	expires time.Time
 }
 
-// Get returns a token that is valid for a while. It blocks while another caller fetches one.
+// Get returns the cached token, and first renews it if it expires soon. Get blocks while another caller fetches a token.
 func (b *Bearer) Get(ctx context.Context) (string, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -53,7 +53,7 @@ func (b *Bearer) Get(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Some issuers return tokens that are short-lived or half expired.
+	// Limit the margin to half of the remaining lifetime, because some issuers return tokens that are short-lived or half expired.
 	margin := min(tokenMargin, time.Until(expires)/2)
 	b.token, b.renew, b.expires = token, expires.Add(-margin), expires
 	return token, nil
@@ -66,13 +66,12 @@ func (b *Bearer) Invalidate() {
 	b.token = ""
 }
 
-// UnfetchedToken returns the error for a request for a token that got no response.
+// UnfetchedToken returns the error for a token request that got no response.
 func UnfetchedToken(err error) error {
 	return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("no credentials: %w could be fetched: %w", ErrNoToken, err), Retry: true}
 }
 
-// RefusedToken returns the error for an issuer's response without a token. A retry may help after the statuses in
-// transient, besides the usual ones.
+// RefusedToken returns the error for an issuer's response without a token. The error is retryable if status is 408, 429, 5xx or in transient.
 func RefusedToken(status int, body []byte, transient ...int) error {
 	kind, retry := ErrDenied, false
 	if status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || slices.Contains(transient, status) {

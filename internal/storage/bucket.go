@@ -206,11 +206,10 @@ func (s *Bucket) RemoveMany(ctx context.Context, locations []string) error {
 	return nil
 }
 
-// EnsureFolder does nothing: engines would take an object that imitates a folder as a sign that the location is in
-// use.
+// EnsureFolder does nothing. If it created an object that imitates a directory, engines would conclude that the location is in use.
 func (s *Bucket) EnsureFolder(context.Context, string) error { return nil }
 
-// List requests one page at a time, each with retries and a slot of its own, so that the consumer may be slow.
+// List requests one page at a time. Each page has its own retries and its own concurrency slot, so a slow consumer blocks no other call.
 func (s *Bucket) List(ctx context.Context, location string) iter.Seq2[Object, error] {
 	type page struct {
 		objects []Object

@@ -118,8 +118,7 @@ func (d *tokenServer) token(quote string) (int, string) {
 	return 200, fmt.Sprintf(`{"access_token":"token-%d","token_type":"Bearer","expires_in":%s3600%s}`, d.issued, quote, quote)
 }
 
-// useStore makes two calls: the first token is refused and replaced, and the second one
-// is kept.
+// useStore makes two calls. It checks that the client replaces the first token, which the store refuses, and then reuses the second token.
 func (d *tokenServer) useStore(root string, cfg storage.Config) {
 	d.t.Helper()
 	cfg.GCS.Transport, cfg.Azure.Transport = d, d
@@ -201,7 +200,7 @@ func TestGoogleCredentials(t *testing.T) {
 	t.Run("machine", func(t *testing.T) {
 		clearClouds(t)
 		d := &tokenServer{t: t}
-		// The library has a client of its own for the metadata service.
+		// The library uses its own HTTP client for the metadata service, so the test needs a real server instead of a fake transport.
 		metadata := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Header.Get("Metadata-Flavor") != "Google" {
 				t.Errorf("the metadata service is asked without its header")

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// Transfer is an upload of more than one part. Each method makes one attempt; again means that an earlier attempt may
-// have succeeded without a response. An abandoned attempt may still run beside its successor.
+// Transfer is an upload of more than one part. Each method makes one attempt; the parameter again is true if an earlier attempt
+// may have succeeded without a response. An abandoned attempt may still be running during the next attempt.
 type Transfer interface {
 	// Send sends a part and returns the store's tag for it. If the last part completes the object, Send returns
 	// ErrTaken if an object with that name already exists.
@@ -34,8 +34,8 @@ type UploadPart struct {
 	Last   bool
 }
 
-// bucketUpload holds each part back until the next one comes, because some stores must know which is the last. An
-// object of one part is written with Put.
+// bucketUpload holds each part back until the next one comes, because some stores must know which part is the last. An object of
+// one part is written with Put.
 type bucketUpload struct {
 	store    *Bucket
 	location string
@@ -49,8 +49,8 @@ func (s *Bucket) Begin(_ context.Context, location string) (Upload, error) {
 	return &bucketUpload{store: s, location: location}, nil
 }
 
-// PutMultipart writes a small object as a transfer of one part. If the transfer starts but fails, PutMultipart returns
-// it, and the caller must abort it.
+// PutMultipart writes a small object as a transfer of one part. If the transfer starts but fails, PutMultipart returns the
+// transfer, which the caller must abort.
 func (s *Bucket) PutMultipart(ctx context.Context, location string, body []byte) (Transfer, error) {
 	u := &bucketUpload{store: s, location: location, held: &UploadPart{Body: body}}
 	if err := u.start(ctx); err != nil {
@@ -128,8 +128,8 @@ func (u *bucketUpload) send(ctx context.Context) error {
 	}))
 }
 
-// uploadFailure returns the error of an upload for an error of its transfer. ErrNotFound means that the upload itself
-// is gone: somebody else aborted it, or an attempt that seemed to fail has completed it.
+// uploadFailure converts an error of a Transfer to an error of an Upload. ErrNotFound means that the upload itself is gone:
+// another client aborted it, or an attempt that seemed to fail has completed it.
 func uploadFailure(err error) error {
 	switch {
 	case errors.Is(err, ErrTaken):
@@ -188,8 +188,8 @@ func (s *Bucket) ReadBlock(ctx context.Context, location string, offset int64, l
 	})
 }
 
-// wholeSize returns the size of the object, from the response to a request for a part of it, or -1 if it is unknown. A
-// store without support for ranges returns all of the object, which is only usable from offset 0.
+// wholeSize returns the size of the whole object, as given in the response to a range request, or -1 if the size is unknown. A
+// store without support for ranges returns the whole object. Such a response is usable only if the requested offset is 0.
 func wholeSize(header http.Header, offset, length int64) (int64, error) {
 	text := header.Get("Content-Range")
 	if text == "" && offset == 0 {

@@ -14,11 +14,11 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// issuePause is how long a store that could not make credentials is not asked again.
+// issuePause is how long cloudIssuer waits before it retries a store that has never issued working credentials.
 const issuePause = time.Minute
 
-// cloudIssuer vends credentials with the node's own identity. It is enabled without any setting, so the store may not support it.
-// Therefore it reports each failure as ErrNotIssued until it has issued working credentials once.
+// cloudIssuer vends credentials with the node's own identity. No setting is needed to enable it, so the store may not support
+// vending at all. Therefore cloudIssuer reports each failure as ErrNotIssued until it has issued working credentials once.
 type cloudIssuer struct {
 	// store is the catalog's own access.
 	store    *Bucket
@@ -44,7 +44,7 @@ type issueFailure struct {
 	err error
 }
 
-// NewCloudIssuer returns an Issuer that retries within the limits of store, and closes store with itself.
+// NewCloudIssuer returns an Issuer that retries within the limits of store, and whose Close also closes store.
 func NewCloudIssuer(cfg Config, store *Bucket, dialect IssuingDialect, lifetime time.Duration) Issuer {
 	store.runner.timeouts.Total = min(cfg.Timeouts.Total, IssueTime)
 	c := &cloudIssuer{store: store, dialect: dialect, lifetime: lifetime, observe: cfg.Observe, logger: cfg.Logger}

@@ -31,8 +31,8 @@ type Config struct {
 	// set it for a warehouse, which other clients must read.
 	Private bool `json:"Private"`
 
-	// InPlace makes Put write a file under its final name at once, which is faster. Set it if nobody uses an object's
-	// name before its Put has returned: a crash can leave a partially written file.
+	// InPlace makes Put write a file under its final name at once, which is faster. A crash can then leave a partially written
+	// file. So set InPlace only if nothing refers to an object before its Put has returned.
 	InPlace bool `json:"InPlace"`
 
 	// NoLinks makes reads of a directory store fail with ErrDenied at a symbolic link beneath the root. Set it if the
@@ -59,7 +59,7 @@ type Config struct {
 	Observe func(operation string, d time.Duration, err error) `json:"-"`
 
 	// AttemptFailed, if set, is called after each attempt that failed with a retryable error, unless the store is only
-	// overloaded. It shows a hanging store long before Observe does. It must be fast and safe for concurrent use.
+	// overloaded. AttemptFailed reveals a hanging store long before Observe does. It must be fast and safe for concurrent use.
 	AttemptFailed func() `json:"-"`
 
 	// Resolver replaces the system's DNS resolver. For tests.
@@ -69,8 +69,8 @@ type Config struct {
 	Logger *slog.Logger `json:"-"`
 }
 
-// Timeouts limit the duration of a call to Total plus one Attempt, plus the time that its bytes need at Throughput.
-// The caller's context may end it earlier.
+// Timeouts limit the duration of a call. A call takes at most Total, plus one Attempt, plus the time to transfer its bytes at
+// Throughput. The caller's context may end the call earlier.
 type Timeouts struct {
 	// Attempt limits one attempt up to the store's response, without the transfer of the object. Default 5 s: a healthy
 	// store responds in milliseconds.
@@ -83,12 +83,12 @@ type Timeouts struct {
 	// of the object. Default 1 MiB/s.
 	Throughput int64 `json:"Throughput"`
 
-	// Attempts is how often a call is tried, including the first time. Default 5. Attempts that a store refuses because
-	// it is overloaded (429 and 503) don't count, only their time does.
+	// Attempts is how often a call is tried, including the first time. Default 5. Attempts that a store refuses because it is
+	// overloaded (429 and 503) don't count toward this limit, but their time counts toward Total.
 	Attempts int `json:"Attempts"`
 
-	// BackoffBase and BackoffMax limit the pause before a retry. The pause is random, up to BackoffBase doubled for
-	// each attempt made, at most BackoffMax. Defaults 100 ms and 2 s.
+	// BackoffBase and BackoffMax limit the pause before a retry. The pause is random. Its upper limit starts at BackoffBase and
+	// doubles with each attempt, up to BackoffMax. Defaults 100 ms and 2 s.
 	BackoffBase time.Duration `json:"BackoffBase"`
 	BackoffMax  time.Duration `json:"BackoffMax"`
 }

@@ -31,7 +31,7 @@ var (
 	// ErrNotWritten is part of the error of a Put that certainly wrote nothing: no request reached the object store.
 	ErrNotWritten = errors.New("nothing was written")
 
-	// ErrConflict is part of the error of an Upload that met another write of the same object. The store has dropped
+	// ErrConflict is part of the error of an Upload that conflicted with another write of the same object. The store has dropped
 	// the parts, so a new Upload must send them again.
 	ErrConflict = errors.New("another write at the same moment")
 
@@ -42,7 +42,7 @@ var (
 	// ErrLink is part of the error of a read that Config.NoLinks refuses.
 	ErrLink = errors.New("symbolic link")
 
-	// ErrNotIssued is returned when the store makes no credentials for clients, so that they need their own.
+	// ErrNotIssued is returned when the store vends no credentials. Clients then need their own credentials.
 	ErrNotIssued = errors.New("no credentials for clients")
 
 	// ErrNoSTS is part of the error if an endpoint responds, but not as an STS that limits credentials.

@@ -250,7 +250,7 @@ func TestRootGoesAwayAndComesBack(t *testing.T) {
 	}
 }
 
-// A folder in which the store has written before is replaced by a link.
+// The test replaces a directory with a symbolic link after the store has written to that directory.
 func TestFolderBecomesALinkOut(t *testing.T) {
 	t.Parallel()
 	_, root, path := openFolder(t)

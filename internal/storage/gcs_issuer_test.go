@@ -146,7 +146,7 @@ func TestGoogleTokensAreLimitedToTheGrant(t *testing.T) {
 	if diff := cmp.Diff([]any{rule("lake", "objectViewer", "t/", "t/")}, asked(1)); diff != "" {
 		t.Errorf("rules (-want +got)\n%s", diff)
 	}
-	// The first token was tried in the table's folder.
+	// The issuer tests only the first token, by listing the table's prefix with it.
 	if diff := cmp.Diff([]string{`wh/a'b"c/ Bearer ` + limitedToken}, f.listed); diff != "" {
 		t.Errorf("listings (-want +got)\n%s", diff)
 	}

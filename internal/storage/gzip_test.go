@@ -30,7 +30,7 @@ func TestCompressRoundTrip(t *testing.T) {
 		if got, err := storage.Decompress(packed, int64(len(body))); err != nil || !bytes.Equal(got, body) {
 			t.Fatalf("Decompress = %d bytes, %v, want %d", len(got), err, len(body))
 		}
-		// Other clients read these files.
+		// Other clients read these files, so check that the standard library can decompress them.
 		r, err := stdgzip.NewReader(bytes.NewReader(packed))
 		if err != nil {
 			t.Fatal(err)

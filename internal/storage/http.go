@@ -45,7 +45,7 @@ func SendRequest(client *http.Client, r *http.Request) (*http.Response, error) {
 // MaxResponse limits the size of a response other than an object. A page of a thousand keys of maximum length fits.
 const MaxResponse = 16 << 20
 
-// ReadResponse reads and closes a response other than an object, unless the request failed with err.
+// ReadResponse reads and closes the body of a response that does not contain an object. If the request failed with err, it returns err.
 func ReadResponse(response *http.Response, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
@@ -191,8 +191,8 @@ func firstLine(text string) string {
 	return line
 }
 
-// MissingBucket replaces ErrNotFound in a call that creates or lists something: there a 404 means that the bucket, or
-// Azure's container, is missing.
+// MissingBucket converts ErrNotFound to ErrDenied. It is for calls that create or list objects, where a 404 means that the
+// bucket, or Azure's container, is missing.
 func MissingBucket(err error) error {
 	if errors.Is(err, ErrNotFound) {
 		return &Failure{Kind: ErrDenied, Cause: errors.New("the bucket or container does not exist")}

@@ -19,7 +19,7 @@ type Issuer interface {
 
 // Grant is the access that a client gets.
 type Grant struct {
-	// Locations are canonical. Temporary credentials reach what lies below them, and nothing else.
+	// Locations are canonical. Temporary credentials give access only to the objects below these locations.
 	Locations []string
 
 	// Write allows the client to write and delete, besides reading and listing.
@@ -31,7 +31,7 @@ type Grant struct {
 
 // Issued are credentials for clients.
 type Issued struct {
-	// ID is the public part, which the store's log shows too. If there is none, it is a hash of the secret.
+	// ID is the public part of the credentials, which also appears in the store's log. If they have no public part, ID is a hash of the secret.
 	ID string
 
 	// Settings are the credentials as Iceberg clients take them. They are secret.
@@ -55,6 +55,6 @@ const (
 	// UsualLifetime is how long temporary credentials are valid in AWS and in most other stores.
 	UsualLifetime = time.Hour
 
-	// IssueTime limits the time in which new attempts are started: a client waits for its table.
+	// IssueTime limits the time in which new attempts to issue credentials are started. It is short, because a client is waiting for its table.
 	IssueTime = 5 * time.Second
 )

@@ -158,7 +158,7 @@ func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context
 	case o := <-done:
 		return o.value, o.err
 	case <-ctx.Done():
-		// The attempt ends the context when it is done, so check its outcome first.
+		// The attempt's goroutine cancels the context when it is done, so check for an outcome before reporting a timeout.
 		select {
 		case o := <-done:
 			return o.value, o.err
@@ -168,8 +168,8 @@ func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context
 	}
 }
 
-// timeoutError returns the error of an attempt whose context has ended. A retry may succeed if only the attempt's own
-// time was up and not its caller's.
+// timeoutError returns the error of an attempt whose context has ended. The error is retryable if the attempt timed out while the
+// caller's context was still active.
 func timeoutError(ctx context.Context, late error) error {
 	cause := context.Cause(ctx)
 	return &Failure{Kind: ErrUnavailable, Cause: cause, Retry: errors.Is(cause, late)}

@@ -41,9 +41,10 @@ func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	}
 }
 
-// resolveConflict returns the outcome of a Put whose n-th attempt found an object of that name. In the first attempt it
-// is somebody else's: ErrExists. Later it may come from an earlier attempt of ours that succeeded without a response.
-// Then its content is the same, and the Put has succeeded. download reads the object, up to the size of body.
+// resolveConflict returns the outcome of a Put whose n-th attempt found an existing object of that name. In the first attempt,
+// the object is another writer's, and the outcome is ErrExists. In a later attempt, the object may come from an earlier attempt
+// that succeeded without a response. So the Put counts as successful if the object's content equals body. download reads the
+// object, up to the size of body.
 func resolveConflict(n int, body []byte, download func() ([]byte, error)) error {
 	if n == 1 {
 		return ErrExists

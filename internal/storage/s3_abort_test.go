@@ -29,7 +29,7 @@ func TestUploadsCutShortAreEnded(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = store.Close() })
 
-	// Each upload has sent two parts when the writer of its body gets to the third.
+	// started is a running upload. It has sent two parts by the time that the test has written a third part to body.
 	type started struct {
 		body *io.PipeWriter
 		done chan error

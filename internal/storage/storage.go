@@ -24,9 +24,9 @@ type Store interface {
 	// and object stores with conditional writes check this atomically; for other stores Put looks first. If an
 	// earlier attempt may have written the object, an object with the same content counts as written.
 	//
-	// After ErrUnavailable the object may exist, now or a moment later: write under a new name, and delete nothing
-	// that something may refer to. For the same reason the body must stay unchanged even after the call has returned.
-	// The body may have several pieces.
+	// After ErrUnavailable the object may exist, or may still appear shortly afterwards. So write under a new name, and don't
+	// delete an object that may be referenced. Because an attempt may still be running, the body must stay unchanged even after
+	// the call has returned. The body may have several pieces.
 	Put(ctx context.Context, location string, body ...[]byte) error
 
 	// Get returns the object, ErrNotFound, or ErrTooLarge if it has more than maxBytes.
@@ -79,10 +79,9 @@ type Store interface {
 	// removal, and stops if that returns false or if location has a KeepMarker. On object stores it does nothing.
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 
-	// List yields the objects below location in no particular order, and ends after the first error. It yields
-	// leftovers of interrupted writes, but no folders, folder markers or symbolic links. Objects written or deleted
-	// meanwhile may be missing or not. An object store may yield keys that Canonical refuses; the other methods don't
-	// accept them.
+	// List yields the objects below location in no particular order, and ends after the first error. It yields leftovers of
+	// interrupted writes, but no folders, folder markers or symbolic links. It may or may not yield objects that are written or
+	// deleted meanwhile. An object store may yield keys that Canonical refuses; the other methods don't accept such keys.
 	List(ctx context.Context, location string) iter.Seq2[Object, error]
 
 	// KeepsOldVersions reports whether deleted objects below location take space forever: the bucket is versioned, and no
@@ -103,8 +102,8 @@ type Object struct {
 	Modified time.Time
 }
 
-// Backend stores the objects of one kind of location. It gets canonical locations within its roots, other than the
-// root itself, and classifies its errors; router adds the operation and the location to them.
+// Backend stores the objects of one kind of location. Its methods get canonical locations that lie strictly below one of its
+// roots. They return classified errors, to which router adds the operation and the location.
 type Backend interface {
 	Put(ctx context.Context, location string, body ...[]byte) error
 	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
@@ -367,8 +366,7 @@ func (f *router) timed(ctx context.Context, operation string, call func() error)
 	return err
 }
 
-// describe adds the operation and the location to an error about a location. storepath.ErrInvalid already quotes the
-// location, shortened.
+// describe adds the operation and the location to an error. It omits the location for storepath.ErrInvalid, which already quotes a shortened form.
 func describe(operation, location string, err error) error {
 	if errors.Is(err, storepath.ErrInvalid) {
 		return fmt.Errorf("%s: %w", operation, err)

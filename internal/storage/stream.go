@@ -142,8 +142,8 @@ func (f *router) Size(ctx context.Context, location string) (int64, error) {
 	return first.Size, err
 }
 
-// blockReader reads an object block by block, each with a call of its own. So its consumer may be slow, and a failed
-// call is retried.
+// blockReader reads an object block by block, with a separate call for each block. So a slow consumer causes no timeout, and only
+// a failed block is read again.
 type blockReader struct {
 	ctx      context.Context
 	router   *router

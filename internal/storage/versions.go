@@ -15,10 +15,11 @@ type versioned interface {
 	KeepsOldVersions(ctx context.Context, location string) bool
 }
 
-// ErrVersionsUnknown means that a store may keep deleted objects.
+// ErrVersionsUnknown means that a store may keep deleted objects, but does not report them.
 var ErrVersionsUnknown = errors.New("old object versions and soft delete are not checked")
 
-// OldestNoncurrent implements Store. Its errors are not observed, because nodes need no permission for these requests.
+// OldestNoncurrent implements Store. Its errors are not passed to Config.Observe, because nodes are not required to have the
+// permission for these requests.
 func (f *router) OldestNoncurrent(ctx context.Context, location string) (*Object, error) {
 	canonical, m, err := f.resolve(location)
 	if err != nil {
@@ -34,7 +35,8 @@ func (f *router) OldestNoncurrent(ctx context.Context, location string) (*Object
 	return s.OldestNoncurrent(ctx, canonical)
 }
 
-// KeepsOldVersions implements Store. Its errors are not observed, because nodes need no permission for these requests.
+// KeepsOldVersions implements Store. Its errors are not passed to Config.Observe, because nodes are not required to have the
+// permission for these requests.
 func (f *router) KeepsOldVersions(ctx context.Context, location string) bool {
 	canonical, m, err := f.resolve(location)
 	if err != nil {

@@ -51,9 +51,8 @@ type Attempt struct {
 	revision uint64
 }
 
-// Guard runs a step that changes something outside of the state, such as a deletion of files. The step runs
-// only if this node still has the lease, and its context ends before the lease does. Run must return
-// Guard's error, wrapped or not.
+// Guard runs a step that changes something outside of the state, such as a deletion of files. The step runs only if this node
+// still has the lease, and its context ends before the lease does. Kind.Run must return Guard's error, and may wrap it.
 func (a *Attempt) Guard(ctx context.Context, step func(context.Context) error) error {
 	rest, err := a.remaining()
 	if err != nil {
@@ -71,8 +70,8 @@ func (a *Attempt) Guard(ctx context.Context, step func(context.Context) error) e
 	return err
 }
 
-// Progress changes the task's progress, which starts from that of earlier attempts. It is recorded
-// with each renewal of the lease, and at the end.
+// Progress calls change to update the task's progress, which continues from earlier attempts. The progress is stored with each
+// renewal of the lease, and at the end of the attempt.
 func (a *Attempt) Progress(change func(*state.TaskProgress)) {
 	a.progressMu.Lock()
 	defer a.progressMu.Unlock()
@@ -122,8 +121,8 @@ func (a *Attempt) renew(ctx context.Context) error {
 	return err
 }
 
-// update changes the record, and writes the progress. It returns false if the record was changed by
-// others since it was read.
+// update applies change to the task's record, and stores the record with the current progress. It returns false if another
+// transaction has changed the record since it was read.
 func (a *Attempt) update(ctx context.Context, change func(*state.Task), more ...*command.Write) (bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -169,7 +168,7 @@ func (a *Attempt) reload() (*state.TaskLease, error) {
 	if own.GetSuccessor() != nil {
 		return nil, fmt.Errorf("%w: the cluster has a successor, which may need the files", errLost)
 	}
-	// The revision is a new one if a renewal with an unknown outcome was applied.
+	// The revision may have changed, because a renewal with an unknown outcome may have been applied.
 	a.record, a.revision = record, revision
 	return record.Lease, nil
 }

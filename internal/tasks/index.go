@@ -50,7 +50,7 @@ func moveEntry(from, to []byte) (writes []*command.Write) {
 // exceeds the deadline of any request.
 const lateWrites = 5 * time.Minute
 
-// sweep finds the tasks that have no entry in the index, because an older version has written them last.
+// sweep finds the tasks that have no entry in the index. Older binaries write tasks without updating the index.
 type sweep struct {
 	restore  uint64 // revision of the record of the last restore
 	revision uint64 // tasks up to this revision have been checked

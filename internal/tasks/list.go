@@ -48,11 +48,11 @@ type Info struct {
 	Created   time.Time
 	Principal string
 	Warehouse string
-	// Namespace and Name are those of its object when it was created.
+	// Namespace and Name identify the object that the task works on, as of the task's creation.
 	Namespace []string
 	Name      string
 	Input     []byte
-	// Node is the node that works on it or will begin with it, or "".
+	// Node is the node that is running the task or is about to start it, or "".
 	Node string
 	// Failures counts the failed attempts; LastError is the reason of the last one.
 	Failures  int

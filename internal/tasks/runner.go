@@ -103,7 +103,7 @@ func (r *Runner) loop(ctx context.Context) {
 		case id := <-r.queue.added:
 			r.finder.candidates = append(r.finder.candidates, candidate{id: id})
 		case <-r.ended:
-			// The last search may have found the task while it was still active.
+			// Force a new search, because the last search may have found the ended task while it was still running.
 			r.finder.reset()
 			if r.finder.declined { // Declined tasks may have waited for the worker that is now free.
 				err = r.finder.search(ctx)

@@ -19,8 +19,8 @@ const (
 	reportEvery = 10 * time.Second
 	// firstRetry and longestRetry bound the pause after a failed attempt, which doubles each time.
 	firstRetry, longestRetry = 5 * time.Second, 10 * time.Minute
-	// endTimeout bounds the transaction that records the end of an attempt. If it fails, the
-	// lease ends and another node finishes the task.
+	// endTimeout bounds the transaction that records the end of an attempt. If that transaction fails, the lease ends and another
+	// node finishes the task.
 	endTimeout = 2 * time.Second
 	// maxErrorBytes bounds the error in the task's record.
 	maxErrorBytes = 500
@@ -83,8 +83,7 @@ func progressAttrs(a *Attempt, attrs ...any) []any {
 	return append(attrs, "files_deleted", p.FilesDeleted, "files_kept", p.FilesKept)
 }
 
-// try runs the task. A panic becomes an error: otherwise it would stop one node after the
-// other.
+// try runs the task, and converts a panic to an error. Otherwise the task would crash each node that takes it over.
 func try(ctx context.Context, kind Kind, a *Attempt) (err error) {
 	defer background.Recover(a.Logger, &err)
 	return kind.Run(ctx, a)

@@ -42,7 +42,7 @@ const (
 // ClientAccess returns the access that this node gives to a warehouse's clients by default. note explains any limitation and how
 // to fix it. ClientAccess makes no request to the store.
 func (w *Warehouses) ClientAccess(ctx context.Context, wh *Info) (access ClientAccess, note string) {
-	// A follower acknowledges a change of the warehouse before it has applied it.
+	// Wait for the local state, because a follower acknowledges a change of the warehouse before it has applied that change.
 	if err := w.ledger.WaitApplied(ctx, wh.Index); err != nil {
 		return AccessNone, "this node is behind the log; ask another node"
 	}

@@ -29,15 +29,14 @@ type Clients struct {
 	// ShareCredentials lets clients have the store's own credentials if it can't make temporary ones. Clients can then
 	// access everything in the store that the nodes can.
 	ShareCredentials bool
-	// Defaults and Overrides are settings for clients. Overrides replace the clients' own
-	// ones and those that the catalog derives from the store. An empty override removes
-	// such a setting.
+	// Defaults and Overrides are settings for clients. Overrides replace both the clients' own settings and the settings that the
+	// catalog derives from the store. An empty override removes a derived setting.
 	Defaults, Overrides map[string]string
 	// ServerPlanning asks clients to have the nodes plan their scans.
 	ServerPlanning bool
 }
 
-// Limits for the settings of a warehouse's clients, which are in each response.
+// Limits for a warehouse's client settings. They are needed because each response includes these settings.
 const (
 	maxClientSettings     = 64
 	maxClientSettingBytes = 4096
@@ -85,8 +84,8 @@ func clientsOf(rec *state.WarehouseClients) Clients {
 // override applies Overrides to the client settings that are derived from the store. An empty override deletes the
 // setting. Overrides for other keys are sent to clients with the warehouse's configuration.
 func (c *Clients) override(ofStore map[string]string) {
-	// If the warehouse has its own encryption settings for clients, drop the derived ones. Those are sent with each
-	// table and take precedence in a client, which would then encrypt with the nodes' key.
+	// If the warehouse has its own encryption settings for clients, drop the derived encryption settings. Derived settings are
+	// sent with each table and take precedence in a client, which would then encrypt with the nodes' key.
 	if own := slices.AppendSeq(slices.Collect(maps.Keys(c.Defaults)), maps.Keys(c.Overrides)); slices.ContainsFunc(own, isEncryption) {
 		maps.DeleteFunc(ofStore, func(key, _ string) bool { return isEncryption(key) })
 	}

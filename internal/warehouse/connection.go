@@ -15,7 +15,7 @@ type Connection struct {
 	// Credentials is the kind of store credentials that clients can get: AccessTemporary, AccessShared or AccessNone.
 	Credentials ClientAccess
 	Delegation  Delegation
-	// Settings are the defaults, the store's settings and the overrides together. An empty one is left to the client.
+	// Settings merges the warehouse's defaults, the store's settings and the overrides. If a value is empty, the client chooses it.
 	Settings map[string]string
 }
 

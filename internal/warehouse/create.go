@@ -152,8 +152,8 @@ func CheckMaintenance(v *state.View, rec *state.Warehouse) error {
 	return ledger.RequireRelease(v, command.HistoryVersion, "A purge delay or maintenance")
 }
 
-// seal encrypts credentials into a record; nil changes nothing. Each attempt encrypts again
-// because the data key may have been replaced.
+// seal encrypts the credentials own and stores them in rec. It does nothing if own is nil. Each attempt at the transaction
+// encrypts them again, because the data key may have been replaced.
 func (w *Warehouses) seal(ctx context.Context, p *ledger.Plan, rec *state.Warehouse, own *Credentials) error {
 	if own == nil {
 		return nil
@@ -228,8 +228,8 @@ func setIdempotencyRecord(p *ledger.Plan, rec *state.Warehouse, revision uint64)
 	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Warehouse{Warehouse: &state.WarehouseResponse{Warehouse: shown, Revision: revision}}}
 }
 
-// fromIdempotencyRecord returns the stored response to a repeated request. If no generation was stored, it fills in the
-// current one, provided that the warehouse has not changed since.
+// fromIdempotencyRecord returns the stored response to a repeated request. If that response has no Info.Generation, it fills in
+// the current generation, provided that the warehouse has not changed since.
 func (w *Warehouses) fromIdempotencyRecord(ctx context.Context, stored *state.IdempotencyRecord) (*Info, error) {
 	then := stored.GetWarehouse().GetWarehouse()
 	v, err := w.ledger.View(ctx, ledger.Read{})

@@ -98,7 +98,7 @@ func (c *Credentials) serviceAccount() (name string, err error) {
 		Token string `json:"token_uri"`
 	}
 	if err := json.Unmarshal([]byte(c.ServiceAccountKey), &key); err != nil {
-		// Not the parser's error: it may quote the key.
+		// Omit the parser's error, because it may quote the key.
 		return "", invalid("credentials: service_account_key is not JSON")
 	}
 	if key.Type != "service_account" || key.Email == "" {

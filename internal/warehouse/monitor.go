@@ -39,9 +39,10 @@ type MonitorOptions struct {
 	Alarm func()
 }
 
-// Monitor checks that this node can write, read and delete in the store of each warehouse: once after the start or a
-// change of the warehouse, and again while the check or calls fail. Between checks, it pings the store. Failed commits
-// alone would not reveal an outage: clients fail when they write their files, before they send a commit.
+// Monitor checks that this node can write, read and delete in the store of each warehouse. It checks a store once after the node
+// starts or the warehouse changes. It repeats the check as long as checks or other calls to the store fail. Between checks, it
+// pings the store. Failed commits alone would not reveal an outage: clients fail when they write their files, before they send a
+// commit.
 type Monitor struct {
 	opts MonitorOptions
 

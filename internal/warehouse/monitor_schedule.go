@@ -10,7 +10,8 @@ import (
 const (
 	// recheckAfter is the minimum time between two checks of an unchanged warehouse, unless one is requested.
 	recheckAfter = 4 * time.Second
-	// recheckRefusedAfter replaces it if the store has refused the last check, which may have left an object behind.
+	// recheckRefusedAfter replaces recheckAfter if the store has refused the last check. It is longer, because each refused check
+	// may leave a test object behind.
 	recheckRefusedAfter = time.Minute
 	// pingAfter is the time between two pings of a store that works.
 	pingAfter = 10 * time.Second
@@ -41,7 +42,7 @@ type checkResult struct {
 	record       string
 	began, ended time.Time
 	err          error
-	// ignoresCase is true for ErrIgnoresCase, which is no outage.
+	// ignoresCase is true if the check found ErrIgnoresCase. That error is a warning, and not an outage.
 	ignoresCase bool
 }
 

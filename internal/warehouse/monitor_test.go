@@ -101,7 +101,7 @@ func TestMonitor(t *testing.T) {
 	})
 }
 
-// A cluster that was upgraded on a case-insensitive store still commits, so the alert for an outage must not fire.
+// An upgraded cluster may already use a store that ignores case in policies. Commits still work there, so the alert for an outage must not fire.
 func TestStoreThatIgnoresCaseIsOnlyAWarning(t *testing.T) {
 	t.Parallel()
 	y, store := newYard(t), newFakeS3(t, "k")

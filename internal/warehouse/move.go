@@ -54,7 +54,8 @@ func staysBecause(reason string) error {
 	return ledger.Refuse(ledger.KindWarehouseRefused, "it %s; set --warehouse back, and add the new location with floeberg warehouse create", reason)
 }
 
-// requireNoFiles refuses a warehouse with tables or views, also dropped ones and those in history, or with purges.
+// requireNoFiles refuses a warehouse that has tables, views or purges. Dropped tables and views count too, as do those that exist
+// only in the history.
 func requireNoFiles(p *ledger.Plan, rec *state.Warehouse) error {
 	tables, views := state.TablesIn(rec.Name), state.ViewsIn(rec.Name)
 	present := []state.KeyRange{
@@ -74,7 +75,8 @@ func requireNoFiles(p *ledger.Plan, rec *state.Warehouse) error {
 	return checkPurges(p.View, p, rootsOf(rec))
 }
 
-// moveNamespaces moves the locations below the warehouse's root. The plan fails if a namespace is added or changed.
+// moveNamespaces moves the namespaces' locations from below the warehouse's current root to below root. The plan fails if a
+// namespace is added or changed meanwhile.
 func moveNamespaces(p *ledger.Plan, rec *state.Warehouse, root string) error {
 	rest := state.NamespacesOf(rec.Name)
 	for e, err := range state.All[state.Namespace](p.View, rest) {

@@ -146,8 +146,8 @@ func checkOverlap(v *state.View, p *ledger.Plan, rec *state.Warehouse) error {
 	return requireNoChange(p)
 }
 
-// requireNoChange makes the plan fail if any warehouse changes before the plan applies. The plan
-// counts as a change of a warehouse too.
+// requireNoChange makes the plan fail if any warehouse changes before the plan applies. It also records this plan as such a
+// change, so that concurrent plans fail.
 func requireNoChange(p *ledger.Plan) error {
 	key := state.WarehousesChangedKey()
 	if _, err := p.RequireUnchanged(key); err != nil {

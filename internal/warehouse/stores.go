@@ -159,8 +159,8 @@ func (s *Stores) recordIn(v *state.View, name string) (record string, err error)
 	return string(value.Data), nil
 }
 
-// closeChanged closes the stores of warehouses that have changed, once after each change.
-// Otherwise revoked credentials would stay in memory until the warehouse is used again.
+// closeChanged closes the stores of warehouses that have changed, and does so only once for each change. Without closeChanged,
+// revoked credentials would stay in memory until the warehouse is used again.
 func (s *Stores) closeChanged(v *state.View, changed uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -130,7 +130,7 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 	return made, nil
 }
 
-// runForUpdate checks the store if an update changes how it is used. Other settings must stay changeable while it is full or down.
+// runForUpdate checks the store only if an update changes how the store is used. Other settings must stay changeable while the store is full or down.
 func (t *storeCheck) runForUpdate(ctx context.Context, q Update, rec, next *state.Warehouse) error {
 	before, after := rec.GetStore(), next.GetStore()
 	addsRoot := slices.ContainsFunc(next.AllowedRoots, func(root string) bool { return !slices.Contains(rec.AllowedRoots, root) })
@@ -198,7 +198,7 @@ func updateStore(q Update, next *state.Warehouse) error {
 	}
 	if q.Endpoint != nil {
 		if *q.Endpoint != store.GetEndpoint() && q.Credentials == nil {
-			// With some kinds of credentials, the new endpoint could read the secret.
+			// Don't send the stored credentials to a new endpoint: with some kinds of credentials, that endpoint could read the secret.
 			return invalid("a new endpoint needs the credentials again: the stored ones are sent only to the endpoint that they were given for")
 		}
 		store.Endpoint = *q.Endpoint

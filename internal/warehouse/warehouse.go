@@ -25,7 +25,7 @@ type Sealer interface {
 type Options struct {
 	// Ledger is required.
 	Ledger *ledger.Ledger
-	// Stores opens the object stores of new warehouses for a test. Required.
+	// Stores opens the object store of a new warehouse, so that the store can be checked. Required.
 	Stores *Stores
 	// Sealer encrypts credentials. Required.
 	Sealer Sealer
@@ -64,7 +64,7 @@ type Info struct {
 	// PathStyle puts the bucket into the path, HostStyle into the host name. Both may be unset.
 	PathStyle, HostStyle bool
 	STS                  storage.STSConfig
-	// Clients is what clients get.
+	// Clients configures the settings and access that clients get.
 	Clients Clients
 	// ReadOnly refuses changes of namespaces, tables and views. MaxFormatVersion is the highest format version that tables may
 	// get; 0 allows all.

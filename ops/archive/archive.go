@@ -156,8 +156,7 @@ func (a *Archive) decrypt(data []byte) ([]byte, error) {
 	return out, nil
 }
 
-// Prune deletes the segments without entries after oldest, the index of the oldest kept snapshot. It returns their
-// number.
+// Prune deletes the segments that end at or before oldest, the index of the oldest kept snapshot. It returns the number of these segments.
 func (a *Archive) Prune(ctx context.Context, oldest uint64) (int, error) {
 	segments, err := a.List(ctx)
 	if err != nil {

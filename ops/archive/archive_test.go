@@ -65,7 +65,7 @@ func (p place) files(t *testing.T) []string {
 	return out
 }
 
-// entries are those of a term from one index to another.
+// entries returns log entries of one term for a range of indexes.
 func entries(t *testing.T, term, from, to uint64) []fsm.Entry {
 	t.Helper()
 	var out []fsm.Entry

@@ -164,7 +164,7 @@ func (a *Archiver) updateStatus(change func(*Status)) {
 func (a *Archiver) run(ctx context.Context) {
 	ticker := time.NewTicker(a.opts.Interval)
 	defer ticker.Stop()
-	// A new leader does not wait for a long interval, because its status counts all entries as pending meanwhile.
+	// Even with a long interval, a new leader reads the archive soon. Until it has done so, its status counts all entries as pending.
 	var sooner <-chan time.Time
 	if a.opts.Interval > defaultInterval {
 		sooner = time.Tick(defaultInterval)
@@ -270,8 +270,8 @@ func (a *Archiver) write(ctx context.Context, entries []fsm.Entry) error {
 	return nil
 }
 
-// findNextEntry finds the next entry to archive: the one after the last segment that matches this node's log, or else
-// after the oldest snapshot.
+// findNextEntry finds the next entry to archive. That entry follows the last segment that matches this node's log. If no segment
+// matches, it follows the oldest snapshot.
 func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	segments, err := to.List(ctx)
 	if err != nil {
@@ -315,7 +315,8 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	return nil
 }
 
-// findGap returns the last range of entries, between a snapshot and the next entry to archive, that no segment has.
+// findGap returns the last range of entries that no segment contains, or nil. It considers only the indexes between snapshot and
+// next, the next entry to archive.
 func findGap(segments []Segment, snapshot, next uint64) (gap *Gap) {
 	reached := snapshot
 	for _, s := range append(slices.Clone(segments), Segment{First: next, Last: next}) {

@@ -230,7 +230,7 @@ func TestLeadersChange(t *testing.T) {
 			return ""
 		})
 
-		// Segments go as the oldest snapshot moves on.
+		// When the oldest kept snapshot advances, the segments before it are deleted.
 		r.bases.have(archive.Position{Index: last}, archive.Position{Index: last})
 		c.Await("old segments gone", func() string {
 			list, err := p.List(t.Context())
@@ -242,8 +242,8 @@ func TestLeadersChange(t *testing.T) {
 	})
 }
 
-// A new leader that can't read the archive does not know where it ends. It counts too many entries as pending, never
-// too few, also while its first attempt hangs.
+// A new leader that can't read the archive does not know where the archive ends. The leader may count too many entries as
+// pending, but never too few, even while its first attempt hangs.
 func TestNewLeaderWithoutTheStore(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -296,7 +296,7 @@ func TestNewLeaderWithALongInterval(t *testing.T) {
 	})
 }
 
-// hanging is a store whose listings can be told to wait until it is back.
+// hanging is a store whose listings the test can block and later release.
 type hanging struct {
 	archive.Store
 	hangs atomic.Bool
@@ -380,7 +380,7 @@ func TestStoreFails(t *testing.T) {
 		if _, err := p.after(t, 0, 0); err != nil && !errors.Is(err, archive.ErrGap) {
 			t.Error(err)
 		}
-		// A node that begins to archive now sees it too.
+		// A restarted archiver reports the same gap.
 		r.stop(0)
 		r.start(0)
 		c.Await("the same gap", func() string {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// A leader writes a segment every few seconds, so a large buffer for each would raise its heap for good.
+// A leader writes a segment every few seconds, so a large buffer for each segment would permanently increase the leader's heap.
 func TestSegmentNeedsLittleMemory(t *testing.T) {
 	const noCommand = 1 // the data of such an entry is not decoded
 	entries := []fsm.Entry{{Index: 1, Term: 1, Type: noCommand, Data: bytes.Repeat([]byte("entry"), 60_000)}}

@@ -115,7 +115,7 @@ func encodeSegment(clusterID string, prevTerm uint64, entries []fsm.Entry) (Head
 		raw = append(raw, e.Data...)
 	}
 	h.RawBytes = uint64(len(raw))
-	// The default window takes 8 MB for each segment above 64 KB.
+	// Use a small window, because the default window allocates 8 MB for each segment above 64 KB.
 	zip, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(512<<10), zstd.WithLowerEncoderMem(true))
 	if err != nil {

@@ -47,8 +47,8 @@ type candidate struct {
 	certain bool
 }
 
-// entriesAfter returns the entries of one segment after a position. If several segments continue the log, the highest
-// term wins, up to the point at which another segment has a higher one.
+// entriesAfter returns the entries that follow from, out of a single segment. If several segments continue the log, it picks the
+// segment with the highest term. The result ends early at an index for which another segment has a higher term.
 func (a *Archive) entriesAfter(ctx context.Context, segments []Segment, from Position) ([]fsm.Entry, error) {
 	var found []candidate
 	var broken error
@@ -115,7 +115,7 @@ func (a *Archive) truncateDiverged(ctx context.Context, segments []Segment, from
 	return run, nil
 }
 
-// continues returns the entries of a segment after a position, if it belongs to the same history.
+// continues returns the entries of a segment that follow from. It reports whether the segment belongs to the same history as from.
 func continues(h Header, entries []fsm.Entry, from Position) (candidate, bool) {
 	if h.First > from.Index {
 		known := h.PrevTerm != 0 && from.Term != 0
@@ -125,8 +125,8 @@ func continues(h Header, entries []fsm.Entry, from Position) (candidate, bool) {
 	return candidate{entries[from.Index-h.First+1:], true}, from.Term == 0 || at.Term == from.Term
 }
 
-// chooseHistory returns the history with the highest term, which is decided at the first index at which two segments
-// differ.
+// chooseHistory returns the entries of the candidate with the highest term. It compares two candidates at the first index at
+// which their terms differ.
 func chooseHistory(found []candidate) []fsm.Entry {
 	best := found[0]
 	for _, c := range found[1:] {

@@ -30,7 +30,8 @@ func ParseHash(text string) (Hash, error) {
 	return h, nil
 }
 
-// Line is a record in its chain: with its number, the process that wrote it, and the hash of the line before.
+// Line is a record as it is stored in a hash chain. It adds the record's number, the process that wrote the record, and the hash
+// of the previous line.
 type Line struct {
 	Seq  uint64 `json:"seq"`
 	Run  string `json:"run"`
@@ -63,12 +64,12 @@ func ParseLine(raw []byte) (*Line, error) {
 	return line, nil
 }
 
-// newFolder is the context of the first record of a process that started with an empty data folder.
+// newFolder is the Context of a process's first record if the process started with an empty data directory.
 const newFolder = `{"data_folder":"new"}`
 
-// beginContext is the context of the first record of a process that has a file with earlier records.
+// beginContext is the Context of a process's first record if the audit file already has earlier records.
 type beginContext struct {
-	// After is the time of the last record before.
+	// After is the time of the last of the earlier records.
 	After time.Time `json:"after"`
 }
 
@@ -84,8 +85,8 @@ func (l *Line) beganInNewFolder() bool {
 
 const runBytes = 8
 
-// chain links the lines that a process writes to one sink. If the sink keeps earlier lines, the runs of several
-// processes form one chain: the numbers continue, and the first line of a run holds the hash of the last line before.
+// chain links the lines that a process writes to one sink. If the sink keeps earlier lines, the lines of successive processes
+// form one chain: the numbers continue, and the first line of a process holds the hash of the previous process's last line.
 type chain struct {
 	run  string
 	seq  uint64

@@ -20,7 +20,7 @@ type Circumstances struct {
 	EngineOperation string `json:"engine_operation,omitempty"`
 	// ReferencedBy are the views through which the caller claims to read.
 	ReferencedBy []Resource `json:"referenced_by,omitempty"`
-	// ViewedAs is the principal whose view of the response the caller asked to see, or "".
+	// ViewedAs is set if the caller asked to see the response as another principal would see it. It names that principal.
 	ViewedAs string `json:"viewed_as,omitempty"`
 	// Time is the replicated time of the decision.
 	Time time.Time `json:"time,omitzero"`

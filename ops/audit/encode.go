@@ -10,14 +10,14 @@ import (
 	"unicode/utf8"
 )
 
-// Limits for data from outside. A record has few strings, so they limit the record too.
+// Size limits for untrusted texts, lists and contexts. A record has few such fields, so these limits also bound the size of a record.
 const (
 	maxText    = 512
 	maxList    = 16 << 10
 	maxContext = 4 << 10
 )
 
-// The marks for the missing rest of a text or a list.
+// The suffixes that show that a text or a list was truncated.
 const (
 	textCut = "…"
 	listCut = "… "
@@ -164,8 +164,8 @@ func appendEscape(out []byte, r rune) []byte {
 	return append(out, '\\', 'u', digits[r>>12&15], digits[r>>8&15], digits[r>>4&15], digits[r&15])
 }
 
-// compactContext returns the context as part of a line; ok is false if there is none. It omits a long context as a
-// whole and marks that, because a part of it would mean something else.
+// compactContext encodes a record's context for a line. ok is false if the record has no context. A long or invalid context is
+// replaced by {"omitted":true}, because a truncated context could have a different meaning.
 func compactContext(context json.RawMessage) (line []byte, ok bool) {
 	if len(context) == 0 {
 		return nil, false

@@ -12,7 +12,7 @@ const (
 	// maxSingle limits the failures that get their own records within one window, for each address and reason.
 	// maxSingles limits them for all addresses together.
 	maxSingle, maxSingles = 10, 600
-	// maxSources limits the number of distinguished addresses.
+	// maxSources limits the addresses whose failures are counted separately. Failures from further addresses are counted together.
 	maxSources = 1024
 )
 
@@ -25,10 +25,11 @@ type failures struct {
 	seen    map[failureKind]*repeated
 }
 
-// failureKind has the id of a known key, so that a combined record counts only the attempts with the key that it names.
+// failureKind is the key by which failures are grouped. It includes the id of a known API key, so that a combined record counts
+// only the attempts with the API key that the record names.
 type failureKind struct{ source, reason, keyID string }
 
-// repeated counts failures of one kind. The last one represents all that were not written.
+// repeated counts failures of one kind. The last failure represents all failures that got no record of their own.
 type repeated struct {
 	singles int
 	last    Record
@@ -92,8 +93,7 @@ func (f *failures) takeCombined() []Record {
 	return out
 }
 
-// network returns the network of an address. For IPv6 it has 64 bits, because a single client may use all of its
-// addresses.
+// network returns an IPv4 address unchanged, and the /64 prefix of an IPv6 address, because a single client may use all addresses of that prefix.
 func network(source string) string {
 	address, err := netip.ParseAddr(source)
 	if err != nil {

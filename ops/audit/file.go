@@ -154,7 +154,7 @@ func (f *File) Sync() error {
 	return disk.Sync(f.file)
 }
 
-// Reopen implements Sink. If another process has moved the file away, it starts a new one.
+// Reopen implements Sink. It starts a new file if another process has moved the current file away.
 func (f *File) Reopen() error {
 	err := f.Close()
 	return errors.Join(err, f.open())

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// readBack is how much of a file is read at once when reading backwards.
+// readBackBytes is how much of a file is read at once when reading backwards.
 const readBackBytes = 256 << 10
 
-// readBack implements history. It opens the current file before listing the older ones: if the file is rotated
-// meanwhile, it appears among them and is recognized.
+// readBack implements history. It opens the current file before listing the older files. If the current file is rotated
+// meanwhile, it also appears in that list, and readOlderBack skips it.
 func (f *File) readBack(ctx context.Context, until time.Time, visit func(line []byte) bool) error {
 	current, err := os.Open(f.opts.Path)
 	var known os.FileInfo
@@ -67,8 +67,8 @@ func readOlderBack(ctx context.Context, path string, known os.FileInfo, until ti
 	return readFileBack(ctx, file, info.Size(), until, visit)
 }
 
-// readFileBack calls visit with each whole line of a file that is not later than until, the last one first. It
-// returns false if visit did.
+// readFileBack calls visit with each whole line of a file, newest first. It skips lines that are later than until. It returns
+// false if visit returned false.
 func readFileBack(ctx context.Context, file io.ReaderAt, size int64, until time.Time, visit func([]byte) bool) (more bool, err error) {
 	end, err := endBefore(ctx, file, size, until)
 	if err != nil {
@@ -113,8 +113,8 @@ func readFileBack(ctx context.Context, file io.ReaderAt, size int64, until time.
 	return torn || visit(rest), nil
 }
 
-// endBefore returns the end of the lines of a file that are not later than until; a zero until means the end of the
-// file. The lines are in order, so it uses a binary search.
+// endBefore returns the file offset after the last line that is not later than until. If until is zero, it returns the end of the
+// file. The lines are sorted by time, so it uses a binary search.
 func endBefore(ctx context.Context, file io.ReaderAt, size int64, until time.Time) (int64, error) {
 	if until.IsZero() {
 		return size, nil

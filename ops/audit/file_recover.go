@@ -48,13 +48,13 @@ func (f *File) recover() error {
 	return f.findOldest()
 }
 
-// continueFrom continues the chain at the end of a file. An empty file has none.
+// continueFrom continues the hash chain from the last line of a file. It does nothing if the file is empty.
 func (f *File) continueFrom(path string) error {
 	lines, err := lastLines(path, tailBytes)
 	if err != nil || len(lines) == 0 {
 		return err
 	}
-	// The next line follows the last one even if that was altered.
+	// Link the next line to the last line, even if the last line was altered.
 	f.lastSum = hashLine(lines[len(lines)-1])
 	for i := len(lines) - 1; i >= 0; i-- {
 		if line, err := ParseLine(lines[i]); err == nil {
@@ -92,7 +92,7 @@ func isUnfinishedLine(torn []byte) bool {
 	return bytes.Equal(torn[:n], lineStart[:n])
 }
 
-// lastLines returns the last whole lines of a file within its last most bytes, the oldest first.
+// lastLines returns the whole lines at the end of a file, the oldest first. The parameter most limits how many bytes it reads.
 func lastLines(path string, most int64) ([][]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -167,8 +167,8 @@ func (f *File) first() uint64 {
 	return f.oldest
 }
 
-// findOldest finds the oldest line that the next rotation keeps. The cluster remembers this number, so the line must
-// not be deleted before the cluster has a newer one.
+// findOldest finds the oldest line that the next rotation keeps. The cluster stores this line's number, so the line must not be
+// deleted before the cluster has stored a higher number.
 func (f *File) findOldest() error {
 	f.oldest = 0
 	files, err := Files(f.opts.Path)

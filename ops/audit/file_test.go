@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// wantChain insists that lines follow each other, from number first on.
+// wantChain checks that the lines form an unbroken hash chain that starts at number first.
 func wantChain(t *testing.T, all []string, first uint64) {
 	t.Helper()
 	for i, raw := range all {
@@ -250,7 +250,7 @@ func TestAFullDisk(t *testing.T) {
 	})
 }
 
-// After a restart the last records can be asked for.
+// After a restart, a query still finds the last records of the previous process.
 func TestARestartRemembers(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()

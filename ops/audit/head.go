@@ -2,7 +2,7 @@ package audit
 
 import "time"
 
-// Head is the position that the chains of a node's sink have reached for certain, as remembered by the cluster.
+// Head describes how far a node has certainly written its audit log to one sink. The cluster stores it in the replicated state.
 type Head struct {
 	Node  string     `json:"node"`
 	Sink  string     `json:"sink" schema:"enum: [file, stdout, syslog]"`

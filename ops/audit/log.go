@@ -131,8 +131,8 @@ func (l *Log) AddFailure(r Record) {
 	}
 }
 
-// AddBefore writes the record of a change before the change is made. It returns ErrUnavailable if the record is not
-// written and OnFailure is Refuse: then the change must not be made.
+// AddBefore records a change that is about to be made. If OnFailure is Refuse, it waits for the write and returns ErrUnavailable
+// if that fails; the caller must then not make the change. Otherwise it only queues the record.
 func (l *Log) AddBefore(ctx context.Context, r Record) error {
 	written, err := l.Announce(r)
 	if err != nil {
@@ -141,8 +141,8 @@ func (l *Log) AddBefore(ctx context.Context, r Record) error {
 	return written(ctx)
 }
 
-// Announce is an asynchronous AddBefore. It queues the record, so that the caller can prepare the change meanwhile. The
-// returned function waits until the record is written.
+// Announce is an asynchronous AddBefore. It queues the record, so that the caller can prepare the change meanwhile. If OnFailure
+// is Refuse, the returned function waits until the record is written.
 func (l *Log) Announce(r Record) (written func(context.Context) error, err error) {
 	if l.opts.OnFailure != Refuse {
 		l.Add(r)

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/azurite"
 )
 
-// The emulator has no hierarchical namespaces, so it refuses signatures for folders. It checks those for one blob, which
-// have the same form.
+// The emulator has no hierarchical namespaces, so it refuses signatures for directories. The test therefore uses signatures for a
+// single blob, which have the same form.
 func TestSignaturesAtAzurite(t *testing.T) {
 	t.Parallel()
 	server := azurite.Start(t, "lake")

@@ -47,7 +47,7 @@ func Open(cfg storage.Config, roots []string) (*storage.Bucket, error) {
 	return storage.NewBucket(cfg, d, d.client), nil
 }
 
-// oneAccount returns an error if the roots are in several accounts although the configuration is for one.
+// oneAccount returns an error if the roots are in several accounts. An endpoint, account key or SAS token works for only one account.
 func oneAccount(roots []string) error {
 	first := ""
 	for _, root := range roots {
@@ -95,7 +95,7 @@ func (a *dialect) serviceURL(host string) string {
 	return cmp.Or(a.endpoint, "https://"+strings.Replace(host, ".dfs.", ".blob.", 1)) + "/"
 }
 
-// service returns a client of an account for one attempt. A client that is kept would keep a rejected token.
+// service returns a new client of an account for one attempt. A cached client would go on using a token that the store has rejected.
 func (a *dialect) service(ctx context.Context, host string) (*service.Client, error) {
 	switch {
 	case a.sasToken != "":
@@ -114,7 +114,7 @@ func (a *dialect) service(ctx context.Context, host string) (*service.Client, er
 	return service.NewClient(a.serviceURL(host), azureToken(token), a.options())
 }
 
-// options returns the options of a client that also changes its requests with edits, before it signs them.
+// options returns the options for a client. The client applies edits to each request before signing the request.
 func (a *dialect) options(edits ...policy.Policy) *service.ClientOptions {
 	return &service.ClientOptions{
 		ClientOptions: azcore.ClientOptions{

@@ -57,7 +57,7 @@ func classifyAzure(method string, response *http.Response) error {
 	}
 	var said struct{ Code, Message string }
 	r := storage.ErrorResponse{Status: response.StatusCode, Code: response.Header.Get("X-Ms-Error-Code")}
-	// A proxy's response has another format; its text would not help.
+	// Ignore a body that is not Azure's XML, such as a proxy's response. Its text would not help.
 	if xml.Unmarshal(body, &said) == nil {
 		r.Message = said.Message
 		if r.Code == "" {

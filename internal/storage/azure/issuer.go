@@ -66,7 +66,7 @@ func (a azureIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued
 	}}, nil
 }
 
-// Try asks for the folder itself, which need not exist.
+// Try tests the credentials by requesting the properties of the directory at location. The directory need not exist.
 func (a azureIssuer) Try(ctx context.Context, issued storage.Issued, location string) error {
 	client := &dialect{client: a.client, endpoint: a.endpoint, sasToken: issued.Settings["adls.sas-token"]}
 	if err := client.Stat(ctx, location); err != nil && !errors.Is(err, storage.ErrNotFound) {
@@ -103,7 +103,8 @@ func (a azureIssuer) delegationKey(ctx context.Context, host string, expires tim
 	if err != nil {
 		return nil, err
 	}
-	// The library takes the account's name from its URL, and a configured endpoint may not have it.
+	// The library takes the account name from the client's URL, but a configured endpoint may lack that name. So create the
+	// client with the account's host, and send its requests to the endpoint.
 	account, err := service.NewClient("https://"+host, azureToken(token), a.options(azureEdit(func(r *http.Request) {
 		r.Host, r.URL.Host, r.URL.Path = target.Host, target.Host, target.Path
 	})))

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// PartBytes allows 390 GiB in the 50,000 blocks of a blob.
+// PartBytes returns a block size that allows a blob of 390 GiB, because a blob can have 50,000 blocks.
 func (*dialect) PartBytes() int { return 8 << 20 }
 
 // transfer uploads blocks, and then commits the list of blocks to create the blob. Azure deletes uncommitted blocks after a week,
@@ -22,7 +22,7 @@ func (*dialect) PartBytes() int { return 8 << 20 }
 type transfer struct {
 	dialect  *dialect
 	location string
-	// own is part of the names of this upload's blocks, to identify them later.
+	// own is part of each block name of this upload, so that isComplete can recognize the upload's blocks.
 	own string
 }
 

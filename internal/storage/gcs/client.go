@@ -43,7 +43,7 @@ func Open(cfg storage.Config) (*storage.Bucket, error) {
 	case !cfg.GCS.NoAuth:
 		source := newGoogleCredentials(cfg, g.client.Transport, gcsScope)
 		if source.file != "" || len(source.key) > 0 {
-			// This needs no network, and reports an invalid file at the start.
+			// Load the credentials now, to report an invalid file at startup. This needs no network.
 			if _, err := source.find(context.Background()); err != nil {
 				return nil, fmt.Errorf("%w: gcs credentials: %w", storage.ErrConfig, err)
 			}
@@ -53,8 +53,8 @@ func Open(cfg storage.Config) (*storage.Bucket, error) {
 	return storage.NewBucket(cfg, g, g.client), nil
 }
 
-// googleCredentials finds credentials where Google's own tools do: in the given file, in the one named by
-// GOOGLE_APPLICATION_CREDENTIALS, in gcloud's, and from the machine.
+// googleCredentials finds credentials where Google's own tools do: in the given file, in the file named by
+// GOOGLE_APPLICATION_CREDENTIALS, in gcloud's own file, and at the machine's metadata service.
 type googleCredentials struct {
 	file   string
 	key    []byte // content of a service account's key file
@@ -87,7 +87,7 @@ func (c googleCredentials) find(ctx context.Context) (oauth2.TokenSource, error)
 	if len(c.key) > 0 {
 		found, err := google.CredentialsFromJSONWithType(ctx, c.key, google.ServiceAccount, c.scope)
 		if err != nil {
-			// The error may quote the key.
+			// Omit the library's error, because it may quote the key.
 			return nil, errors.New("the content is not a service account's key")
 		}
 		return found.TokenSource, nil

@@ -18,8 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// dialect uses the JSON API of Google Cloud Storage. Google's client library would add more to the binary than
-// everything else in it.
+// dialect uses the JSON API of Google Cloud Storage. Google's client library would more than double the size of the binary.
 type dialect struct {
 	client   *http.Client
 	endpoint string
@@ -188,7 +187,7 @@ func classify(response *http.Response) error {
 		}
 	}
 	r := storage.ErrorResponse{Status: response.StatusCode}
-	// A proxy's response has another format; its text would not help.
+	// Ignore a body that is not Google's JSON, such as a proxy's response. Its text would not help.
 	if json.Unmarshal(body, &said) == nil {
 		r.Message = said.Error.Message
 		if len(said.Error.Errors) > 0 {
@@ -204,8 +203,8 @@ func classify(response *http.Response) error {
 	return r.Classify()
 }
 
-// newRequest returns a request whose body is the concatenation of parts, without copying them. The transport can send
-// it again, as it does if an idle connection turns out to be dead.
+// newRequest returns a request whose body is the concatenation of parts, without copying them. The transport can resend the body,
+// which is needed if an idle connection turns out to be dead.
 func newRequest(ctx context.Context, method, target string, parts ...[]byte) (*http.Request, error) {
 	r, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
 	if err != nil {

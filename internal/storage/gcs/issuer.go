@@ -53,7 +53,7 @@ func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issu
 	if err != nil {
 		return storage.Issued{}, err
 	}
-	// Fetch a new token, because the exchanged one expires with it.
+	// Fetch a new token for the node, because the downscoped token expires when the node's token does.
 	own, expires, err := g.source.fetch(ctx)
 	if err != nil {
 		return storage.Issued{}, err

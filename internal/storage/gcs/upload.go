@@ -38,8 +38,8 @@ func (g *dialect) StartUpload(ctx context.Context, location string) (storage.Tra
 	if _, err := storage.ReadResponse(response, nil); err != nil {
 		return nil, err
 	}
-	// Use only the path and query of the session's address: so the token goes only to the configured host, and a
-	// proxy in between stays in use.
+	// Use only the path and query of the session's URL. This way the token goes only to the configured host, and requests still
+	// pass through any proxy.
 	session, err := url.Parse(response.Header.Get("Location"))
 	if err != nil || session.Path == "" {
 		return nil, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the store started an upload without returning its address"), Retry: true}
@@ -88,8 +88,8 @@ func (t *transfer) sendPart(ctx context.Context, part storage.UploadPart, total 
 	return nil
 }
 
-// sendBytes sends bytes to the session; without a body it asks for the session's state. It returns how many bytes the
-// session has from the start of the object, and whether they have become the object.
+// sendBytes sends body to the session, or only queries the session's state if body is empty. It returns how many bytes the
+// session has received from the start of the object, and whether the upload is complete.
 func (t *transfer) sendBytes(ctx context.Context, contentRange string, body []byte) (has int64, done bool, err error) {
 	response, err := t.dialect.request(ctx, http.MethodPut, t.session, http.Header{"Content-Range": {contentRange}}, body)
 	switch {

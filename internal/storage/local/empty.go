@@ -55,7 +55,7 @@ func (r *folderRemoval) remove(ctx context.Context, location string) error {
 	return err
 }
 
-// removeOne removes a folder if it is empty, and reports whether the location has the marker.
+// removeOne removes a directory if it is empty. It reports whether the location contains storage.KeepMarker.
 func (r *folderRemoval) removeOne(root rootFolder, name string, _ *storage.Budget) (marked bool, _ error) {
 	if r.isMarked(root) {
 		return true, nil

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// folder is an open folder. Its methods take the names of its own entries, without slashes, and follow no links, so
-// that they reach nothing else.
+// folder is an open directory. Its methods take the name of a direct entry, without slashes, and follow no symbolic links. So
+// they can't reach anything outside the directory.
 type folder struct{ *os.File }
 
 // rootFolder is the open root of a store. Paths beneath it may lead through any number of folders.

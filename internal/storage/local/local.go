@@ -45,13 +45,13 @@ type Backend struct {
 	noLinks bool // see Config
 	runner  *storage.Runner
 
-	// durable holds the folders whose own entries are known to be on disk.
+	// durable holds the directories whose entries in their parent directories are known to be on disk.
 	durableMu sync.Mutex
 	durable   map[string]struct{}
 	syncs     folderSyncs
 }
 
-// maxDurable limits the memory for durable folders. Forgetting them costs some syncs.
+// maxDurable limits the size of Backend.durable. Forgetting a directory only costs extra syncs.
 const maxDurable = 4096
 
 // Open opens the directory at a canonical location, and creates it if it does not exist.
@@ -265,7 +265,7 @@ func (s *Backend) EnsureFolder(ctx context.Context, location string) error {
 	return folderRemoved(err)
 }
 
-// List reads one folder at a time, each within a budget of its own, so that the consumer may be slow.
+// List reads one directory at a time. Each read has its own timeout, so a slow consumer does not make the listing fail.
 func (s *Backend) List(ctx context.Context, location string) iter.Seq2[storage.Object, error] {
 	return func(yield func(storage.Object, error) bool) {
 		base := strings.TrimSuffix(s.root, "/") + "/"
@@ -353,8 +353,8 @@ func notFoundBelowFile(err error) error {
 	return err
 }
 
-// folderRemoved replaces ErrNotFound in a call that creates something. There it can only mean that a folder was
-// removed between two steps.
+// folderRemoved converts ErrNotFound to ErrUnavailable. It is for calls that create a file or directory, where ErrNotFound can
+// only mean that a parent directory was removed between two steps.
 func folderRemoved(err error) error {
 	if errors.Is(err, storage.ErrNotFound) {
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("its directory was removed meanwhile")}

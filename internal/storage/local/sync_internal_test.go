@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Calls that arrive during a sync share the next one: the first may have begun before their files were there.
+// Calls that arrive during a sync share the next sync, because the running sync may have begun before their files existed.
 func TestWaitingCallsShareASync(t *testing.T) {
 	t.Parallel()
 	s := folderSyncs{folders: make(map[inode]*folderSync)}

@@ -88,9 +88,9 @@ func (s *Backend) publish(in folder, temporary, name string) error {
 	return s.publishByRename(in, temporary, name)
 }
 
-// publishByRename is publish for network and removable file systems without links. It first reserves the name with an
-// empty file that nothing refers to, then replaces that. So it never overwrites another file either, but a crash
-// between the two steps leaves an empty one.
+// publishByRename replaces publish on network and removable file systems without hard links. It first reserves the name with an
+// empty file that nothing refers to, then renames the finished file over the empty file. Like publish, it never overwrites
+// another writer's file. But a crash between the two steps leaves the empty file.
 func (s *Backend) publishByRename(in folder, temporary, name string) error {
 	if err := s.writeSynced(in, name, nil); err != nil {
 		return err
@@ -126,7 +126,7 @@ func (s *Backend) openFolder(root rootFolder, name string) (folder, error) {
 	// Clear the durable flag before creating the directory, because the flag may belong to a removed directory of the same name.
 	// All later calls then sync the new directory.
 	s.setDurable(name, false)
-	// If it exists, another call has created it meanwhile.
+	// If the directory exists, another call has created it meanwhile.
 	if err := parent.makeFolder(path.Base(name), folderMode&s.mask); err != nil && !errors.Is(err, fs.ErrExist) {
 		return folder{}, err
 	}

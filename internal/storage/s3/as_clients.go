@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// PutWithTrailer writes a small object to the S3 store behind s as AWS's SDKs do since 2025: in chunks, without a length,
-// and with a checksum in a trailer. The catalog itself never does.
+// PutWithTrailer writes a small object to the S3 store behind s as AWS's SDKs do since 2025: in chunks, without a length, and
+// with a checksum in a trailer. The catalog never writes its own files this way.
 func PutWithTrailer(ctx context.Context, s storage.Store, location, region string, body []byte) error {
 	store, err := backendOf(s)
 	if err != nil {

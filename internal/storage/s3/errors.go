@@ -51,7 +51,7 @@ func classify(err error) error {
 	case "ConditionalRequestConflict":
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("%w: %w", storage.ErrConflict, cause), Retry: true}
 	case "AuthorizationHeaderMalformed", "InvalidRegion":
-		// With the bucket's region in the response, the library corrects the next request.
+		// A retry may succeed if the response names the bucket's region, because the library then uses that region for the next request.
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: cause, Fix: "set the bucket's region (s3-region)"}, Retry: response.Region != ""}
 	case "MethodNotAllowed":
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: cause}
@@ -65,7 +65,7 @@ func classify(err error) error {
 	return reply.Classify()
 }
 
-// explainTLS shortens the error of a failed handshake with S3 or its STS, and adds the fix. It returns nil for others.
+// explainTLS shortens the error of a failed handshake with S3 or its STS, and adds the fix. It returns nil for other errors.
 func explainTLS(err error) error {
 	if cause, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return &storage.ConfigError{Cause: cause, Fix: "set s3-ca to the file of the CA that signed the store's certificate (floeberg init: --store-ca)"}

@@ -17,7 +17,7 @@ import (
 // maxPolicyCharacters is the most that AWS, MinIO and others accept for the policy of a session.
 const maxPolicyCharacters = 2048
 
-// literal escapes the wildcards and variables of policies. A dollar sign alone is neither.
+// literal escapes the characters that a policy would read as wildcards or variables. A dollar sign needs escaping only before a brace.
 var literal = strings.NewReplacer("${", "${$}{", "*", "${*}", "?", "${?}")
 
 // hasWildcard reports whether a location has characters that must be escaped.
@@ -35,8 +35,8 @@ type policyStatement struct {
 func seaweedActions(g storage.Grant) []string {
 	actions := []string{"s3:ListBucket"} // It takes the prefix of a listing for the resource.
 	if g.Write {
-		// Uploads in parts need s3:CreateMultipartUpload, s3:UploadPart and s3:CompleteMultipartUpload. MinIO refuses
-		// these names, which AWS does not have. It accepts patterns that also match one of AWS's actions.
+		// Uploads in parts need s3:CreateMultipartUpload, s3:UploadPart and s3:CompleteMultipartUpload. AWS has no such actions,
+		// and MinIO refuses their names. So use wildcard patterns, which MinIO accepts if they also match an action of AWS.
 		actions = append(actions, "s3:*MultipartUpload", "s3:*UploadPart*")
 	}
 	return actions

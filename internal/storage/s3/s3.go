@@ -64,8 +64,8 @@ func (d *dialect) Create(ctx context.Context, location string, body []byte) erro
 	})
 }
 
-// writeIfAbsent calls write with the condition that there is no object, and returns ErrTaken if there is one. If the
-// store does not support that condition, it looks for an object first.
+// writeIfAbsent calls write with the condition that the object does not exist, and returns ErrTaken if it exists. If the store
+// does not support that condition, writeIfAbsent checks for the object before it writes.
 func (d *dialect) writeIfAbsent(ctx context.Context, location string, write func(minio.PutObjectOptions) error) error {
 	if !d.unconditional.Load() {
 		var options minio.PutObjectOptions
@@ -153,8 +153,8 @@ func concernsOneKey(err error) bool {
 	return errors.As(err, &response) && response.StatusCode == 0
 }
 
-// Page returns the objects after the key from. The library makes as many requests as the store needs for a page.
-// After an error it returns the objects read so far, and the next page starts there.
+// Page returns the objects whose keys sort after from. The library makes as many requests as the store needs for a page. After an
+// error, Page returns the objects read so far, and the next page starts after them.
 func (d *dialect) Page(ctx context.Context, b *storage.Budget, location, from string) (objects []storage.Object, next string, err error) {
 	bucket, key := storepath.SplitBucket(location)
 	last := from

@@ -49,7 +49,7 @@ func (t *transfer) Complete(ctx context.Context, tags []string, again bool) erro
 	})
 	switch {
 	case again && errors.Is(err, storage.ErrTaken):
-		// The object may be ours or somebody else's.
+		// The existing object may come from an earlier attempt of this upload, or from another writer.
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("an attempt that seemed to fail may have completed the upload")}
 	case errors.Is(err, storage.ErrConflict):
 		return &storage.Failure{Kind: err} // A retry would find no parts.

@@ -36,7 +36,8 @@ func (d *dialect) keepsOldVersions(ctx context.Context, location string) (bool, 
 		return false, classify(err)
 	}
 	return !slices.ContainsFunc(config.Rules, func(r lifecycle.Rule) bool {
-		// Iceberg writes each file once, so a rule that retains some versions of each object deletes none.
+		// Iceberg writes each file once, so a file has at most one noncurrent version. A rule that retains the newest noncurrent
+		// versions of each object therefore deletes nothing.
 		expiry, filter := r.NoncurrentVersionExpiration, r.RuleFilter
 		expires := expiry.NoncurrentDays > 0 && expiry.NewerNoncurrentVersions == 0
 		needsTag := !filter.Tag.IsEmpty() || len(filter.And.Tags) > 0

@@ -193,8 +193,8 @@ func canonicalFile(location, rest string) (string, error) {
 	return joinReusing(location, SchemeFile+":///", path), nil
 }
 
-// joinReusing returns prefix+tail, without a copy if location starts with that. Most locations are canonical already,
-// and this runs for every request.
+// joinReusing returns prefix+tail. If location starts with that string, it returns a slice of location to avoid a copy. Most
+// locations are canonical already, and this function runs for every request.
 func joinReusing(location, prefix, tail string) string {
 	n := len(prefix) + len(tail)
 	if len(location) >= n && location[:len(prefix)] == prefix && location[len(prefix):n] == tail {

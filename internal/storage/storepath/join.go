@@ -11,8 +11,8 @@ const (
 	// because no client, proxy or signer decodes or re-encodes it: it is an unreserved character of URLs.
 	escape = '~'
 
-	// marker can't occur in an escaped name, which never has two escapes in a row. On its own, it encodes the empty
-	// name. In a shortened name, it precedes the final digest.
+	// marker can't occur in an escaped name, because a hexadecimal digit always follows the escape character. On its own, marker
+	// encodes the empty name. In a shortened name, it precedes the final digest.
 	marker = "~~"
 
 	// longestName limits a segment to the 255 bytes that file systems allow.

@@ -11,7 +11,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// The encoding is stored in locations for good: these must never change.
+// Stored locations contain this encoding, so the expected results must never change.
 func TestJoinIsStable(t *testing.T) {
 	t.Parallel()
 	const root = "s3://bucket/wh"

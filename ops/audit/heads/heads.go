@@ -25,9 +25,9 @@ const (
 	publishInterval = time.Minute
 	pollInterval    = time.Second
 	publishTimeout  = 10 * time.Second
-	// lastTimeout is short, since all nodes may be stopping.
+	// lastTimeout limits the last publication, in Close. It is short, because all nodes may be stopping.
 	lastTimeout = time.Second
-	// maxRuns bounds the runs that are stored for one sink.
+	// maxRuns limits the number of processes whose positions are stored for one sink.
 	maxRuns = 256
 )
 

@@ -42,8 +42,7 @@ func TestPublish(t *testing.T) {
 	}
 }
 
-// A log that began in an emptied data folder is reported and does not fail the verification. A
-// deleted or truncated log does.
+// Verification reports a log that began in an emptied data directory, but still succeeds. It fails for a deleted or truncated log.
 func TestNewLog(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
