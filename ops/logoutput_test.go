@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/ops"
 )
 
-// heldOutput takes no line until it is open.
+// heldOutput is a log destination that blocks each write until the test releases it.
 type heldOutput struct {
 	open  chan struct{}
 	lines []string

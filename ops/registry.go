@@ -19,8 +19,8 @@ func (r registry) counterVec(name, help string, labels ...string) *prometheus.Co
 	return promauto.With(r).NewCounterVec(prometheus.CounterOpts{Namespace: namespace, Name: name, Help: help}, labels)
 }
 
-// counters creates counters with one label. It initializes the counter of each known label value to 0, because a
-// rate misses the first event of a counter that is created by that event.
+// counters creates counters with one label. It initializes the counter of each known label value to 0, because Prometheus's
+// rate() would miss the first event if that event created the counter.
 func (r registry) counters(name, help, label string, known ...string) *prometheus.CounterVec {
 	v := r.counterVec(name, help, label)
 	for _, value := range known {

@@ -15,8 +15,8 @@ import (
 type Query struct {
 	// Principal selects records by the id of their principal. Older binaries use this field instead of Caller.
 	Principal string `json:"principal,omitempty"`
-	// Caller is the id or the name of a principal, or the id of an API key. If it is a key's id, KeyOwner is that key's
-	// principal, and records without a KeyID are matched by this principal instead.
+	// Caller is the id or the name of a principal, or the id of an API key. If Caller is a key's id, KeyOwner is that key's
+	// principal. A record without a KeyID then matches if its principal is KeyOwner.
 	Caller   string `json:"caller,omitempty"`
 	KeyOwner string `json:"key_owner,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
@@ -76,9 +76,9 @@ func (q *Query) matchesResource(r *Record) bool {
 
 func (r *Record) hasAction(name string) bool { return name == r.Action || name == r.Operation }
 
-// isChange reports whether a record is the outcome or the denial of a change. A denial with neither Operation nor KeyID
-// may be from an older binary, so it is classified by its action. This also matches the few reads that need the same
-// action as a change.
+// isChange reports whether a record is the outcome or the denial of a change. A denial with neither Operation nor KeyID may be
+// from an older binary, so it is classified by its action. That fallback also matches the few reads that need the same action as
+// a change.
 func (r *Record) isChange() bool {
 	return r.Event == Outcome || r.Decision == Deny && (r.Operation != "" || r.KeyID == "" && slices.Contains(changeActions, r.Action))
 }
@@ -145,8 +145,8 @@ type Found struct {
 	Stopped *Position
 }
 
-// Find returns this node's records that come after a position; most limits their number. It searches the memory first,
-// and then the files if a sink has any.
+// Find returns this node's records that come after a position. The parameter most limits their number. Find searches the records
+// in memory first, and then the audit files, if there are any.
 func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Found, error) {
 	l.mu.Lock()
 	recent := l.recent.all()

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// It counts allocations, so it is not parallel.
+// This test counts allocations, so it is not parallel.
 func TestSearchByCallerParsesFewLines(t *testing.T) {
 	file, err := audit.OpenFile(audit.FileOptions{Path: filepath.Join(t.TempDir(), "audit.jsonl"), Now: time.Now})
 	if err != nil {

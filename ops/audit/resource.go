@@ -17,7 +17,7 @@ type Resource struct {
 	Rule      string   `json:"rule,omitempty" doc:"The mask and the holders of a restriction on a column, as text."`
 }
 
-// The kinds of objects that policies don't know.
+// The kinds of objects that appear in audit records, but are not resources in policies.
 const (
 	KindKey       = "Key"
 	KindNode      = "Node"
@@ -62,7 +62,7 @@ func (r *Resource) Describe(path string) string {
 
 var kindWords = map[string]string{"PolicySet": "policies", KindGossipKey: "gossip key", KindJoinToken: "join token", KindDataKey: "data key"}
 
-// isWithin reports whether the resource is at or below the given levels, or has them as its id.
+// isWithin reports whether the resource's path starts with levels. A single level also matches the resource's id, or the name of an API key.
 func (r *Resource) isWithin(levels []string) bool {
 	if r.Kind == KindKey && len(levels) == 1 {
 		return levels[0] == r.ID || isName(levels[0], r.Name)

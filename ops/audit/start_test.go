@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// It counts allocations, so it is not parallel.
+// This test counts allocations, so it is not parallel.
 func TestStartParsesOnlyRecentLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "audit.jsonl")
 	run := func(records int) {

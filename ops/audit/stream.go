@@ -10,7 +10,7 @@ import (
 type stream struct {
 	name string
 	to   io.Writer
-	// owed is the rest of partly written lines. The written part can't be taken back, so the rest must follow.
+	// owed holds the unwritten remainder after a partial write. The written part can't be taken back, so the remainder must be written next.
 	owed []byte
 }
 

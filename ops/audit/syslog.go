@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-// Syslog sends lines to a collector according to RFC 5424: over UDP one datagram for each line; over TCP, TLS (RFC 5425)
-// and unix streams with the length before each message (RFC 6587), which separates them.
+// Syslog sends lines to a collector according to RFC 5424. Over UDP, it sends one datagram for each line. Over TCP, TLS (RFC
+// 5425) and unix streams, it separates the messages by prefixing each with its length (RFC 6587).
 type Syslog struct {
 	network, address string
 	now              func() time.Time
@@ -109,8 +109,8 @@ func headerText(text string) string {
 // Name implements Sink.
 func (s *Syslog) Name() string { return "syslog" }
 
-// Write implements Sink. On a new connection it first sends the lines again that the last one may have lost. So a
-// collector may receive a line twice, but never a part of one.
+// Write implements Sink. On a new connection, it first resends the lines that the previous connection may have lost. So a
+// collector may receive a line twice, but never a partial line.
 func (s *Syslog) Write(lines []byte) error {
 	if err := s.checkStream(); err != nil {
 		return errors.Join(err, s.Close())
@@ -129,7 +129,7 @@ func (s *Syslog) Write(lines []byte) error {
 	for line := range bytes.Lines(unsent) {
 		message := s.message(bytes.TrimSuffix(line, []byte("\n")))
 		if s.datagrams() {
-			// A datagram that is too long for the network would be refused forever.
+			// Truncate the message, because a datagram that is too long for the network would fail on every retry.
 			message = message[:min(len(message), maxDatagram)]
 			if _, err := s.conn.Write(message); err != nil {
 				return errors.Join(err, s.Close())
@@ -152,7 +152,7 @@ func (s *Syslog) Write(lines []byte) error {
 	return nil
 }
 
-// checkStream closes a stream that the collector has closed. A write to it would succeed, but the lines would be lost.
+// checkStream closes a stream that the collector has closed. A write to such a stream would succeed, but the lines would be lost.
 func (s *Syslog) checkStream() error {
 	if s.conn == nil || s.datagrams() {
 		return nil
@@ -219,8 +219,8 @@ func (s *Syslog) dialTLS(network, address string) (net.Conn, error) {
 	}}
 	conn, err := dialer.Dial(network, address)
 	if err == nil && requested {
-		// In TLS 1.3 the collector refuses a certificate after the handshake, when a write would succeed although its
-		// lines are lost.
+		// In TLS 1.3, the collector refuses a client certificate only after the handshake. Wait briefly for such a refusal.
+		// Otherwise the first write would succeed although its lines are lost.
 		_ = conn.SetReadDeadline(time.Now().Add(time.Since(begun) + refusalDelay)) // if it fails, Read does
 		if _, err = conn.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			return conn, nil
@@ -233,8 +233,8 @@ func (s *Syslog) dialTLS(network, address string) (net.Conn, error) {
 	return conn, err
 }
 
-// Sync implements Sink. If the collector has closed the connection since the last write, it sends the last lines again.
-// It can't sync the collector's disk.
+// Sync implements Sink. If the collector has closed the connection since the last write, Sync resends the last lines. Sync can't
+// sync the collector's disk.
 func (s *Syslog) Sync() error { return s.Write(nil) }
 
 // Reopen implements Sink.

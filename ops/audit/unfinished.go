@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// longestChange limits how far back from a killed process's last record unfinishedChanges searches.
+// longestChange limits how far back unfinishedChanges searches, counted from the last record of the killed process.
 const longestChange = 15 * time.Minute
 
 // unfinishedChanges returns a synthetic Outcome record for each change that the previous process authorized but did not
@@ -42,8 +42,8 @@ func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 	return outcomes, err
 }
 
-// changeOf returns a key that is equal for the decisions and the outcome of one change. The key includes the object's
-// path, because clients can choose request ids, so these need not be unique.
+// changeOf returns a key that is equal for the decisions and the outcome of one change. The key includes the object's path,
+// because request ids need not be unique: clients can choose them.
 func changeOf(r *Record, path []string) string {
 	return fmt.Sprintf("%q %q %q %q", r.RequestID, r.Principal, r.Operation, path)
 }

@@ -158,8 +158,8 @@ func readLine(in *bufio.Reader) (line []byte, whole bool, err error) {
 type knownRun struct {
 	run  *RunHead
 	sink string
-	// last is the last record read, 0 if there is none. matched means that the remembered record was read, wrong that
-	// it differs.
+	// last is the number of the last record read, or 0 if there is none. matched is true if the record at the stored position was
+	// read. wrong is true if that record differs from the stored hash.
 	last    uint64
 	matched bool
 	wrong   bool
@@ -169,7 +169,7 @@ type knownRun struct {
 type nodeChain struct {
 	report VerifiedNode
 	hash   Hash
-	// last is the last line, and file has it.
+	// last is the last line that was read, and file is the file that contains it.
 	last *Line
 	file string
 	// runs are the processes in the order of their appearance.
@@ -228,7 +228,7 @@ func (v *verifier) read(ctx context.Context, path string, in *bufio.Reader) erro
 // checkLine checks the next line of a file.
 func (v *verifier) checkLine(path string, number uint64, raw []byte) {
 	at := Finding{File: path, Line: number}
-	// A collector or an editor on Windows adds these, and they change no record.
+	// Strip a byte order mark and a carriage return. A collector or an editor on Windows adds them, and they change no record.
 	raw = bytes.TrimSuffix(bytes.TrimPrefix(raw, []byte("\ufeff")), []byte("\r"))
 	line, err := ParseLine(raw)
 	if err != nil {

@@ -29,8 +29,8 @@ func (v *verifier) compare(heads []Head) {
 	}
 }
 
-// findLastConfirmed finds the last record that the cluster confirms. A run that the cluster knows confirms all
-// earlier runs too, since its first record follows them.
+// findLastConfirmed finds the last record that matches a position stored in the cluster. Such a match also confirms the records
+// of all earlier processes, because they precede it in the hash chain.
 func (v *verifier) findLastConfirmed(c *nodeChain) {
 	for i := len(c.runs) - 1; i >= 0; i-- {
 		if known := v.runs[c.runs[i]]; known != nil && known.matched {

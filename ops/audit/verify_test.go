@@ -141,7 +141,7 @@ func TestALostFileIsFound(t *testing.T) {
 	wantFinding(t, v, "the previous file was missing")
 }
 
-// Records after the last one that the cluster remembers are said to be unprotected.
+// Verify notes that records after the last position stored in the cluster are unprotected.
 func TestWhatNobodyVouchesForIsTold(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()
@@ -199,8 +199,8 @@ func FuzzParseLine(f *testing.F) {
 	})
 }
 
-// TestVerifyCollectedCopy verifies what a stream received from two processes of a node that also
-// writes a file. Each process begins a chain of its own there.
+// TestVerifyCollectedCopy verifies the lines that a stream sink received from two processes of a node that also writes a file. In
+// the stream, each process begins a new chain.
 func TestVerifyCollectedCopy(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()

@@ -24,9 +24,9 @@ const (
 	firstPause, longestPause = 100 * time.Millisecond, 2 * time.Second
 	// closeRetries is how long a failing sink is tried again when the log is closed.
 	closeRetries = 2 * time.Second
-	// lazily is how long a record may wait for others if nothing flushes the queue.
+	// lazily is how long a record may wait to be batched with later records, unless the queue is flushed.
 	lazily = 10 * time.Millisecond
-	// syncEvery is how long a line may be only in the machine's memory.
+	// syncEvery is the longest time for which a written line stays unsynced.
 	syncEvery = time.Second
 )
 
@@ -72,7 +72,7 @@ type health struct {
 type Mark struct {
 	// Sink is the name of the sink that has the lines.
 	Sink string
-	// Run is the process that wrote them, First its first line.
+	// Run identifies the process that wrote the lines. First is the number of that process's first line.
 	Run   string
 	First uint64
 	// Seq and Hash are those of the last line that is certainly written.
@@ -278,7 +278,7 @@ func (w *writer) reopenIfRequested() {
 	w.reopen = false
 	w.mu.Unlock()
 	if asked {
-		// The next write fails too if this did, and reports it.
+		// Ignore the error: if Reopen fails, the next write also fails and reports the problem.
 		_ = w.attempt(w.sink.Reopen)
 	}
 }

@@ -17,9 +17,9 @@ type comparisons struct {
 	end   func()
 }
 
-// compare checks the backup store for a Revert if this node leads. It checks right after an election and then
-// periodically, because an idle cluster writes no backup that would reveal a revert. It reports whether the newest
-// known snapshot belongs to an earlier backup line.
+// compare checks the backup store for a Revert if this node leads. It checks right after an election and then periodically,
+// because an idle cluster writes no backup that would reveal a revert. It reports whether the newest known snapshot belongs to an
+// earlier series of backups (see Revert).
 func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	c := &k.comparisons
 	if !k.opts.Leading() {
@@ -47,7 +47,7 @@ func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	return k.newest != nil && k.newest.Line != line
 }
 
-// Compared returns a channel that is closed once this node, as leader, has checked for a Revert, or the check has
-// failed for ten minutes. A leader starts no deletions before that: if it was started from an old disk image, all its
-// deletion delays would appear to be over.
+// Compared returns a channel that is closed once this node, as leader, has checked for a Revert, or the check has failed for ten
+// minutes. A leader starts no deletions before that: if the leader was started from an old disk image, all deletion delays would
+// appear to be over.
 func (k *Scheduler) Compared() <-chan struct{} { return k.comparisons.ended }

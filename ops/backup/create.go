@@ -54,8 +54,8 @@ func (w Progress) report(phase Phase, done, total int64) {
 // worthwhile amount of work.
 const writeBuffer = 64 << 10
 
-// Create streams the state to the store, reads it back to verify it, and then writes the manifest. It buffers only a
-// few megabytes and pauses between blocks. A failed upload leaves no snapshot, and Prune removes any leftover object.
+// Create streams the state to the store, reads the upload back to verify it, and then writes the manifest. It buffers only a few
+// megabytes and pauses between blocks. A failed upload leaves no snapshot, and Prune removes any leftover object.
 func (v *Repository) Create(ctx context.Context, from Source, about About, progress Progress) (*Manifest, error) {
 	m := &Manifest{
 		Format: manifestFormat, ID: newID(v.opts.Now()), ClusterID: v.opts.ClusterID, CreatedAt: v.opts.Now().UTC(),
@@ -93,7 +93,7 @@ func (v *Repository) Create(ctx context.Context, from Source, about About, progr
 	return m, nil
 }
 
-// upload writes the object and completes the manifest.
+// upload writes the snapshot's object, and fills in m's header fields, size and hash.
 func (v *Repository) upload(ctx context.Context, m *Manifest, from Source, progress Progress) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -150,8 +150,7 @@ func (v *Repository) write(ctx context.Context, w io.Writer, from Source) (heade
 	return header, end()
 }
 
-// discard deletes the object of an unusable snapshot. It returns the error why, combined with the error of the deletion
-// if that fails.
+// discard deletes the object of an unusable snapshot. It returns the parameter why, combined with the deletion's error if the deletion fails.
 func (v *Repository) discard(ctx context.Context, m *Manifest, why error) error {
 	if err := v.opts.Store.DeleteMany(ctx, []string{v.objectAt(m)}); err != nil {
 		return fmt.Errorf("%w (its object could not be removed: %w)", why, err)

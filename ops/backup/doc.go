@@ -6,8 +6,9 @@
 //	<root>/<cluster id>/snapshots/<id>.snapshot.age   the same, encrypted
 //	<root>/<cluster id>/snapshots/<id>.json           the manifest
 //
-// A revert of all machines makes the cluster use its indexes again. So snapshots and archived log belong to a line, and each
-// revert begins a new one. Snapshots of earlier lines are abandoned. The newest mark names the current line:
+// If all machines are reverted, for example to old disk images, the cluster uses its log indexes again. So snapshots and archived
+// log belong to a line, which is a numbered series of backups. Each revert begins a new line, and the snapshots of earlier lines
+// are abandoned. A mark is an object whose name records a line and a log entry. The newest mark names the current line:
 //
 //	<root>/<cluster id>/marks/<line>-<fingerprint>   the last entry that a leader had when it wrote to the store
 //	<root>/<cluster id>/log/, line-<n>/log/          the archived log of line 0, and of line n

@@ -131,11 +131,11 @@ type faultyStore struct {
 	flip, cut bool
 	// noManifest makes writes of manifests fail.
 	noManifest bool
-	// conflict makes the next upload meet another write.
+	// conflict makes the next upload fail as if it conflicted with another write.
 	conflict bool
 	// uploads counts the uploads.
 	uploads int
-	// during is called in each upload, once some of it was read.
+	// during is called in each upload, after the store has read the first part of the body.
 	during func()
 }
 

@@ -35,7 +35,7 @@ func ReadKeys(file string) (*Keys, error) {
 	return k, nil
 }
 
-// parseKeys never quotes a line in an error, because it may be most of a secret.
+// parseKeys parses a key file. Its errors never quote a line, because an invalid line may contain most of a secret key.
 func parseKeys(data []byte) (*Keys, error) {
 	k := &Keys{}
 	lines := bufio.NewScanner(bytes.NewReader(data))
@@ -57,7 +57,7 @@ func parseKeys(data []byte) (*Keys, error) {
 	if len(k.recipients) == 0 {
 		return nil, errors.New("the file has no key")
 	}
-	// Some kinds of recipients can't be combined. Find that out now and not at the first snapshot.
+	// Some kinds of recipients can't be combined. Try an encryption now, so that the error does not first appear at the first snapshot.
 	if _, err := age.Encrypt(io.Discard, k.recipients...); err != nil {
 		return nil, errors.New("its keys can't be combined, because they differ in strength")
 	}
@@ -106,8 +106,7 @@ func (k *Keys) Recipients() []string {
 // CanDecrypt reports whether there is a secret key.
 func (k *Keys) CanDecrypt() bool { return k != nil && len(k.identities) > 0 }
 
-// Encrypt returns a writer that encrypts to w. Its Close writes the end, without which nothing can be decrypted, and
-// leaves w open.
+// Encrypt returns a writer that encrypts to w. The caller must close the writer, or the output can't be decrypted. Closing it leaves w open.
 func (k *Keys) Encrypt(w io.Writer) (io.WriteCloser, error) {
 	out, err := age.Encrypt(w, k.recipients...)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// movedMark returns the location of the marker that SetMoved writes. It is stored next to the successors, where older versions ignore it.
+// movedMark returns the location of the marker that SetMoved writes. The marker is stored under the prefix from successorsOf,
+// where older versions ignore it.
 func movedMark(root, clusterID string) string {
 	return storepath.Join(successorsOf(root, clusterID), "moved")
 }
@@ -27,7 +28,7 @@ func SetMoved(ctx context.Context, store Store, root, clusterID string, moved bo
 	return nil
 }
 
-// HasMoved reports whether a cluster has left this store for another one, so that its backups here lack later commits.
+// HasMoved reports whether a cluster has switched from this backup store to another. If so, the backups in this store lack later commits.
 func HasMoved(ctx context.Context, store Store, root, clusterID string) (bool, error) {
 	_, err := store.Get(ctx, movedMark(root, clusterID), 16)
 	if errors.Is(err, storage.ErrNotFound) {

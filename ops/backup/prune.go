@@ -77,7 +77,7 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 	return ids, nil
 }
 
-// pruneLogs deletes the archived logs of the lines before the current one that have no snapshot left.
+// pruneLogs deletes the archived log of each earlier series of backups (see Revert) that has no snapshot left.
 func (v *Repository) pruneLogs(ctx context.Context, current uint64, kept map[uint64]bool) error {
 	for line := range current {
 		if kept[line] {

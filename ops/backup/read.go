@@ -105,7 +105,7 @@ func (r *snapshotReader) Read(p []byte) (int, error) {
 	n, err := r.plain.Read(p)
 	switch {
 	case errors.Is(err, io.EOF):
-		// The object itself must end here too.
+		// Read the stored object to its end too, so that its size and hash are checked.
 		if _, e := io.Copy(io.Discard, r.stored); e != nil {
 			return n, e
 		}

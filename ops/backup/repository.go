@@ -36,8 +36,7 @@ type Options struct {
 	Root  string
 	// ClusterID is the id of the cluster to which the snapshots belong. Required.
 	ClusterID string
-	// Others are further clusters whose snapshots ListAll and Find include, such as those from which this one was
-	// recovered.
+	// Others are further clusters whose snapshots ListAll and Find include, such as the clusters from which this cluster was recovered.
 	Others []string
 	// Keys encrypt the snapshots. If Keys is nil, snapshots are not encrypted.
 	Keys *Keys
@@ -110,8 +109,8 @@ type Damage struct {
 
 // Listing is the content of a repository.
 type Listing struct {
-	// Snapshots lists the snapshots whose objects have the expected sizes. The newest comes first: by line, and then by
-	// the position in the log.
+	// Snapshots lists the snapshots whose objects have the expected sizes. The newest comes first: by series of backups (see
+	// Revert), and then by the position in the log.
 	Snapshots []*Manifest
 	// Line is the current backup line (see Revert) of the repository's own cluster.
 	Line uint64
@@ -121,12 +120,12 @@ type Listing struct {
 	leftovers []storage.Object
 }
 
-// OfLine returns the snapshots of one line, the newest first. The listing must be of one cluster.
+// OfLine returns the snapshots of one series of backups (see Revert), the newest first. The listing must contain only one cluster.
 func (l *Listing) OfLine(line uint64) []*Manifest {
 	return slices.DeleteFunc(slices.Clone(l.Snapshots), func(m *Manifest) bool { return m.Line != line })
 }
 
-// Newest returns the newest snapshot of the current line; nil if there is none.
+// Newest returns the newest snapshot of the current series of backups (see Revert), or nil if there is none.
 func (l *Listing) Newest() *Manifest {
 	if len(l.Snapshots) == 0 || l.Snapshots[0].Abandoned {
 		return nil
@@ -204,8 +203,8 @@ func (v *Repository) List(ctx context.Context) (*Listing, error) {
 	return &l, nil
 }
 
-// findAbandoned sets l.Line to the current backup line, which may have no snapshot yet. It marks the snapshots of
-// earlier lines as Abandoned.
+// findAbandoned sets l.Line to the number of the current series of backups (see Revert), and marks the snapshots of earlier
+// series as Abandoned. The current series may have no snapshot yet.
 func (v *Repository) findAbandoned(ctx context.Context, l *Listing) error {
 	marks, err := v.marks(ctx)
 	for _, m := range marks {
@@ -247,8 +246,8 @@ func mergeByTime(a, b []*Manifest) (merged []*Manifest) {
 	return slices.Concat(merged, a, b)
 }
 
-// newestFirst orders the snapshots of one cluster by line and log position. It does not use replicated time, which can
-// be set back.
+// newestFirst orders the snapshots of one cluster by series of backups (see Revert) and log position. It does not use replicated
+// time, which can be set back.
 func newestFirst(a, b *Manifest) int {
 	return cmp.Or(cmp.Compare(b.Line, a.Line), cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index), b.CreatedAt.Compare(a.CreatedAt))
 }

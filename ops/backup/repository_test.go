@@ -222,7 +222,8 @@ func TestForeignState(t *testing.T) {
 	}
 }
 
-// The old majority may live after a recovery, and write later snapshots than the recovered cluster.
+// A quorum of the old cluster may still be running after a recovery, and write later snapshots than the recovered cluster.
+// NewestID must still select the recovered cluster's own snapshot.
 func TestNewestIsTheClustersOwn(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t)
@@ -275,7 +276,7 @@ func TestRetention(t *testing.T) {
 	count(5)
 	prune(v, backup.Retention{Keep: 3}, 2)
 	count(3)
-	// A damaged one is neither deleted nor counted as one that is kept.
+	// A damaged snapshot is not deleted, and does not count toward the number of snapshots to keep.
 	s.damage(all[0].Object, func(b []byte) []byte { return b[:10] })
 	prune(v, backup.Retention{Keep: 1}, 1)
 	if files := s.files(); len(files) != 4 {
@@ -345,7 +346,7 @@ func TestEncryption(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The node has the recipient only: it can write, and compares what it wrote byte by byte.
+	// The node has only the public key (the recipient). It can write a snapshot, and checks the upload without decrypting it.
 	m := s.create(s.repository(withKeys(t, "# only the public half\n\n"+recipient+"\n")))
 	writer := s.repository(withKeys(t, recipient))
 	if err := writer.Check(t.Context(), m, nil); err != nil {

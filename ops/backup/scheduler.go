@@ -51,8 +51,8 @@ type SchedulerOptions struct {
 	Retention Retention
 	// Scratch is the folder in which snapshots are test-restored. Required.
 	Scratch string
-	// Room returns the free bytes in Scratch. Verify refuses a test restore that could fill the disk, because the
-	// node needs it for its log. If Room is nil, there is no such check.
+	// Room returns the free bytes in Scratch. Verify refuses a test restore that could fill the disk, because the node needs disk
+	// space for its log. If Room is nil, there is no such check.
 	Room func() (int64, error)
 	// ExtraProblems returns health problems of related components, which Status then includes. It may be nil.
 	ExtraProblems func() []health.Problem

@@ -340,8 +340,8 @@ func TestUploadConflict(t *testing.T) {
 	})
 }
 
-// Requests that arrive during a snapshot are all served by the next snapshot. It has every change that was acknowledged
-// before any of these requests.
+// Requests that arrive during a snapshot are all served by the next snapshot. That snapshot has every change that was
+// acknowledged before any of these requests.
 func TestRequestsShareTheNext(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

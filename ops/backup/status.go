@@ -38,8 +38,7 @@ type Status struct {
 	Warnings []string         `json:"warnings"`
 }
 
-// overdue is the age from which a snapshot is too old. It exceeds the interval, because the next snapshot has to be
-// written first.
+// overdue returns the age at which a snapshot counts as too old. That age exceeds the interval, because writing the next snapshot takes time.
 func (k *Scheduler) overdue() time.Duration {
 	return k.opts.Interval + max(k.opts.Interval/2, time.Minute)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// successorsOf returns the prefix that has one object for each successor of a cluster. It is outside of the
-// cluster's own prefix, because operators delete that one.
+// successorsOf returns the prefix that has one object for each successor of a cluster. It is outside the cluster's own prefix,
+// because operators may delete the cluster's prefix.
 func successorsOf(root, clusterID string) string {
 	return storepath.Join(root, "successors", clusterID)
 }

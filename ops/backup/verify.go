@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// Verify restores a snapshot into a scratch state in a new folder below dir, as a node would, and compares the
-// checksum, which it returns. Then it removes the folder.
+// Verify restores a snapshot into a scratch state in a new directory below dir, as a node would. It compares the state's checksum
+// with the expected one, and returns the checksum. It removes the new directory afterwards.
 func (v *Repository) Verify(ctx context.Context, m *Manifest, dir string, progress Progress) (checksum string, err error) {
 	scratch, err := os.MkdirTemp(dir, "verify-")
 	if err != nil {

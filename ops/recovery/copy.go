@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/datadir"
 )
 
-// immutable are the extensions of the large files that nobody writes twice: the state's tables and Raft's snapshots.
+// immutable lists the extensions of large files that never change once they are written: the state's table files and Raft's snapshots.
 var immutable = []string{".sst", ".blob", ".bin"}
 
 // copyTree makes a working copy of a folder, with links in place of the immutable files. A missing folder is not copied.

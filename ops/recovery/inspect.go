@@ -28,7 +28,7 @@ type FolderInfo struct {
 	LastTerm      uint64 `json:"last_term"`
 	LastIndex     uint64 `json:"last_index"`
 	SnapshotIndex uint64 `json:"snapshot_index"`
-	// AppliedIndex is the last entry that was applied. A majority had all entries up to it.
+	// AppliedIndex is the last entry that was applied. A quorum had stored all entries up to this index.
 	AppliedIndex uint64 `json:"applied_index"`
 	// LastChange is the replicated time of the last entry, or nil if it is unknown.
 	LastChange *time.Time `json:"last_change"`

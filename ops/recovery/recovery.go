@@ -111,10 +111,10 @@ func (r *Recovery) peers() ([]Peer, error) {
 // Close unlocks the data folder.
 func (r *Recovery) Close() error { return r.folder.closeAll() }
 
-// Run writes the log and the state of the new cluster, and returns the directory to which it has moved the old log and
-// state. It reports its progress with printf. The old files remain in place until the new ones are complete. If Run is
-// interrupted before that, the node starts as before. If it is interrupted later, the node either starts as the
-// recovered cluster or prints how to continue.
+// Run writes the log and the state of the new cluster, and returns the directory to which it has moved the old log and state. It
+// reports its progress with printf. The old files remain in place until the new ones are complete. If Run is interrupted before
+// that, the node starts as before. If Run is interrupted later, the node either starts as the recovered cluster or prints how to
+// continue.
 func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...any)) (backup string, err error) {
 	build := r.folder.Join(datadir.Recovering)
 	if err := os.RemoveAll(build); err != nil {
@@ -123,7 +123,7 @@ func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...a
 	if err := os.Mkdir(build, 0o700); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
-	// The state must be closed before its folder is moved, as closing flushes it.
+	// Close the state before moving its directory, because closing flushes the state to disk.
 	if err := errors.Join(r.build(ctx, build, printf), r.folder.closeData()); err != nil {
 		return "", errors.Join(err, os.RemoveAll(build))
 	}

@@ -27,7 +27,8 @@ func (p *plan) checkDrillTarget(own *state.Cluster) error {
 	return nil
 }
 
-// markDrill returns the writes that make the cluster a drill and its warehouses read only. They follow those of preserve.
+// markDrill returns the writes that mark the cluster as a drill and make its warehouses read only. They must be applied after the
+// writes from preserve.
 func markDrill(v *state.View, restored map[string]*state.Warehouse) ([]*command.Write, error) {
 	own, _, err := v.Cluster()
 	if err != nil {

@@ -9,8 +9,8 @@ var (
 	ErrNotEmpty = errors.New("the cluster is not empty")
 	// ErrUnderWay is returned when another restore is running.
 	ErrUnderWay = errors.New("a restore is under way")
-	// ErrForeign is returned when the store has snapshots of other clusters and the request
-	// does not name one, or names one that has a successor.
+	// ErrForeign is returned when the store has snapshots of other clusters and the request names no cluster. It is also returned
+	// when the named cluster has a successor.
 	ErrForeign = errors.New("backups of another cluster")
 	// ErrOutOfRange is returned when the backups do not reach the requested point.
 	ErrOutOfRange = errors.New("not a point that can be restored")

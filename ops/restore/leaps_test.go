@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// Commits made while the clocks were ahead have timestamps after the requested time, although some of them happened before it.
+// Commits made while the clocks were ahead have timestamps after the requested time, even if they really happened before that
+// time. So a restore to such a time is refused.
 func TestTimeWithinALeapIsRefused(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

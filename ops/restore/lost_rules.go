@@ -68,7 +68,7 @@ func describeRule(scope state.RuleScope, r *state.Rule) string {
 	return fmt.Sprintf("the %s of column %s on %s", kind, r.GetColumn(), on)
 }
 
-// ruleStep returns the step that restricts readers again.
+// ruleStep returns the instruction for the operator to create the lost masks and filters again.
 func ruleStep(lost []string) string {
 	step := "masks and filters that were created after the restored time are gone, so readers see those values: create them again"
 	if len(lost) > 0 {

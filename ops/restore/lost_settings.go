@@ -30,7 +30,7 @@ func lostSettings(restored, later []*state.SettingsVersion) (names []string) {
 	return names
 }
 
-// splitLost separates the result of lostChanges.
+// splitLost splits the result of lostChanges into the masks and filters, and the names of settings.
 func splitLost(lost []string) (rules, settings []string) {
 	for _, entry := range lost {
 		if name, isSetting := strings.CutPrefix(entry, settingTag); isSetting {
@@ -42,7 +42,7 @@ func splitLost(lost []string) (rules, settings []string) {
 	return rules, settings
 }
 
-// settingsStep returns the step that repeats the lost changes of settings.
+// settingsStep returns the instruction for the operator to repeat the lost changes of settings.
 func settingsStep(lost []string) string {
 	step := "settings that were changed after the restored time went back, which can let former admins in: check floeberg config show, and set them again"
 	if len(lost) > 0 {

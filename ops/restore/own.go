@@ -58,7 +58,7 @@ func preserve(v *state.View, restored map[string]*state.Warehouse) ([]*command.W
 	}
 	// Request a time repair, because the backup may contain timestamps that are ahead of this cluster's clocks.
 	writes = append(writes, command.PutValue(state.TimeRepairKey(), nil))
-	// This invalidates concurrent changes that depend on the list of warehouses.
+	// This write invalidates concurrent changes that depend on the list of warehouses.
 	writes = append(writes, command.PutValue(state.WarehousesChangedKey(), nil))
 	err = eachRecord(v, state.SpaceWarehouse, func(key []byte, value state.Value) error {
 		name, err := state.WarehouseName(key)

@@ -41,8 +41,8 @@ type plan struct {
 	backups  *backup.Repository
 	archive  *archive.Archive
 	snapshot *backup.Manifest
-	// line lists the snapshots in the same backup line as snapshot, the newest first. It is set only for a
-	// point-in-time restore.
+	// line lists the snapshots in the same series of backups (see backup.Revert) as snapshot, the newest first. It is set only
+	// for a point-in-time restore.
 	line    []*backup.Manifest
 	request Request
 	// olderRecoveries are clusters that were restored or recovered from the source cluster, but ended before the source
@@ -130,8 +130,8 @@ func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *p
 	return p, nil
 }
 
-// choose selects the snapshot to start from, and the log archive of the same backup line. It uses an abandoned line
-// only if the request names a snapshot of that line.
+// choose selects the snapshot to start from, and the log archive of the same series of backups (see backup.Revert). It uses an
+// abandoned series only if the request names a snapshot of that series.
 func (p *plan) choose(ctx context.Context) error {
 	l, err := p.backups.List(ctx)
 	if err != nil {
@@ -153,7 +153,7 @@ func (p *plan) choose(ctx context.Context) error {
 	case l.Newest() == nil:
 		return errors.Join(fmt.Errorf("%w: cluster %s has no complete one in %s%s", backup.ErrNoSnapshot, p.backups.ClusterID(), p.place.Root, l.AbandonedHint()), damaged)
 	}
-	// An older binary does not know backup lines, and may have added the newest backup to an abandoned line. In that
+	// An older binary does not know about series of backups, and may have added the newest backup to an abandoned series. In that
 	// case the operator must name the backup.
 	if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool {
 		return p.snapshot == nil && m.Abandoned && m.Term > l.Newest().Term && m.CreatedAt.After(l.Newest().CreatedAt)
@@ -205,7 +205,7 @@ func (c *coverage) newestBefore() *backup.Manifest {
 	return nil
 }
 
-// lastFrom returns the last entry that can be reached from a snapshot without a gap.
+// lastFrom returns the last log entry that a replay from a snapshot can reach without a gap.
 func (c *coverage) lastFrom(m *backup.Manifest) uint64 {
 	last := m.Index
 	for _, s := range c.segments {

@@ -24,8 +24,7 @@ const (
 	replaceTimeout = 30 * time.Minute
 )
 
-// record is the replicated record of a restore, as the node that runs it knows it. A step
-// applies only if no other node has changed the record.
+// record is the running node's copy of the replicated record of a restore. A step applies only if no other node has changed the replicated record.
 type record struct {
 	ledger *ledger.Ledger
 
@@ -38,7 +37,7 @@ type record struct {
 	late bool
 }
 
-// step is the part of a transaction beside the record itself.
+// step holds the parts of a transaction other than the write of the restore's record.
 type step struct {
 	preconditions []*command.Precondition
 	// refused is returned if one of the preconditions does not hold.
@@ -50,7 +49,7 @@ type step struct {
 	giveBack bool
 }
 
-// update applies a step and changes the record with it. change may be called twice.
+// update commits s in one transaction with the restore's record, as modified by change. It may call change twice.
 func (r *record) update(ctx context.Context, s step, change func(*state.Restore)) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -62,8 +61,7 @@ func (r *record) update(ctx context.Context, s step, change func(*state.Restore)
 	late := r.late
 	err := r.try(ctx, s, change)
 	if late && errors.Is(err, errTakenOver) {
-		// Either the late step was applied just before this one, or another node really has
-		// taken over.
+		// Either an earlier step with an unknown outcome was applied just before this step, or another node really has taken over.
 		if err := r.reload(ctx); err != nil {
 			return err
 		}
@@ -130,8 +128,7 @@ func (r *record) reload(ctx context.Context) error {
 	return nil
 }
 
-// replaced reports whether the last step replaced the state although its outcome was
-// unknown.
+// replaced reports whether the last step, whose outcome was unknown, did replace the state.
 func (r *record) replaced(ctx context.Context) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,8 +13,7 @@ type Request struct {
 	Principal string
 	// From is the URL of the snapshot store; "" is the cluster's own.
 	From string
-	// ClusterID is the cluster whose backup is restored. It may be "" if the store has only
-	// this cluster's.
+	// ClusterID is the cluster whose backup is restored. It may be "" if the store has only this cluster's backups.
 	ClusterID string
 	// Snapshot is the id of the snapshot to begin with; "" is the newest possible one.
 	Snapshot string

@@ -105,8 +105,8 @@ func (r *Restorer) Get(ctx context.Context, id string) (*Restore, error) {
 	return reportWithSteps(v, rec, r.opts.Ledger.NowMs())
 }
 
-// Start starts a restore on this node and returns its status. If the id is known, it only
-// returns the status, unless the restore was interrupted.
+// Start starts a restore on this node and returns its status. If the last restore has the same id, Start continues that restore
+// if it was interrupted, and otherwise only returns its status.
 func (r *Restorer) Start(ctx context.Context, q Request) (*Restore, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func (r *Restorer) resume(ctx context.Context, rec *record) (*Restore, error) {
 	return r.run(rec, func(ctx context.Context) error { return r.finish(ctx, rec) })
 }
 
-// justStarted translates errTakenOver at the start of a restore.
+// justStarted converts errTakenOver to ErrUnderWay. At the start of a restore, errTakenOver means that another restore has just started.
 func justStarted(err error) error {
 	if errors.Is(err, errTakenOver) {
 		return fmt.Errorf("%w: it has just started", ErrUnderWay)
@@ -260,7 +260,7 @@ func (r *Restorer) restore(ctx context.Context, p *plan, rec *record) error {
 	}))
 }
 
-// copy writes the restored state into the current one, in pieces.
+// copy writes the restored state as a stream into this cluster's replicated state, split into values of pieceBytes each.
 func (r *Restorer) copy(ctx context.Context, p *plan, rec *record) (_ *content, err error) {
 	defer background.Recover(r.opts.Logger, &err)
 	var read, entries, index atomic.Uint64
@@ -277,7 +277,7 @@ func (r *Restorer) copy(ctx context.Context, p *plan, rec *record) (_ *content, 
 	if err != nil {
 		return nil, err
 	}
-	// Damage after the restored point may be the reason for the restore, and must not fail it.
+	// Only log an error here. Damaged backups after the restored point may be the reason for the restore, so they must not make the restore fail.
 	if found.lost, err = p.lostChanges(ctx, found, scratch); err != nil {
 		r.opts.Logger.Warn("failed to read the masks, filters and settings of later backups", "error", err)
 	}

@@ -30,7 +30,7 @@ type content struct {
 // contentSpaces are the keyspaces that content summarizes.
 var contentSpaces = []state.Space{state.SpaceCluster, state.SpaceWarehouse, state.SpaceTable, state.SpaceView, state.SpaceRule, state.SpaceSettings}
 
-// addRow is add for any row of a snapshot.
+// addRow is like add, but takes a raw row of a snapshot, and skips rows outside contentSpaces.
 func (c *content) addRow(key, row []byte) error {
 	if !slices.Contains(contentSpaces, state.Space(key[0])) {
 		return nil
@@ -194,7 +194,7 @@ func (p *plan) requireRightTime(next fsm.Entry) error {
 	return err
 }
 
-// until returns how many entries are not after the requested point.
+// until returns the number of leading entries in run that are at or before the requested point.
 func (r *Request) until(run []fsm.Entry) (int, error) {
 	for i, e := range run {
 		if r.ToIndex > 0 && e.Index > r.ToIndex {

@@ -12,9 +12,10 @@ import (
 )
 
 // checkNoSuccessor refuses to restore a cluster's newest state if the cluster has a successor, because that state lacks the
-// successor's changes. A successor is one of clusters that was recovered from it, or was activated as its replacement. A
-// successor that ended before the requested state is treated as a rehearsal and allowed, unless checkNotSuperseded refuses
-// it later. A request that names a backup, an index or a time is not checked, because it deliberately asks for a past state.
+// successor's changes. A successor is a cluster in clusters that was recovered from the source cluster, or was activated as its
+// replacement. A successor that ended before the requested state is treated as a rehearsal and allowed, unless checkNotSuperseded
+// refuses it later. A request that names a backup, an index or a time is not checked, because it deliberately asks for a past
+// state.
 func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	if q := p.request; q.Snapshot != "" || q.ToIndex > 0 || !q.ToTime.IsZero() {
 		return nil
@@ -55,8 +56,8 @@ func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	return p.offerSuccessors(choices)
 }
 
-// checkNotSuperseded refuses a state that is newer than its recovered successor only because the old machines came back and
-// met that successor. It also refuses a state with an activated successor, unless "cluster keep" has dismissed that successor.
+// checkNotSuperseded refuses a state that seems newer than its recovered successor only because the old machines came back and
+// found that successor. It also refuses a state with an activated successor, unless "cluster keep" has dismissed that successor.
 func (p *plan) checkNotSuperseded(restored *state.Cluster) error {
 	var choices []string
 	for _, id := range p.activated {
@@ -72,7 +73,7 @@ func (p *plan) checkNotSuperseded(restored *state.Cluster) error {
 	return p.offerSuccessors(choices)
 }
 
-// offerSuccessors returns the refusal that names the choices, or nil if there are none.
+// offerSuccessors returns an error that lists the clusters in choices for the operator to choose from. It returns nil if choices is empty.
 func (p *plan) offerSuccessors(choices []string) error {
 	if len(choices) == 0 {
 		return nil
@@ -81,7 +82,7 @@ func (p *plan) offerSuccessors(choices []string) error {
 		ErrForeign, p.backups.ClusterID(), strings.Join(choices, " or "), p.snapshot.ID, format(p.snapshot.Time))
 }
 
-// outlasts reports whether the requested state is known to be later than everything that the store has of another cluster.
+// outlasts reports whether the requested state is known to be later than all backups and archived log entries of another cluster.
 func (p *plan) outlasts(ctx context.Context, clusterID string) bool {
 	other, err := planFrom(ctx, p.place, clusterID, Request{ToEnd: true})
 	if err != nil {

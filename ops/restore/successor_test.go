@@ -59,7 +59,8 @@ func TestIDFromBeforeARecovery(t *testing.T) {
 	})
 }
 
-// Production goes on after a rehearsed recovery. A superseded cluster whose machines come back writes later backups too.
+// Production continues after a rehearsed recovery, so its newer backups must be restorable. But a superseded cluster whose
+// machines come back also writes newer backups, and those must be refused.
 func TestRecoveryThatEndedEarlier(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -32,7 +32,7 @@ type History struct {
 	intervals []Interval
 }
 
-// NewHistory returns a history of the counts that read returns. They must never decrease.
+// NewHistory returns a history of the counts that read returns. These counts must never decrease.
 func NewHistory(read func() Counts) *History {
 	return &History{read: read, intervals: []Interval{{Start: currentStart()}}}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestAppendsAtOnce appends to one table with many writers of Spark and PyIceberg at once, and compacts it meanwhile. The
-// writers ask the catalog to rebase their appends, so none of them needs a retry.
+// TestAppendsAtOnce appends to one table with many concurrent Spark and PyIceberg writers, and compacts the table meanwhile. The
+// writers ask the catalog to rebase their appends, so no writer needs a retry.
 func TestAppendsAtOnce(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)

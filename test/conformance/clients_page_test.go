@@ -150,7 +150,7 @@ func (s shell) paste(t *testing.T, heading, python string) {
 	}
 }
 
-// followNotes runs the commands in the notes for an engine.
+// followNotes runs the shell commands in the notes that "floeberg connect" prints for an engine.
 func (s shell) followNotes(t *testing.T, engine string) {
 	t.Helper()
 	var printed engines.Snippet

@@ -56,7 +56,7 @@ func runJob(t *testing.T, python, script string, config map[string]any) {
 	printed, err := cmd.CombinedOutput()
 	t.Logf("%s printed:\n%s", script, printed)
 	if err != nil {
-		// The summary of CI shows only the first line of a message.
+		// Put the exceptions on the first line, because the CI summary shows only the first line of a message.
 		t.Fatalf("%s: %v: %s", script, err, bytes.Join(exceptionLine.FindAll(printed, 3), []byte("; ")))
 	}
 }
@@ -109,7 +109,7 @@ func compare(t *testing.T, reference, floeberg []step, listed map[string]differe
 		if !ok {
 			t.Errorf("%s was reached with floeberg only: %v", s.name, s.got)
 		} else if diff := cmp.Diff(want, s.got); diff != "" {
-			// The summary of CI shows only the first line of a message.
+			// Put both values on the first line, because the CI summary shows only the first line of a message.
 			t.Errorf("%s: got %.170s, want %.170s\n%s", s.name, fmt.Sprint(s.got), fmt.Sprint(want), diff)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// dropSite is a node with a purge delay of one second. Only its namespace "purging" has purge on drop.
+// dropSite is a node with a purge delay of one second. Only the namespace "purging" sets floeberg.purge-on-drop.
 type dropSite struct {
 	url, root string
 }
@@ -94,8 +94,8 @@ func (s dropSite) reclaim(t *testing.T, ns string) {
 	s.awaitPurges(t, ns)
 }
 
-// wantDataFiles looks for Parquet files in the directories of the tables with the given name. It fails the test unless
-// their presence matches want.
+// wantDataFiles looks for Parquet files in the directories of the tables with the given name. It fails the test if want is true
+// and there are none, or if want is false and there are some.
 func (s dropSite) wantDataFiles(t *testing.T, ns, table string, want bool) {
 	t.Helper()
 	var found []string

@@ -24,7 +24,8 @@ func TestFlink(t *testing.T) {
 		"floeberg WITH (", "with_headers WITH ('header.Floeberg-Rebase-Appends' = 'true',", "vended-credentials", "remote-signing",
 	).Replace(catalog)
 	f := startFlink(t, c, catalog, withHeaders)
-	// Flink would commit every tenth empty checkpoint, and their number depends on the machine's speed.
+	// Suppress empty commits. By default Flink commits every tenth empty checkpoint, and the number of empty checkpoints depends
+	// on the machine's speed.
 	const properties, ids = "'history.expire.max-snapshot-age-ms' = '1', 'flink.max-continuous-empty-commits' = '1000000'", 200
 	v2, v3 := upsertTable{name: "v2", format: 2, partitioned: true}, upsertTable{name: "v3", format: 3}
 	f.batch(t, v2.create(properties), v3.create(properties),

@@ -74,7 +74,7 @@ func TestFlinkUpserts(t *testing.T) {
 	whileLeadersDie(t, c, killPause, stream)
 	f.ask(t, []string{"cancel"})
 
-	// A slow reader could outlast the short retention of its snapshot.
+	// Pause maintenance, because it could otherwise expire a snapshot while a slow reader still reads that snapshot.
 	t.Log(mustCommand(t, c, "maintenance", "status"))
 	mustCommand(t, c, "maintenance", "pause")
 	spark, duckdb, latest := startSpark(t, url), startDuckDB(t, url), slices.Collect(maps.Values(f.latest))

@@ -32,7 +32,7 @@ type groupRule struct {
 	forbid           bool
 }
 
-// heldRestriction is a mask or a filter. All tables and views have the column data, and none has the column absent.
+// heldRestriction is a mask or a filter. All tables and views have a column named "data", and none has a column named "absent".
 type heldRestriction struct {
 	id, kind, name, column string
 	// The restriction applies only to holder. If except is set, it applies to everyone but holder.

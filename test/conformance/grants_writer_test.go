@@ -18,8 +18,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestRandomGrantsWithLabels lets a plain writer rebuild, rename, undrop and undo at random, while an admin adds labels and masks.
-// The catalog may refuse a request, but none may give a reader more access; see checkAccess. Each round has its own seed.
+// TestRandomGrantsWithLabels lets a plain writer rebuild, rename, undrop and undo at random, while an admin adds labels and
+// masks. The catalog may refuse a request, but no request may give a reader more access; see checkAccess. Each round has its own
+// seed.
 func TestRandomGrantsWithLabels(t *testing.T) {
 	t.Parallel()
 	r := &grantsRun{t: t, counts: map[string]int{}, cluster: cluster.Start(t, cluster.Options{Args: []string{"--read-restrictions"}})}

@@ -128,7 +128,7 @@ func TestImport(t *testing.T) {
 	}
 }
 
-// fillReference creates tables in three namespaces and some views. It returns the contents.
+// fillReference creates views, and tables in three namespaces, on the reference server. It returns them in the form of the function contents.
 func fillReference(t *testing.T, ref *reference, tables int) map[string]string {
 	t.Helper()
 	c := connect(t, ref.URL, "")

@@ -147,7 +147,7 @@ func (s *installation) checkAuditedAddress() {
 		s.t.Errorf("the audit log has other addresses than the client's:\n%s", records)
 	}
 
-	// On the port for Trino, HAProxy can't replace a forged X-Forwarded-For header.
+	// On the port for Trino, HAProxy can't replace a forged X-Forwarded-For header. The audit log must not record the forged address.
 	s.paste(`curl -sS --fail --cacert ~/ca.crt -H "Authorization: Bearer $FLOEBERG_KEY" -H 'X-Forwarded-For: 192.0.2.1' \
 	-H 'Content-Type: application/json' -d '{"namespace": ["third"]}' "$FLOEBERG_ADDR:8184/v1/default/namespaces"`)
 	records = s.paste("floeberg audit list --action CreateNamespace --output json")

@@ -115,7 +115,7 @@ func (s *installation) checkKeptConnections() {
 	s.awaitNodes()
 }
 
-// commitMeanwhile continuously sends commits without an Idempotency-Key. The returned function stops them, and checks that
+// commitMeanwhile continuously sends commits without an Idempotency-Key. The returned function stops the commits, and checks that
 // no commit was lost or made twice.
 func (s *installation) commitMeanwhile() (check func()) {
 	s.t.Helper()

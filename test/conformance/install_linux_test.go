@@ -218,7 +218,7 @@ func (s *installation) awaitArchive() {
 	})
 }
 
-// restoreOn destroys all machines, and follows docs/backup.md on new ones. The last two join at the same time.
+// restoreOn destroys all machines, and follows docs/backup.md on three new machines. The second and third machine join at the same time.
 func (s *installation) restoreOn(hosts ...int) {
 	s.t.Helper()
 	s.awaitArchive()

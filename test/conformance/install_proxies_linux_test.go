@@ -106,7 +106,7 @@ for unit in floeberg floeberg-proxy.path haproxy keepalived; do systemctl is-ena
 	s.awaitHolder(2)
 }
 
-// joinWithOneID joins two machines at once with the same node id. One is refused, and joins again with its own id.
+// joinWithOneID joins two machines at once with the same node id. The cluster refuses one of the machines, which then joins with a different id.
 func (s *installation) joinWithOneID(join string, machines ...*machine.Machine) {
 	s.t.Helper()
 	var joins sync.WaitGroup
@@ -127,7 +127,7 @@ func (s *installation) joinWithOneID(join string, machines ...*machine.Machine) 
 	}
 }
 
-// awaitStatus waits until the output of cluster status matches one pattern, and not another.
+// awaitStatus waits until the output of "cluster status" matches the pattern wanted, and does not match unwanted.
 func (s *installation) awaitStatus(wanted, unwanted string) {
 	s.t.Helper()
 	var printed string

@@ -89,7 +89,7 @@ func TestInstallChangesSettings(t *testing.T) {
 	s.machines[1].Run("systemctl start floeberg")
 	s.awaitSetting(`"token-lifetime":"2h"`)
 
-	// node3 is the last node to apply a settings change.
+	// Make node3 the leader. It is the last node to apply a settings change, so the test can kill it while the change is under way.
 	s.poll("node3 to lead", func() error { _, err := s.try("floeberg cluster transfer node3"); return err })
 	leader, ended := s.machines[2], make(chan error)
 	go func() { _, err := s.try("floeberg config set token-lifetime=3h --timeout 20s"); ended <- err }()

@@ -52,7 +52,8 @@ func TestInstallOverYears(t *testing.T) {
 	}
 }
 
-// expireCertificate stops a node, and gives it a certificate that has expired. Containers can't have their own date.
+// expireCertificate stops a node, and gives it a certificate that has expired. The test can't advance the clock instead, because
+// containers share the host's date.
 func (s *installation) expireCertificate(m *machine.Machine) {
 	s.t.Helper()
 	m.Run("systemctl stop floeberg-proxy.path floeberg")

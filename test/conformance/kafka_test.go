@@ -107,7 +107,7 @@ func startKafka(t *testing.T) *kafka {
 			"broker.session.timeout.ms=120000"), 0o600),
 		os.WriteFile(worker, lines("bootstrap.servers="+broker, "listeners=http://"+rest, "offset.storage.file.filename="+filepath.Join(folder, "offsets"),
 			"plugin.path="+plugins, "plugin.discovery=service_load",
-			// A sink whose topic is idle takes part in a commit only at this interval.
+			// Shorten this interval, because a sink whose topic is idle takes part in a commit only once per interval.
 			"offset.flush.interval.ms=200",
 			"key.converter=org.apache.kafka.connect.storage.StringConverter", "value.converter=org.apache.kafka.connect.storage.StringConverter"), 0o600),
 	); err != nil {

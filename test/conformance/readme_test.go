@@ -43,7 +43,7 @@ func TestReadme(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- dev.Wait() }()
 	t.Cleanup(func() {
-		// This fails if the process has already ended.
+		// Ignore the error, which only means that the process has already ended.
 		_ = dev.Process.Kill()
 		if t.Failed() {
 			t.Log(out.String())
@@ -57,7 +57,7 @@ func TestReadme(t *testing.T) {
 		return snippet != ""
 	})
 	followReadme(t, steps[1:], python, binary, &out)
-	// Users run the script more than once.
+	// Run the script twice, because users also run it more than once.
 	for _, want := range []int{3, 6} {
 		printed, err := exec.CommandContext(t.Context(), python, "-c", snippet).CombinedOutput()
 		if err != nil {

@@ -39,9 +39,9 @@ func startReference(t *testing.T) *reference {
 	server.Env = append(os.Environ(),
 		"CATALOG_REST_PORT="+strconv.Itoa(number),
 		"CATALOG_WAREHOUSE="+r.Warehouse,
-		// Each connection to an in-memory database opens a new database.
+		// Use a single connection, because each connection to an in-memory database opens a new database.
 		"CATALOG_CLIENTS=1",
-		// A table needs an existing namespace.
+		// Refuse to create a table in a namespace that does not exist.
 		"CATALOG_JDBC_STRICT__MODE=true",
 	)
 	server.Stdout, server.Stderr = &printed, &printed
@@ -55,7 +55,7 @@ func startReference(t *testing.T) *reference {
 		end = server.Wait()
 	}()
 	t.Cleanup(func() {
-		// This fails if the process has already ended.
+		// Ignore the error, which only means that the process has already ended.
 		_ = server.Process.Kill()
 		<-ended
 		if t.Failed() {

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// BenchmarkShowTables measures SHOW TABLES of 100,000 tables in a Trino with the plugin and in one without it. The user ann has
-// a grant on each tenth table, and root sees all. It reports medians in ms.
+// BenchmarkShowTables measures SHOW TABLES of 100,000 tables in Trino, with and without the OPA plugin. The user ann has a grant
+// on every tenth table, and root sees all tables. The benchmark reports medians in ms.
 func BenchmarkShowTables(b *testing.B) {
 	const tables, grants, writers, rounds = 100_000, 10_000, 50, 7
 	s := newTrinoSite(b, cluster.Options{Nodes: 1}, "", nil)

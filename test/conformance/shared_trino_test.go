@@ -95,7 +95,7 @@ func trinoRestrictions(s *trinoSite, c trinoClient) {
 		{"ann", "CREATE OR REPLACE TABLE hr.pay AS SELECT 2 id", trinoDenies},
 		{"cy", "SELECT * FROM sales.orders", trinoDenies},
 		{"cy", "SHOW CATALOGS", `["system"]`},
-		// Superset and JDBC drivers send these.
+		// Superset and JDBC drivers send these metadata queries.
 		{"ann", "SHOW CATALOGS", `["lake"] ["system"]`},
 		{"ann", "SHOW SCHEMAS", `["information_schema"] ["sales"]`},
 		{"ann", "SHOW TABLES FROM sales", `["orders"]`},

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// TestSigning runs PyIceberg and Spark without credentials for the object store, which can't make
-// temporary ones. The nodes sign their requests. In the middle of each job the leader is killed.
+// TestSigning runs PyIceberg and Spark without credentials for the object store. The store can't vend credentials, so the nodes
+// sign the engines' requests. In the middle of each job the leader is killed.
 func TestSigning(t *testing.T) {
 	t.Parallel()
 	python, spark := environment(t, "pyiceberg"), newSparkTools(t)

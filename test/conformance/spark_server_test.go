@@ -119,7 +119,7 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 		"spark.ui.enabled":              "false",
 		"spark.ui.showConsoleProgress":  "false",
 
-		// The eight writers of TestAppendsAtOnce run at once, whatever the other jobs do.
+		// Provide enough threads for the eight writers of TestAppendsAtOnce to run concurrently, even while other jobs are running.
 		"spark.master":                 "local[16]",
 		"spark.default.parallelism":    "2",
 		"spark.sql.shuffle.partitions": "2",

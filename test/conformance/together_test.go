@@ -54,7 +54,7 @@ func TestTogether(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Unlike runJob, this prints the progress of a long run at once.
+	// Unlike runJob, this command prints its output as it runs, so that a long run shows its progress.
 	cmd := exec.CommandContext(t.Context(), spark.python, "-u", "together/job.py", string(config))
 	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH=steps:spark:maintenance", "TMPDIR="+t.TempDir())
 	// The tables are tiny, so threads only cost time.

@@ -27,8 +27,9 @@ var credential = authn.KeyID(cluster.Key) + ":" + cluster.Key
 // the allowed clock skew.
 const providedSeconds = 38
 
-// issuedSeconds is the lifetime of the cluster's tokens below. No clock skew is allowed for them, and Java's client
-// renews a token only in the last tenth of its lifetime, so that tenth must be longer than any pause of the JVM.
+// issuedSeconds is the lifetime of the tokens that the cluster issues in these tests. No clock skew is allowed for these tokens,
+// and Java's client renews a token only in the last tenth of its lifetime. So that tenth must be longer than any pause of the
+// JVM.
 const issuedSeconds = 60
 
 // TestTokensOfAnIdentityProvider runs PyIceberg and Spark against three nodes, with a different node for each request. The

@@ -42,7 +42,8 @@ type Manifest struct {
 	Version   string    `json:"version" doc:"Version of the binary that wrote the backup."`
 }
 
-// Origin names the clusters that this one came from, as a suffix for its id. It is "" for a cluster that began empty.
+// Origin returns a text that names the clusters from which the snapshot's cluster was recovered or restored. The text is meant to
+// follow the cluster's id. It is "" for a cluster that began empty.
 func (m *Manifest) Origin() string {
 	var out strings.Builder
 	for _, id := range m.Predecessors {

@@ -2,10 +2,10 @@ package record
 
 import "time"
 
-// Operation is long work on snapshots and its current state. A client polls it, on any node, until it has ended. A
-// broken connection does not end it.
+// Operation describes a long-running job on snapshots, and its current status. A client polls any node until the operation has
+// ended. A broken connection does not end the operation.
 type Operation struct {
-	// ID ends in "@" and the node that does the work.
+	// ID ends in "@", followed by the id of the node that runs the operation.
 	ID         string          `json:"id"`
 	Kind       Kind            `json:"kind" schema:"enum: [create, verify]"`
 	Status     OperationStatus `json:"status" schema:"enum: [waiting, running, done, failed]"`
@@ -17,7 +17,7 @@ type Operation struct {
 	StartedAt  time.Time       `json:"started_at"`
 	FinishedAt *time.Time      `json:"finished_at"`
 	Error      *string         `json:"error" doc:"The reason for a failure."`
-	// Manifest is the created or verified snapshot's; nil before it is known.
+	// Manifest describes the snapshot that is created or verified. It is nil until the manifest is known.
 	Manifest      *Manifest `json:"manifest"`
 	StateChecksum string    `json:"state_checksum,omitempty" doc:"Checksum of the restored state."`
 }
