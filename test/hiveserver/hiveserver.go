@@ -33,7 +33,7 @@ type Options struct {
 	JavaFlags []string
 	// WithoutLocks leaves out the database's tables for locks.
 	WithoutLocks bool
-	// WithListener adds a plugin that sees each request first, as those for authorization do.
+	// WithListener adds a plugin that sees each request first, as Hive's authorization plugins do.
 	WithListener bool
 	// Postgres is the database. The default is Derby in memory.
 	Postgres *Postgres

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// isolate starts a command that runs isolate.sh, and waits until its process 1 is ready.
-// The returned function ends all processes in the new namespaces.
+// isolate starts a command that runs isolate.sh, and waits until PID 1 of the new namespaces is ready. The returned function ends all processes in
+// the new namespaces.
 func isolate(cmd *exec.Cmd) (stop func() error, err error) {
 	input, err := cmd.StdinPipe()
 	if err != nil {

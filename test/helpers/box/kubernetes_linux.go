@@ -36,8 +36,8 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%[1]s]}]}]}}
 `
 
-// Kubernetes is a cluster of three machines with DNS and local volumes. No volume is used twice. The embedded Shell runs
-// in the box. That shell has kubectl and helm, resolves names such as floeberg.lake.svc, and reaches Services and pods.
+// Kubernetes is a cluster of three machines with DNS and local volumes. No volume is used twice. The embedded Shell runs in the box. That shell has
+// kubectl and helm. It resolves names such as floeberg.lake.svc, and reaches Services and pods.
 type Kubernetes struct {
 	Shell
 	Machines []*Machine
@@ -48,13 +48,13 @@ type Kubernetes struct {
 	boots    int
 }
 
-// Kubernetes starts the box's only cluster, and waits until it can run pods. Its images come from the workstation.
+// Kubernetes starts the box's only cluster, and waits until it can run pods. The cluster's images come from the workstation's Docker.
 func (b *Box) Kubernetes(workstation *Docker) *Kubernetes {
 	b.t.Helper()
 	return b.startKubernetes(workstation, ipv4)
 }
 
-// KubernetesIPv6 is like Kubernetes, but pods and Services have only IPv6. So the pods can't reach Address.
+// KubernetesIPv6 is like Kubernetes, but pods and Services have only IPv6. So the pods can't reach the box's servers at Address, which is IPv4.
 func (b *Box) KubernetesIPv6(workstation *Docker) *Kubernetes {
 	b.t.Helper()
 	b.Run("ip address add " + ipv6.box + ipv6.mask + " dev lan nodad")
@@ -90,7 +90,8 @@ func (b *Box) startKubernetes(workstation *Docker, addresses network) *Kubernete
 	return k
 }
 
-// serverCommand returns the command for a script that starts servers of Kubernetes. It adds the directory for their logs.
+// serverCommand returns the command line for a script that starts Kubernetes components. It appends the directory for their logs as the last
+// argument.
 func (k *Kubernetes) serverCommand(script string, args ...string) string {
 	return fmt.Sprintf("PATH=%s:$PATH bash %s %s %s", quote(k.binaries), quote(k.box.script(script)), quote(args...), quote(k.box.path("logs")))
 }

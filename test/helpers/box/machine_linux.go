@@ -54,14 +54,14 @@ func (m *Machine) PowerOn() {
 	boot := []string{"bash", b.script("machine.sh"), m.Name, Tool(b.t, "runtimes.sh"), b.Dir, tools, Address}
 	m.stop, err = isolate(b.Command(quote(slices.Concat(supervisor, boot, m.hostDirs)...)))
 	b.check(err)
-	// With a fixed MAC, the other machines reach this one at once after a reboot.
+	// With a fixed MAC address, the other machines' ARP caches stay valid, so they reach this machine at once after a reboot.
 	b.Run(fmt.Sprintf("ip link add %s master lan up type veth peer name eth0 address 02:00:00:00:01:%02x netns %s", m.Name, m.number, m.pid()))
 	m.Run("ip link set lo up; ip link set eth0 up; ip address add " + m.Address + ipv4.mask + " dev eth0")
 	m.startServices()
 }
 
-// PowerOff cuts the machine's link, so that its peers get no resets, and kills all of its processes.
-// Its files stay, even with the writes that were not synced.
+// PowerOff cuts the machine's link, so that its peers get no TCP resets. It then kills all of the machine's processes. The machine's files stay,
+// including writes that were not synced.
 func (m *Machine) PowerOff() {
 	b := m.box
 	b.t.Helper()

@@ -49,7 +49,7 @@ func (s Shell) absolute(path string) string {
 	return filepath.Join(s.dir, path)
 }
 
-// commandLine returns the command that takes a script as its next argument.
+// commandLine returns the command line that starts bash in this shell's namespaces. The caller appends the script as the last argument.
 func (s Shell) commandLine() []string {
 	return slices.Concat(s.enter, []string{"env", "-i", "-C", s.dir}, s.env, []string{"bash", "-euo", "pipefail", "-c"})
 }
@@ -64,7 +64,7 @@ func (s Shell) Command(script string) *exec.Cmd {
 
 // Try runs a script, and returns its combined stdout and stderr without leading and trailing whitespace.
 func (s Shell) Try(script string) (string, error) {
-	// With a pipe, the call would also wait for the commands in the background.
+	// Collect the output in a file. With a pipe, Try would also wait for the commands that the script starts in the background.
 	file, err := os.CreateTemp(s.box.path("tmp"), "output")
 	if err != nil {
 		return "", err
@@ -107,7 +107,7 @@ func (s Shell) Await(what, script string) (out string) {
 	return out
 }
 
-// Start runs a script in the background. A failed test logs the end of its output.
+// Start runs a script in the background. If the test fails, it logs the end of the script's output.
 func (s Shell) Start(name, script string) {
 	s.box.t.Helper()
 	log := s.box.path("logs", s.name+"-"+name+".log")

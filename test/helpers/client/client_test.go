@@ -32,7 +32,7 @@ func TestUnsure(t *testing.T) {
 					t.Errorf("request %d: got %s after %d attempts, unsure: %v", i, got, got.Attempts, got.Unsure)
 				}
 			}
-			// This address refuses connections, so nothing was sent.
+			// The first node's address now refuses connections. The request never reaches that node, so Unsure must be false.
 			got, err := c.DoAt(t.Context(), 0, client.Request{Method: method, Path: "/", Body: body})
 			if err != nil {
 				t.Fatal(err)

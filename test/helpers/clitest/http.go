@@ -53,8 +53,8 @@ func (n *Node) HasMetric(t *testing.T, line string) bool {
 	return strings.Contains(metrics, "\n"+line+"\n")
 }
 
-// ConsolePage returns a page of the console as the admin sees it, and checks that it contains all texts. If form is not
-// nil, it is posted to the page.
+// ConsolePage returns a page of the console as the admin sees it, and checks that the page contains all texts. If form is not nil, ConsolePage posts
+// the form to the page.
 func (n *Node) ConsolePage(t *testing.T, path string, form url.Values, texts ...string) string {
 	t.Helper()
 	method := http.MethodGet
@@ -95,8 +95,8 @@ func (n *Node) ReverseProxy(t *testing.T) http.Handler {
 	return httputil.NewSingleHostReverseProxy(to)
 }
 
-// StartProxy starts a proxy in front of the node, and returns its URL. The proxy calls hook for each request, and
-// forwards the request unless hook has responded.
+// StartProxy starts a proxy in front of the node, and returns its URL. The proxy calls hook for each request, and forwards the request unless hook
+// has already responded to it.
 func (n *Node) StartProxy(t *testing.T, hook func(w http.ResponseWriter, r *http.Request) (responded bool)) string {
 	t.Helper()
 	proxy := n.ReverseProxy(t)

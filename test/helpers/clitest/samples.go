@@ -35,8 +35,7 @@ func (n *Node) CreateSampleTables(t *testing.T) {
 
 const latestSQL = "SELECT id, at\nFROM orders\n\tWHERE at > current_date"
 
-// CreateSampleView creates the view sales.latest with two versions, of which the second has two dialects. The namespace
-// must exist.
+// CreateSampleView creates the view sales.latest with two versions. The second version has SQL in two dialects. The namespace must exist.
 func (n *Node) CreateSampleView(t *testing.T) {
 	t.Helper()
 	sql, err := json.Marshal(latestSQL)

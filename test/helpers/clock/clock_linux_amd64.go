@@ -132,7 +132,7 @@ func symbol(image []byte, name string) (int, error) {
 	return 0, fmt.Errorf("the vDSO has no %s", name)
 }
 
-// stopped calls f while the process is stopped and no thread is executing the code that f replaces.
+// stopped calls f while the process is stopped. It picks a time at which no thread is executing the code at entry that f overwrites.
 func stopped(pid int, entry int64, f func() error) error {
 	for range 100 {
 		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
@@ -150,8 +150,8 @@ func stopped(pid int, entry int64, f func() error) error {
 	return errors.New("a thread was always reading the clock")
 }
 
-// standsClear waits until all threads have stopped. It reports whether none of them is within the
-// first bytes of the function.
+// standsClear waits until all threads have stopped. It reports whether all threads are outside of the bytes at entry that the jump instruction
+// overwrites.
 func standsClear(pid int, entry int64) (bool, error) {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/syscall", pid))
 	if err != nil {

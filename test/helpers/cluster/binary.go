@@ -30,14 +30,14 @@ var Binary = sync.OnceValues(func() (string, error) {
 	return buildCheckout("floeberg")
 })
 
-// NextBinary returns the path of a binary from the same source that acts as the next release: once all members run it,
-// they write log entries that the binary under test does not know.
+// NextBinary returns the path of a binary that is built from the same source, but acts as the next release. Once all members run that binary, they
+// write log entries that the binary under test does not know.
 var NextBinary = sync.OnceValues(func() (string, error) {
 	return buildCheckout("floeberg-next", "-tags", "floeberg_ahead")
 })
 
-// buildCheckout builds the binary in the checkout's bin/test, so that two checkouts never run each other's binary. Go
-// does not link it again if it is up to date.
+// buildCheckout builds the binary in the checkout's bin/test, so that two checkouts never run each other's binary. Go skips the link step if the
+// binary is up to date.
 func buildCheckout(name string, flags ...string) (string, error) {
 	root, err := ModuleRoot()
 	if err != nil {

@@ -112,8 +112,8 @@ func Prepare(o Options) (*Cluster, error) {
 	return c, nil
 }
 
-// Grow starts one more node on the next host. It has an empty directory, knows the addresses of the others and does not
-// bootstrap a cluster. args are added to its command line.
+// Grow starts one more node on the next host. The node has an empty directory, knows the addresses of the other nodes, and does not bootstrap a
+// cluster. args are added to its command line.
 func (c *Cluster) Grow(args ...string) (*Node, error) {
 	n, err := newNode(c.dir, len(c.Nodes), c.options.host(len(c.Nodes)))
 	if err != nil {
@@ -192,7 +192,7 @@ func (c *Cluster) client(urls ...string) *client.Client {
 	return client.New(client.Options{URLs: urls, Token: c.token(), Dial: c.dial})
 }
 
-// dial connects to a node's HTTP port from the host of the node.
+// dial connects to a node's HTTP port from that node's own host.
 func (c *Cluster) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	for _, n := range c.Nodes {
 		if n.http == address {

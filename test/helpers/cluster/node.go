@@ -94,7 +94,7 @@ func (n *Node) Move() error {
 // SetArgs replaces the arguments of the next start. The id, the directory and the addresses don't change.
 func (n *Node) SetArgs(args ...string) { n.args = args }
 
-// Start starts the node's process. It returns an error if the test has not ended the previous process.
+// Start starts the node's process. It returns an error if the node has a previous process that the test has not ended.
 func (n *Node) Start() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -155,7 +155,7 @@ func (n *Node) ClusterAddress() string { return n.cluster }
 // GossipAddress returns the address for gossip.
 func (n *Node) GossipAddress() string { return n.gossip }
 
-// PID returns the id of the node's process, or 0 if the test has ended it or never started it.
+// PID returns the id of the node's process. It returns 0 if the test has ended the process or never started one.
 func (n *Node) PID() int {
 	if p := n.current(); p != nil {
 		return p.cmd.Process.Pid

@@ -17,7 +17,7 @@ type Release struct {
 	Binary func() (string, error)
 }
 
-// The releases. Each later version opens their data, and upgrades their clusters node by node.
+// These are the past releases. Every later version must open their data, and upgrade their clusters node by node.
 var (
 	FirstRelease  = newRelease("0.1", "5c24079", 1)
 	SecondRelease = newRelease("0.2", "3241406", 2)

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// Rotation is a round-robin proxy in front of the nodes, for clients that know one address only. If a connection to a node
-// is refused or breaks, it sends the request with the same Idempotency-Key to the next node.
+// Rotation is a round-robin proxy in front of the nodes, for clients that know one address only. If a connection to a node is refused or breaks, the
+// proxy sends the request to the next node, with the same Idempotency-Key.
 type Rotation struct {
 	// URL is the address for clients.
 	URL string

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// conn is one end of a connection in a Network. Its buffer has no limit, so a write never waits: libraries
-// write under a mutex, and virtual time stands still while a goroutine waits for a mutex.
+// conn is one end of a connection in a Network. Its buffer has no limit, so a write never blocks. This matters because libraries hold a mutex while
+// they write, and virtual time stands still while a goroutine waits for a mutex.
 type conn struct {
 	network *Network
 	route   route
@@ -24,7 +24,7 @@ type conn struct {
 	readBy, writeBy time.Time
 }
 
-// segment is the data of one write. One without data is the end of the stream.
+// segment is the data of one write. A segment without data marks the end of the stream.
 type segment struct {
 	data    []byte
 	arrives time.Time

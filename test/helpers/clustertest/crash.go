@@ -51,7 +51,7 @@ func (c *Cluster) KillNodes(nodes ...int) {
 	}
 }
 
-// EmptyNode crashes a node if it runs, and empties its folder, as if its machine was replaced.
+// EmptyNode crashes a node if it is running. It then empties the node's data directory, as if the machine had been replaced.
 func (c *Cluster) EmptyNode(i int) {
 	c.t.Helper()
 	c.stop(i, true)

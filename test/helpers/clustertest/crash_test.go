@@ -10,7 +10,7 @@ import (
 
 func TestMain(m *testing.M) { clustertest.VerifyTestMain(m) }
 
-// Only a crash leaves the journal behind.
+// A crash leaves the Raft log's journal file on disk, and a clean stop removes it.
 func TestKilledNodesKeepTheirFiles(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

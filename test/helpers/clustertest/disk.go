@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// HangDisk makes each write to a node's Raft log wait until HealDisk, or until the node is stopped or killed. The node's
-// probes of its disk wait too. The state is not affected.
+// HangDisk makes each write to a node's Raft log wait until HealDisk, or until the node is stopped or killed. The node's disk probes wait too. Access
+// to the state database is not affected.
 func (c *Cluster) HangDisk(i int) { c.nodes[i].disk.set(forever) }
 
 // SlowDisk is like HangDisk, but delays each write by the given time.
@@ -61,8 +61,8 @@ func (d *delayedDisk) Do(a disk.Access, do func() error) error {
 	})
 }
 
-// watchState reports an access to the state to the disk watch, as the real binary does. It injects no delay, because
-// Pebble holds mutexes during the access, and virtual time stops while a goroutine waits for a mutex.
+// watchState tells the disk watch about an access to the state database, as the real binary does. It injects no delay, because Pebble holds mutexes
+// during the access, and virtual time stops while a goroutine waits for a mutex.
 func (d *delayedDisk) watchState(bytes int64, timeout time.Duration, do func() error) error {
 	return d.Watch.Do(disk.Access{Part: disk.State, Bytes: bytes, Timeout: timeout}, do)
 }

@@ -14,7 +14,7 @@ const (
 	// latency is the time that data takes from one address to another. Without it, a client that
 	// sends one request after another would keep virtual time from advancing.
 	latency = time.Millisecond
-	// backlog is how many connections, and how many packets, wait at an address for their receiver.
+	// backlog is the maximum number of connections, and of packets, that can be queued at an address.
 	backlog = 1024
 	// firstPort is the port of a network's first address. No socket is opened at these addresses.
 	firstPort = 1001
@@ -61,7 +61,7 @@ func (n *Network) Cut(from, to string) {
 	n.cut[route{from, to}] = true
 }
 
-// Reject is Cut for a firewall that responds with resets: connections end, and dials are refused.
+// Reject is like Cut, but simulates a firewall that responds with TCP resets: open connections end, and dials are refused.
 func (n *Network) Reject(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -121,7 +121,7 @@ func (n *Network) closeConns(address string) {
 	}
 }
 
-// Dial opens a connection from one address to another. A client that is no node can use any name for from.
+// Dial opens a connection from one address to another. A client that is not a node can pass any name as from.
 func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	r := route{from, to}
 	err := n.awaitRoute(ctx, r)
@@ -165,7 +165,7 @@ func (n *Network) connect(r route) (net.Conn, error) {
 	return client, nil
 }
 
-// after calls f with the network's lock when some time has passed.
+// after waits for d in the background, and then calls f while it holds the network's lock.
 func (n *Network) after(d time.Duration, f func()) *time.Timer {
 	return time.AfterFunc(d, func() {
 		n.mu.Lock()

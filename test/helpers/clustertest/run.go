@@ -14,8 +14,8 @@ import (
 func Run(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	defer func() {
-		// Raft does not complete some requests when it stops, and synctest panics about the goroutines that wait for
-		// them. VerifyTestMain distinguishes those from leaks.
+		// Raft does not complete some requests when it stops, and synctest panics about the goroutines that wait for them. Ignore that panic:
+		// VerifyTestMain distinguishes these goroutines from leaks.
 		if p := recover(); p != nil && !strings.Contains(fmt.Sprint(p), "main bubble goroutine has exited") {
 			panic(p)
 		}

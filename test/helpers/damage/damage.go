@@ -110,7 +110,7 @@ func read(root string) (all []byte, err error) {
 	return all, err
 }
 
-// Apply damages a data directory. The loss must be one of those that List returns for it.
+// Apply damages a data directory. The loss must come from List for the same directory.
 func (l Loss) Apply(dir, old string) error {
 	path := filepath.Join(dir, l.Path)
 	info, err := os.Stat(path)
@@ -148,7 +148,7 @@ func (k Kind) remaining(data []byte) []byte {
 	return append(data[:keep:keep], make([]byte, len(data)-keep)...)
 }
 
-// contentBytes returns the size of a file without the run of identical blocks at its end, which is preallocated space.
+// contentBytes returns the size of a file, excluding any run of identical blocks at its end. Such a run is preallocated space.
 func contentBytes(data []byte) int {
 	end := len(data)
 	if end < 2*blockBytes || end%blockBytes != 0 {

@@ -97,7 +97,7 @@ func Sample(losses []Loss) (sample []Loss) {
 		for n < len(losses) && losses[n].Path == losses[0].Path {
 			n++
 		}
-		// For this path, pick the kind that the sample has least often so far, and every kind that the sample still lacks.
+		// For this path, pick the kind of damage that is rarest in the sample so far. Also pick every kind that the sample still lacks.
 		rarest := slices.MinFunc(losses[:n], func(a, b Loss) int { return used[a.Kind] - used[b.Kind] })
 		for _, l := range losses[:n] {
 			if l == rarest || used[l.Kind] == 0 {

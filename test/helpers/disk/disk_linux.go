@@ -29,9 +29,8 @@ type Disk struct {
 	server *fuse.Server
 }
 
-// Start mounts a disk at dir until the test ends. Its files are stored in the folder contents,
-// which must be on a working disk. The test fails if mounting is not possible.
-// Processes that use the disk must end before the test does.
+// Start mounts a disk at dir until the test ends. The disk's files are stored in the directory that the argument contents names, which must be on a
+// working disk. The test fails if mounting is not possible. Processes that use the disk must end before the test does.
 func Start(t testing.TB, dir, contents string) *Disk {
 	t.Helper()
 	d, err := mount(dir, contents)
@@ -85,8 +84,7 @@ func (d *Disk) Met() int {
 	return d.state.met
 }
 
-// releaseTimeout is how long a disk may be busy when its test ends. Tools that look at all mounts, such as df, briefly
-// keep it busy.
+// releaseTimeout is how long a disk may stay busy after its test ends. Tools that look at all mounts, such as df, briefly keep the disk busy.
 const releaseTimeout = 10 * time.Second
 
 func (d *Disk) close() error {
@@ -95,14 +93,13 @@ func (d *Disk) close() error {
 	defer cancel()
 	err := await.Check(ctx, "the disk to be released", func(context.Context) error { return d.server.Unmount() })
 	if err != nil {
-		// A process still uses the disk. A lazy unmount frees the folder now, and the mount when
-		// the process ends.
+		// A process still uses the disk. A lazy unmount frees the mount point now, and releases the mount when that process ends.
 		return errors.Join(err, syscall.Unmount(d.Dir, syscall.MNT_DETACH))
 	}
 	return nil
 }
 
-// reap removes the mounts of test processes that were killed; no process serves them any more.
+// reap removes the stale mounts that killed test processes have left behind.
 func reap() error {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {

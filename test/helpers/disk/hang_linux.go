@@ -46,7 +46,7 @@ func (s *state) hang(ctx context.Context, file string) syscall.Errno {
 	}
 }
 
-// killed reports whether SIGKILL is pending for the thread. This is also true if another thread has made the process exit.
+// killed reports whether SIGKILL is pending for the thread. SIGKILL is also pending if another thread has made the process exit.
 func killed(thread uint32) bool {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", thread))
 	if err != nil {

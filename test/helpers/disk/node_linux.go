@@ -9,7 +9,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// node is a file or directory of the underlying directory, with the faults added.
+// node is a FUSE inode. It wraps a file or directory of the underlying file system, and injects the faults.
 type node struct {
 	*fs.LoopbackNode
 	state *state
@@ -139,7 +139,7 @@ func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
 	return errno
 }
 
-// Fsync also handles directories, which have no handle here.
+// Fsync syncs a file. It also handles directories, for which f is not a *handle.
 func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall.Errno {
 	if file, ok := f.(*handle); ok {
 		return file.Fsync(ctx, flags)

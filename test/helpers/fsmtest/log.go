@@ -25,14 +25,14 @@ type Log struct {
 	machine *fsm.Machine
 	mu      sync.Mutex
 	index   uint64
-	// Clock returns the steady time in milliseconds. Default: this machine's time.
+	// Clock returns the steady time in milliseconds; see calendar.Calendar. Default: this machine's time.
 	Clock func() uint64
 	// ClocksAhead is how far the nodes' clocks have jumped ahead of replicated time, in milliseconds.
 	ClocksAhead atomic.Int64
 }
 
-// NewLog returns a log with a new state machine. Like a new cluster, it uses the newest command version before its
-// first write. The end of the test closes it.
+// NewLog returns a log with a new state machine. Like a new cluster, the log uses the newest command version from the start. The log is closed when
+// the test ends.
 func NewLog(t testing.TB) *Log {
 	t.Helper()
 	return NewLogAt(t, command.NewestVersion)
@@ -114,8 +114,8 @@ func (l *Log) Index() uint64 {
 // State returns a view of the current state. The caller must close it.
 func (l *Log) State() (*state.View, error) { return l.machine.View() }
 
-// Borrow returns a view of the same state as v, with its command version and history. Closing it leaves v open, so a test
-// can return it repeatedly to simulate a lagging node.
+// Borrow returns a view of the same state as v, with its command version and history. Closing the new view leaves v open, so a test can serve v's
+// state repeatedly to simulate a lagging node.
 func Borrow(v *state.View) *state.View {
 	borrowed := state.NewView(v.Reader, v.Index, v.TimeMs, nil)
 	borrowed.CommandVersion, borrowed.Calendar = v.CommandVersion, v.Calendar

@@ -14,7 +14,7 @@ import (
 // Log implements ledger.Log. All nodes of a test share it, so no node ever lags.
 type Log struct{ *fsmtest.Log }
 
-// NewLog makes a log, which the end of the test closes.
+// NewLog returns a log that is closed when the test ends.
 func NewLog(t testing.TB) Log {
 	t.Helper()
 	return Log{fsmtest.NewLog(t)}

@@ -17,8 +17,7 @@ func (l *Load) LongestGap(from, to time.Time) time.Duration {
 	return longest.Round(time.Millisecond)
 }
 
-// Gaps returns the LongestGap of several periods. Each period begins at one of the given times, and lasts until the next
-// of them. The last period lasts until the given end.
+// Gaps returns the LongestGap of several periods. Period i lasts from times[i] until times[i+1]. The last period lasts until end.
 func (l *Load) Gaps(times []time.Time, end time.Time) Gaps {
 	gaps := make(Gaps, len(times))
 	for i, from := range times {

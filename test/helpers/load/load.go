@@ -86,8 +86,8 @@ func (l *Load) Namespace() string { return l.options.Namespace }
 // Tables returns the names of the shared tables.
 func (l *Load) Tables() []string { return l.tables }
 
-// Go starts workers that send requests through a client until ctx ends. Requests in flight are finished even then, because
-// the history needs their outcome.
+// Go starts workers that send requests through a client until ctx ends. The workers still finish their requests in flight, because the history needs
+// the outcomes.
 func (l *Load) Go(ctx context.Context, c *client.Client, workers int) {
 	for range workers {
 		w := l.worker(c)

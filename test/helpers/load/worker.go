@@ -68,8 +68,8 @@ func (w *worker) load(ctx context.Context, name string) *client.Table {
 	return table
 }
 
-// append adds a snapshot to the table as this worker last saw it, so that conflicts are as
-// frequent as with engines.
+// append commits a snapshot on top of the table version that this worker saw last. That version may be stale, so conflicts are as frequent as with
+// engines.
 func (w *worker) append(ctx context.Context, name string) bool {
 	table := w.known[name]
 	delete(w.known, name)

@@ -15,8 +15,8 @@ var hierarchies = map[string][]string{
 	"name=systemd": {"/sys/fs/cgroup/systemd"},
 }
 
-// createGroups creates control groups for one machine, below those of the test. In shared groups, a machine that stops
-// a service would also kill that service on the others.
+// createGroups creates control groups for one machine, below those of the test. If machines shared their groups, stopping a service on one machine
+// would also kill it on the other machines.
 func createGroups() (groups []string, err error) {
 	own, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -42,7 +42,7 @@ func createGroups() (groups []string, err error) {
 	return groups, nil
 }
 
-// removeGroups removes control groups with their children. It fails while one of them has a process.
+// removeGroups removes control groups with their children. It fails while any of these groups still has a process.
 func removeGroups(groups []string) error {
 	for _, group := range groups {
 		entries, err := os.ReadDir(group)

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// boot runs in its own mount and process namespaces, so a killed test leaves no mount and no process.
-// The overlay is volatile, because it would otherwise sync the whole disk of the test.
+// boot is the script that boots a machine. It runs in its own mount and process namespaces, so a killed test leaves no mount and no process. The
+// overlay is mounted as volatile, because overlayfs would otherwise sync the host's whole disk.
 const boot = `base=$1 name=$2
 shift 2
 for group; do echo 0 >"$group/cgroup.procs"; done
@@ -104,7 +104,7 @@ func (m *Machine) PowerOff() {
 	if m.container == nil {
 		return
 	}
-	// The errors only report the kill, or an earlier end.
+	// Ignore the errors: they only say that the process was killed, or had already ended.
 	_, _ = m.container.Process.Kill(), m.container.Wait()
 	m.container, m.systemd = nil, ""
 	await.Success(m.t, "the processes of "+m.Name+" to end", func() error { return removeGroups(m.groups) })
@@ -140,7 +140,7 @@ func (m *Machine) pid() string {
 	return m.systemd
 }
 
-// Write replaces a file. Only root can read a new one.
+// Write replaces a file. If the file is new, only root can read it.
 func (m *Machine) Write(path, text string) {
 	m.t.Helper()
 	m.check(os.WriteFile(m.Path(path), []byte(text), 0o600))
@@ -162,7 +162,7 @@ func (m *Machine) Shell(args ...string) *exec.Cmd {
 	}, args...)...)
 }
 
-// Try runs a script as root until a command fails, and returns both of its outputs.
+// Try runs a script as root, and returns its combined stdout and stderr. The script stops at the first command that fails.
 func (m *Machine) Try(script string) (string, error) {
 	m.t.Helper()
 	out, err := m.Shell("-euc", script).CombinedOutput()

@@ -37,7 +37,7 @@ func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, err
 	// A socket belongs to the network namespace in which it was created.
 	var conn net.Conn
 	err := inside(h.space, func() (err error) {
-		// Without a fallback delay, the socket is created on this thread.
+		// Disable the fallback to another IP family, so that Dial creates the socket on this thread, which is in the host's namespace.
 		conn, err = (&net.Dialer{FallbackDelay: -1}).DialContext(ctx, network, address)
 		return err
 	})

@@ -60,8 +60,7 @@ func (l *later) run() {
 	}
 }
 
-// due removes and returns the functions that are due, and the time until the next one, or 0 if
-// there is none.
+// due removes and returns the functions that are due. It also returns the time until the next function is due, or 0 if no function is left.
 func (l *later) due(now time.Time) (due []func(), wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -153,7 +153,7 @@ func (n *Network) send(from, to int, packet []byte) {
 	}
 }
 
-// put delivers a packet to a host. If the host can't take it, the packet is lost.
+// put delivers a packet to a host. If the write fails, the packet is lost, as on a real network.
 func put(tun *os.File, packet []byte) { _, _ = tun.Write(packet) }
 
 // destination returns the host to which an IPv4 packet is addressed.

@@ -8,8 +8,8 @@ import (
 
 // Writer is the ledger.Permissions of a principal that may choose any free directory.
 type Writer struct {
-	// Shares lets the principal use the directories of other tables. Restricted forbids it to use directories in which other
-	// tables have left files.
+	// Shares lets the principal use the directories of other tables. Restricted forbids the principal to use directories in which other tables have
+	// left files.
 	Shares, Restricted bool
 }
 

@@ -1,8 +1,7 @@
 // Package port reserves ports for tests.
 //
-// A port that the system chooses is free only at that moment: an outgoing connection or another test process can take it
-// next. Tests need ports that stay reserved while a server is down. So each test process claims blocks of ports below the
-// range that the system uses for outgoing connections.
+// A port that the system chooses is not reserved: an outgoing connection or another test process can take it at any time. Tests need ports that stay
+// reserved while a server is down. So each test process claims blocks of ports below the range that the system uses for outgoing connections.
 package port
 
 import (
@@ -100,8 +99,8 @@ func Row(t testing.TB, length int) int {
 	return base + 1
 }
 
-// claimBlock reserves a block of ports until the returned listener is closed. A process that listens on the first port of
-// a block owns the rest. The system closes the listener no matter how the process ends.
+// claimBlock reserves a block of ports until the returned listener is closed. A process that listens on the first port of a block owns the rest. The
+// system closes the listener no matter how the process ends, so a crash leaks no block.
 func claimBlock() (claim net.Listener, base int, err error) {
 	start := rand.IntN(blocks) // a random start makes it unlikely that a released block is reused at once
 	for i := range blocks {
@@ -113,8 +112,8 @@ func claimBlock() (claim net.Listener, base int, err error) {
 	return nil, 0, fmt.Errorf("%w: %d to %d", errNone, first, last)
 }
 
-// bindable reports whether a port is free: processes other than tests don't know about blocks. No process may be started
-// meanwhile, since the child would inherit the open socket until it calls exec.
+// bindable reports whether a port is free. The check is needed because only tests respect the blocks. No child process may start during the check,
+// because the child would inherit the open socket until it calls exec.
 func bindable(port int) bool {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

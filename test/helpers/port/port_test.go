@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// asOther makes the test binary act as another test process: it takes ports, prints them, and holds
+// asOther is the environment variable that makes the test binary act as another test process. That process reserves ports, prints them, and keeps
 // them until its input is closed.
 const asOther = "TAKE_PORTS"
 

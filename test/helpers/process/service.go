@@ -36,8 +36,8 @@ type Service struct {
 	exited chan struct{}
 }
 
-// Serve runs a service on a loopback port until the test ends. It returns when the URL from health responds with the
-// expected status. Choose a URL and a status that another server on that port would not match.
+// Serve runs a service on a loopback port until the test ends. It returns when the URL from health responds with the expected status. Choose a URL
+// and a status that only this service matches, in case another server has taken the port.
 func Serve(t testing.TB, name string, command func(port int) *exec.Cmd, health func(port int) (url string, status int)) *Service {
 	t.Helper()
 	number, err := port.Take()

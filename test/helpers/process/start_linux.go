@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// starts is served by one goroutine whose thread lives as long as the test process: Linux sends the
-// parent-death signal when the thread that started the child ends.
+// starts receives the functions that start child processes. One goroutine runs them all, on a thread that lives as long as the test process. This is
+// needed because Linux sends the parent-death signal when the thread that started the child ends.
 var starts = func() chan func() {
 	work := make(chan func())
 	go func() {
@@ -43,7 +43,7 @@ func StartIn(cmd *exec.Cmd, space *os.File) error {
 	return <-done
 }
 
-// within calls f while the calling thread, which must be locked, is in a namespace.
+// within switches the calling thread into a network namespace, calls f, and switches back. The goroutine must be locked to its thread.
 func within(space *os.File, f func() error) error {
 	home, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
@@ -55,7 +55,7 @@ func within(space *os.File, f func() error) error {
 	}
 	err = f()
 	if back := unix.Setns(int(home.Fd()), unix.CLONE_NEWNET); back != nil {
-		// Everything that this thread starts later would be in the wrong network.
+		// Panic, because every process that this thread starts later would be in the wrong network namespace.
 		panic(fmt.Sprintf("coming back from a network namespace: %v", back))
 	}
 	return err

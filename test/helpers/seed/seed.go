@@ -1,5 +1,5 @@
-// Package seed makes property tests check the same cases in each run. Import it for its effect
-// beside rapid. The flag -rapid.seed chooses other cases.
+// Package seed makes property tests check the same cases in each run. Tests that use rapid import it for this side effect. The flag -rapid.seed
+// chooses other cases.
 package seed
 
 import (

@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/load"
 )
 
-// A failover that takes longer is broken. An idle machine needs far less (docs/reliability.md).
+// These are the limits for the pause in writes during a failover. A failover that takes longer is broken. An idle machine needs far less time
+// (docs/reliability.md).
 const (
 	usualGap = 3 * time.Second
 	worstGap = 10 * time.Second

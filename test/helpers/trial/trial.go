@@ -84,7 +84,7 @@ func (tr *Trial) Inject(fault func() error) {
 	tr.must(fault())
 }
 
-// Stop waits for progress after the last fault, and ends the workers. Later calls do nothing.
+// Stop waits until requests succeed again after the last fault, and then ends the workers. Later calls do nothing.
 func (tr *Trial) Stop() {
 	tr.t.Helper()
 	if !tr.stopped.IsZero() {

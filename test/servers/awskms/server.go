@@ -43,8 +43,8 @@ func Start(t testing.TB) *Server {
 	return s
 }
 
-// sum returns the hash in the name of the Python environment, which test/tools/python.sh
-// computes from the requirements and the version of Python.
+// sum returns the hash that is part of the Python environment's directory name. Like test/tools/python.sh, it hashes the requirements and the version
+// of Python.
 func sum(t testing.TB) string {
 	t.Helper()
 	python := os.Getenv("PYTHON")

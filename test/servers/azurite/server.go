@@ -101,8 +101,7 @@ func (s *Server) createContainer(t testing.TB, name string) {
 	}
 }
 
-// lockSum returns the hash in the name of the installation's directory, which test/tools/azurite.sh computes from
-// package-lock.json.
+// lockSum returns the hash that is part of the installation's directory name. Like test/tools/azurite.sh, it hashes package-lock.json.
 func lockSum() string {
 	sum := sha256.Sum256(lock)
 	return hex.EncodeToString(sum[:8])

@@ -26,12 +26,12 @@ const Version = "v0.0.0-20260303133905-11d2eeb52b42"
 
 // The configuration of the server.
 const (
-	// Audience is the client that asks for tokens, and their audience.
+	// Audience is the id of the OAuth client that requests tokens. It is also the audience of these tokens.
 	Audience = "lake"
 	// Console is the id of an OAuth client that accepts any redirect URL on this machine. ConsoleSecret is its secret.
 	Console       = "console"
 	ConsoleSecret = "console-secret"
-	// Person logs in with Password, and Group is the group in its tokens.
+	// Person is the test user's login name, and Password is that user's password. Group is the group in the user's tokens.
 	Person   = "nansen@lake.example"
 	Password = "fram"
 	Group    = "crew"

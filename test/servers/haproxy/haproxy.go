@@ -31,7 +31,7 @@ const (
 type Proxy struct {
 	// URL is the address for clients.
 	URL string
-	// Socket is the admin socket, for switching stale reads on and off. The first node serves those reads.
+	// Socket is HAProxy's admin socket, which is used to switch stale reads on and off. The first node serves the stale reads.
 	Socket string
 
 	printed output.Buffer

@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// lostNodes are three fake nodes. The first one that gets a request dies before it responds. All continue to report ready,
-// so that only the broken connection shows the loss. The parameter "status" chooses the response.
+// lostNodes are three fake nodes. The first node that gets a request dies before it responds. All nodes continue to report ready, so that only the
+// broken connection shows the loss. The query parameter "status" chooses the response's status.
 type lostNodes struct {
 	addresses [3]string
 	listeners [3]net.Listener
@@ -174,7 +174,8 @@ func TestLossOnAKeptConnection(t *testing.T) {
 	if got := nodes.got(t, "/lost/keyed"); len(got) != 2 || got[0] == got[1] {
 		t.Errorf("nodes %v got the keyed request, want one and then another", got)
 	}
-	// Go's client repeats requests with a key by itself; it must not have done so here. HAProxy writes its log after the response.
+	// Check that HAProxy made the retry, because Go's client can also retry a request with an Idempotency-Key. Poll, because HAProxy writes its log
+	// line after the response.
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	err := await.Check(ctx, "HAProxy to log a request that it sent to another node", func(context.Context) error {
@@ -196,8 +197,8 @@ func TestLossOnAKeptConnection(t *testing.T) {
 	}
 }
 
-// TestRefusalAfterALoss kills a node that may have applied a write, and lets the next node refuse HAProxy's retry. The
-// refusal must not reach the client, which would delete the files of its commit.
+// TestRefusalAfterALoss kills a node that may have applied a write, and lets the next node refuse HAProxy's retry. The refusal must not reach the
+// client. The client would conclude that its commit failed, and delete the commit's files.
 func TestRefusalAfterALoss(t *testing.T) {
 	t.Parallel()
 	proxy := haproxy.Start(t, startLostNodes(t, reset).addresses)
@@ -240,8 +241,8 @@ func wantUnknown(t *testing.T, status int, header http.Header, body []byte) {
 	icebergError(t, body, http.StatusInternalServerError, "CommitStateUnknownException")
 }
 
-// TestNoNodeReachable checks that clients get 503 if no node is reachable: for a read at once, and
-// for a change after the health checks have noticed it.
+// TestNoNodeReachable checks that clients get 503 if no node is reachable: a read gets it at once, and a change gets it after HAProxy's health checks
+// have noticed the outage.
 func TestNoNodeReachable(t *testing.T) {
 	t.Parallel()
 	nodes := startLostNodes(t, reset)

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// TestHungNode stops a node's process, whose kernel still accepts requests. Other nodes must carry them out.
+// TestHungNode pauses a node's process, while the kernel still accepts requests for that node. The other nodes must carry out these requests.
 func TestHungNode(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 3})

@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// fieldSources is a materialized view's CreationMetadata.
+// fieldSources is the Thrift field id of a materialized view's CreationMetadata, which lists the view's source tables.
 const fieldSources = 16
 
 // changeViews carries out a call that creates, changes or drops a materialized view or its database in the default catalog.

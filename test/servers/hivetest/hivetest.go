@@ -1,5 +1,5 @@
-// Package hivetest is a Hive metastore in the test's process. It behaves like Hive 3.1 as far as the
-// import can see. The package hiveserver starts real ones.
+// Package hivetest is a Hive metastore in the test's process. It behaves like Hive 3.1 in all calls that the importer makes. The package hiveserver
+// starts real metastores.
 package hivetest
 
 import (
@@ -58,7 +58,7 @@ type Metastore struct {
 
 // Settings select the behaviors in which real metastores differ.
 type Settings struct {
-	// Compares makes the metastore honor expected_parameter_key, as Hive 2.3.10 and 4 do.
+	// Compares makes the metastore honor expected_parameter_key, which turns a change into a compare-and-swap. Hive 2.3.10 and 4 do that.
 	Compares bool
 	// ComparisonError, if set, is returned for every change that specifies expected_parameter_key.
 	ComparisonError string
@@ -153,7 +153,7 @@ func (m *Metastore) PutTable(t Table) {
 	if m.tables[t.Database] == nil {
 		m.tables[t.Database] = map[string]thrift.Struct{}
 	}
-	// Field 90 stands for the fields of later versions.
+	// Field 90 simulates the unknown fields that later Hive versions add.
 	storage := thrift.Struct{90: thrift.I32(1)}
 	if t.Location != "" {
 		storage[2] = thrift.Text(t.Location)

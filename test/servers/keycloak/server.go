@@ -36,7 +36,7 @@ func Start(t testing.TB) *Server {
 		s.URL = fmt.Sprintf("http://127.0.0.1:%d", port)
 		cmd := exec.Command(launcher, "start", "--optimized", "--cache=local", "--http-enabled=true", "--http-host=127.0.0.1", fmt.Sprint("--http-port=", port), "--hostname="+s.URL,
 			"--bootstrap-admin-username="+admin, "--bootstrap-admin-password="+admin)
-		// Without the optimizing compiler, it starts sooner on few processors.
+		// Turn off the JVM's optimizing compiler, so that Keycloak starts sooner on a machine with few CPUs.
 		cmd.Env = append(os.Environ(), "JAVA="+java, "JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1")
 		return cmd
 	}, func(int) (string, int) { return s.URL + "/realms/master", http.StatusOK })
@@ -86,7 +86,7 @@ func (s *Server) JoinAsService(t testing.TB, realm, client, group string) {
 	s.Administer(t, http.MethodPut, "/"+realm+"/users/"+find("/users?exact=true&username=service-account-"+client)+"/groups/"+find("/groups?search="+group), "")
 }
 
-// Administer sends JSON to a path below /admin/realms. It returns the id of what it has created.
+// Administer sends JSON to a path below /admin/realms. If the request creates an object, it returns the object's id.
 func (s *Server) Administer(t testing.TB, method, below, body string) string {
 	t.Helper()
 	header, _ := s.send(t, method, "/admin/realms"+below, body, s.asAdmin(t))

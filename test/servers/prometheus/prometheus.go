@@ -25,8 +25,8 @@ import (
 // Server is a running Prometheus.
 type Server struct{ service *process.Service }
 
-// Start runs Prometheus until the test ends. It listens on loopback and scrapes only the nodes, given as host:port. If
-// hasty is set, its alerts fire after a second, and need no older data.
+// Start runs Prometheus until the test ends. It listens on loopback and scrapes only the nodes, given as host:port. If hasty is set, alerts fire
+// after a second, and their queries use an offset of seconds instead of minutes.
 func Start(t testing.TB, nodes []string, hasty bool) *Server {
 	t.Helper()
 	dir := t.TempDir()
@@ -161,7 +161,7 @@ func root(t testing.TB) string {
 	return root
 }
 
-// replace replaces all matches of patterns, each of which must match.
+// replace replaces all matches of each pattern in text. It fails the test if a pattern has no match.
 func replace(t testing.TB, text string, patterns map[string]string) string {
 	t.Helper()
 	for pattern, by := range patterns {

@@ -52,8 +52,8 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestDashboard checks for mistakes that Grafana does not report: it silently moves overlapping panels, and panels with
-// equal ids break.
+// TestDashboard checks for mistakes that Grafana does not report: overlapping panels, which Grafana silently moves, and panels with equal ids, which
+// break.
 func TestDashboard(t *testing.T) {
 	t.Parallel()
 	panels := prometheus.Dashboard(t)

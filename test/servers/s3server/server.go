@@ -20,9 +20,8 @@ import (
 // Version is the version of VersityGW that test/tools/s3server.sh installs.
 const Version = "v1.8.0"
 
-// PyArrowSetting belongs in the environment of each client that writes with PyArrow. Without it, PyArrow sends chunks
-// with a trailing checksum. If the last, empty chunk arrives late, the server takes it for the next request and responds
-// with 400.
+// PyArrowSetting belongs in the environment of each client that writes with PyArrow. Without it, PyArrow sends chunks with a trailing checksum. If
+// the last, empty chunk arrives late, the server mistakes that chunk for the next request and responds with 400.
 const PyArrowSetting = "AWS_REQUEST_CHECKSUM_CALCULATION=when_required"
 
 // Server is a running S3 server.
@@ -69,7 +68,7 @@ func Start(t testing.TB) *Server {
 			"--sidecar", filepath.Join(s.folder, "attributes"),
 			filepath.Join(s.folder, "buckets"),
 		)
-		// Other users of the machine can't see the environment.
+		// Pass the keys in the environment, because other users of the machine can see the command line.
 		cmd.Env = append(os.Environ(), "ROOT_ACCESS_KEY="+s.AccessKey, "ROOT_SECRET_KEY="+s.SecretKey)
 		cmd.Dir = s.folder
 		return cmd

@@ -147,8 +147,8 @@ func (p *Proxy) fault(r *http.Request) Fault {
 
 // ServeHTTP implements http.Handler.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// Read the whole body: the request may be sent after its connection has closed, and a closed
-	// connection is only noticed after the body.
+	// Read the whole body first, for two reasons. The proxy may forward the request after the client's connection has closed. And net/http notices a
+	// closed connection only after the body has been read.
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return // The client disconnected while it sent the body.

@@ -30,7 +30,7 @@ const (
 	historyEntryBytes = 2300
 )
 
-// generate grows the catalog in a directory from one number of tables to another.
+// generate adds tables to the catalog in dir, so that their number grows from the argument from to the argument to.
 func generate(b *testing.B, dir string, from, to int) {
 	s := open(b, dir, "--raft-heartbeat-timeout", "3s") // With the default timeout, the load would cause elections.
 	if from == 0 {

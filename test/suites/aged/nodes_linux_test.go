@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// cpuTime reads the CPU clocks of processes, because /proc counts in steps of 10 ms.
+// cpuTime returns the CPU time that the nodes have used. It reads the processes' CPU clocks, because /proc counts only in steps of 10 ms.
 func (s *site) cpuTime(nodes ...*cluster.Node) (sum time.Duration) {
 	for _, n := range nodes {
 		var t unix.Timespec
@@ -43,7 +43,8 @@ func (s *site) scrape(n *cluster.Node) (m cluster.Metrics) {
 	return m
 }
 
-// measureIdle imitates the health checks of HAProxy: each proxy opens a TLS connection to each node every second.
+// measureIdle measures the CPU usage of an idle cluster, with and without HAProxy's health checks. In these checks, each proxy opens a TLS connection
+// to each node every second.
 func (s *site) measureIdle() {
 	const seconds = 10
 	leader, follower := s.Nodes[s.MustLeader(s.b)], s.Nodes[s.Follower(s.b)]

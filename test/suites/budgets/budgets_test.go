@@ -69,7 +69,7 @@ func TestBudgets(t *testing.T) {
 			fmt.Fprint(table, name)
 			for i, column := range columns {
 				fmt.Fprint(table, "\t", got[i])
-				// A lower count fails too: the slack would hide the next increase.
+				// A count below the budget fails too, because the unused budget would hide the next increase.
 				if got[i] != want[i] && !*update {
 					t.Errorf("%s: %s = %d, budget %d", name, column, got[i], want[i])
 				}

@@ -12,9 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestReadsDoNotGrow checks that some requests don't read more records after other teams have added namespaces, tables,
-// grants, masks and history. These are the requests of a team whose own data is unchanged, and an admin's requests for
-// totals.
+// TestReadsDoNotGrow checks that some requests don't read more records after other teams have added namespaces, tables, grants, masks and history. It
+// tests the requests of a team whose own data is unchanged, and an admin's requests for totals.
 func TestReadsDoNotGrow(t *testing.T) {
 	const warehouse = "/management/v1/warehouses/default"
 	n := startNode(t, nil)

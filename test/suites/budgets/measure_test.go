@@ -35,8 +35,7 @@ type cost [len(columns)]int64
 // samples is the number of requests of each operation.
 const samples = 40
 
-// measure returns the cost of one request. Background work only adds to the counters, so the minimum of many requests
-// excludes it.
+// measure returns the cost of one request. It takes the minimum over many requests to exclude background work, which can only increase the counters.
 func (n *node) measure(t *testing.T, user *client.Client, op operation) (least cost) {
 	t.Helper()
 	requests := make([]client.Request, samples)
@@ -65,7 +64,8 @@ func (n *node) measure(t *testing.T, user *client.Client, op operation) (least c
 			}
 		}
 	}
-	// This work may happen after the response, and background tasks seldom add to it, so use the rounded mean.
+	// Audit records and store calls may come after the response, and background tasks seldom add any. So use their rounded mean instead of the
+	// minimum.
 	last := n.scrape(t)
 	for _, column := range []int{auditRecords, storeCalls} {
 		least[column] = (last[column] - first[column] + samples/2) / samples

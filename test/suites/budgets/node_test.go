@@ -63,7 +63,7 @@ func (n *node) stop(t *testing.T) {
 	}
 }
 
-// grantee returns the client of a user in 30 groups, of which the last may write to the namespace.
+// grantee returns the client of a user who is in 30 groups. The last group may write to the namespace.
 func (n *node) grantee(t *testing.T) *client.Client {
 	t.Helper()
 	groups := make([]string, 30)

@@ -17,7 +17,7 @@ type operation struct {
 	request func(i int) client.Request
 }
 
-// operations returns the measured operations. Each uses the objects that the earlier ones left.
+// operations returns the measured operations. Each operation uses the objects that earlier operations have left.
 func operations(t *testing.T, c *client.Client) []operation {
 	name := func(i int) string { return fmt.Sprint("orders", i) }
 	renamed := func(i int) string { return fmt.Sprint("renamed", i) }

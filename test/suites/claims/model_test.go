@@ -45,7 +45,7 @@ type table struct {
 	// written holds the files that the table wrote, including those of failed writes. used holds all files that it ever needed.
 	written, used                                        map[string]bool
 	generated, registered, imported, adopted, rolledBack bool
-	// claims is true if the catalog may believe that the table still has files.
+	// claims is true if the catalog may still have a claim for the table, that is, a record that the table has files in a directory.
 	claims bool
 	// These fields describe the table's last drop. until is the deadline for an undrop.
 	dropID            string
@@ -103,7 +103,7 @@ func filter[T any](all []T, keep func(T) bool) []T {
 
 func keys(set map[string]bool) []string { return slices.Sorted(maps.Keys(set)) }
 
-// below returns the entries of some manifest lists or manifests.
+// below returns the entries of the given manifest lists or manifests.
 func (w *world) below(files ...string) (entries []string) {
 	for _, file := range files {
 		entries = append(entries, w.contents[file]...)
@@ -124,7 +124,7 @@ func (w *world) missing(t *client.Table) []string {
 	return filter(w.needs(t), func(file string) bool { return !w.exists[file] })
 }
 
-// update takes a table's metadata from a response.
+// update sets the model's metadata of t from a response, and records the files that this metadata needs.
 func (w *world) update(t *table, response *httptest.ResponseRecorder) {
 	t.Table = apitest.Decode[client.Table](w.T, response)
 	w.stamp(t.MetadataLocation)
@@ -203,7 +203,7 @@ func (w *world) checkPurged() {
 		isUsed := func(file string) bool {
 			return slices.ContainsFunc(neighbors, func(o *table) bool { return o.status != purged && o.used[file] })
 		}
-		// A later purge needs the metadata and the manifests to find a file that an earlier purge skipped.
+		// If an earlier purge skipped a file, a later purge needs the metadata and the manifests to find that file. So these may remain.
 		keptOne := slices.ContainsFunc(keys(t.used), func(file string) bool { return within(t.Metadata.Location, file) && isUsed(file) })
 		listed := t.generated && !slices.ContainsFunc(neighbors, func(o *table) bool { return overlaps(o.directories(), t.Metadata.Location) })
 		needed := w.needs(&t.Table)
@@ -245,8 +245,8 @@ func (w *world) evaluate(as string, directories []string, replaced ...*table) (v
 		}
 		v.may = v.may || t.claims && t.touches(directories...) || overlaps(t.added, directories...)
 		for _, file := range w.needs(&t.Table) {
-			// The catalog does not know at once about files that add_files has added. It finds them in a later search, or
-			// when their directory becomes one of the table's directories.
+			// The catalog does not know at once about files that add_files has added. It finds these files in a later search, or when their directory
+			// becomes one of the table's directories.
 			known := t.written[file] || w.keepsFiles(t) && overlaps(t.directories(), file)
 			if known && w.exists[file] && overlaps(directories, parent(file)) {
 				v.must = fmt.Sprintf("%v is restricted, and has %s", t, file)

@@ -87,7 +87,7 @@ func (n *node) check(err error) {
 	}
 }
 
-// start connects the parts as package app does. Only the state and the files survive a stop.
+// start wires up the node's components as package app does. Only the state and the files survive a stop.
 func (n *node) start() {
 	ledger, logger, leads := n.Ledger(), slog.New(slog.DiscardHandler), func() bool { return true }
 	queue := tasks.NewQueue(ledger, "n1")

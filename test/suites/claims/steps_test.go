@@ -83,7 +83,7 @@ func (w *world) manifests(t *table) []string {
 	return nil
 }
 
-// snapshot writes a new manifest with some data files, and a manifest list with the new and the kept manifests.
+// snapshot writes a new manifest with the given data files. It also writes a manifest list with that manifest and the manifests in kept.
 func (w *world) snapshot(t *table, operation string, kept []string, files ...string) object {
 	id, directory := w.serial+1, t.Metadata.Location+"/metadata"
 	var entries []manifesttest.Entry
@@ -338,7 +338,8 @@ func (w *world) register(as string, t, old *table, imported bool) bool {
 	}
 	t.earlierNames = append(t.earlierNames, t.name)
 	w.enter(t, name)
-	// A table can inherit an import or an adoption from its predecessor. Those rules have their own tests.
+	// A table can inherit the status "imported" or "adopted" from the table that it replaces. Those rules have their own tests, so the model copies
+	// the status from the catalog.
 	origin := apitest.Decode[management.ImportState](w.T, w.must(admin, "GET", managedPath+"/tables/"+name+"/origin", nil))
 	t.registered, t.adopted, t.imported = true, origin.Adopted, imported || !origin.Unmarked && !origin.Adopted
 	return true
@@ -384,7 +385,7 @@ func (w *world) adopt(t *table) bool {
 
 func (w *world) maintain(t *table) bool {
 	path := managedPath + "/tables/" + t.name + "/maintain"
-	// Force ignores all guards but the one that protects other tables' files.
+	// Force skips all safety checks, except the check that protects other tables' files.
 	body := management.MaintainTable{Only: []string{"expire", "orphans"}, Force: w.oneIn(2)}
 	task := apitest.Decode[management.Task](w.T, w.must(admin, "POST", path, body))
 	w.checkKept()
@@ -448,7 +449,7 @@ func (w *world) restart() bool {
 	return true
 }
 
-// reclaim checks the list of reclaimable tables, and purges each with a probability of 1/oneIn, as the command would.
+// reclaim checks the list of reclaimable tables. Like "floeberg reclaim", it then purges them, but each only with a probability of 1/oneIn.
 func (w *world) reclaim(oneIn int) (purgedAny bool) {
 	list := apitest.Decode[management.ReclaimableList](w.T, w.must(admin, "GET", warehousePath+"/reclaimable?page_size=1000", nil)).Tables
 	for _, t := range filter(w.tables, func(t *table) bool { return t.status == dropped }) {

@@ -40,7 +40,7 @@ func TestWorkEndsWithItsRequest(t *testing.T) {
 	})
 }
 
-// teamOfManyPolicies returns the key of a group that may list a namespace. Each table in it is hidden, and the node must
+// teamOfManyPolicies returns the key of a group that may list a namespace. Each table in the namespace is hidden from the group, and the node must
 // evaluate thousands of policies to find that out.
 func teamOfManyPolicies(t *testing.T, at *client.Client, ns string) string {
 	t.Helper()
@@ -55,8 +55,8 @@ func teamOfManyPolicies(t *testing.T, at *client.Client, ns string) string {
 	return made.Key
 }
 
-// abandon sends a request and closes its connection after the node has computed for two seconds. It
-// fails the test unless the node is idle soon.
+// abandon sends a request, and closes the connection after the node has used two seconds of CPU time. It fails the test unless the node soon becomes
+// idle.
 func abandon(t *testing.T, at *client.Client, node *cluster.Node, r client.Request) {
 	t.Helper()
 	ctx, giveUp := context.WithCancel(t.Context())

@@ -119,20 +119,19 @@ func replyOn(conn net.Conn) (string, error) {
 	return string(first[:n]), nil
 }
 
-// knock returns the reply to a client that presents these certificates.
+// knock connects to a node's cluster port with the given client certificates, and returns the first byte of the node's reply; see replyOn.
 func knock(address string, certificates []tls.Certificate) (string, error) {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return "", err
 	}
-	// This tests the node's check, not the client's. With TLS 1.3 a client learns from its
-	// first read that it was refused.
+	// Skip the client's verification, because only the node's verification is under test. With TLS 1.3 a client learns from its first read that it
+	// was refused.
 	return replyOn(tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: certificates}))
 }
 
-// TestCertificates makes a cluster's certificates as the docs say and checks that others are
-// refused. Then it replaces the nodes' certificates and the CA while clients work; no request
-// may fail.
+// TestCertificates makes a cluster's certificates as the docs say and checks that nodes refuse certificates of another CA. Then the test replaces the
+// nodes' certificates and the CA while clients work; no request may fail.
 func TestCertificates(t *testing.T) {
 	t.Parallel()
 	p, foreign := newPKI(t), newPKI(t)
@@ -278,7 +277,7 @@ func TestOffLoopback(t *testing.T) {
 		t.Log("this machine has only loopback addresses; not testing another one")
 		return
 	}
-	// These override the loopback addresses that the harness sets before them.
+	// These listen addresses override the loopback addresses that the harness puts earlier on the command line.
 	c := start(t, cluster.Options{Nodes: 1, Args: append(append(append(p.args("n1"), clusterListen...), gossipListen...), "--gossip-key", key, "--join", gossipListen[1])})
 	awaitCluster(t, c)
 	plain, err := net.Dial("tcp", clusterListen[1])

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestUpgradeKeepsEachKindOfDrop makes each kind of drop with release 0.5, which had no index of claims, and checks the
-// dropped tables after an upgrade to this version.
+// TestUpgradeKeepsEachKindOfDrop makes each kind of drop with release 0.5, which had no index of the directories that dropped tables still claim. It
+// then checks the dropped tables after an upgrade to this version.
 func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -92,7 +92,7 @@ type oldDrops struct {
 	ns      string
 	// files has the files of each table that must not be deleted yet.
 	files map[string][]string
-	// writer is a key that is restricted by a mask. masked is the last metadata file of the masked table.
+	// writer is an API key that is restricted by a mask. masked is the last metadata file of the masked table.
 	writer, masked string
 }
 
@@ -211,7 +211,7 @@ func (d *oldDrops) wantKept() {
 	}
 }
 
-// checkConverted checks the drops once the upgrade is final, and purges those that may be purged.
+// checkConverted checks the dropped tables once the upgrade is final, and purges the tables that may be purged.
 func checkConverted(d *oldDrops) {
 	t := d.t
 	t.Helper()

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestCommandsWithOneNodeGone runs commands against three nodes after the leader was killed. The others must respond, and
-// carry out each change once.
+// TestCommandsWithOneNodeGone runs commands against three nodes after the leader was killed. The other two nodes must respond, and carry out each
+// change once.
 func TestCommandsWithOneNodeGone(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

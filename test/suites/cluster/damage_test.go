@@ -54,7 +54,7 @@ func only(t *testing.T, n *cluster.Node, pattern string) (path string, size int6
 	return found[len(found)-1], info.Size()
 }
 
-// lastWords returns the last log line of a node that exited. It fails the test if that is a
+// lastWords returns the last log line of a node that exited. It fails the test unless the node exited with code 1 and an error message, without a
 // stack trace.
 func lastWords(t *testing.T, n *cluster.Node, code int) string {
 	t.Helper()
@@ -101,7 +101,7 @@ func TestDamagedFiles(t *testing.T) {
 	}
 	i := (s.MustLeader(t) + 1) % 3
 	n := s.Nodes[i]
-	// From here on, ask only the others.
+	// From here on, send requests only to the two undamaged nodes.
 	c = c.With(func(o *client.Options) { o.URLs = []string{s.Nodes[(i+1)%3].URL, s.Nodes[(i+2)%3].URL} })
 	if err := n.Term(await.Timeout); err != nil {
 		t.Fatal(err)
@@ -219,9 +219,8 @@ func verifyAt(t *testing.T, n *cluster.Node, code int, args ...string) (v verifi
 	return v, strings.Join(out, ", ")
 }
 
-// TestOddNodeIsStoppedAndReplaced changes the state of a stopped node. The node must be stopped
-// when the states are compared, and can be replaced. Then a disk is damaged under a running
-// node while clients use it.
+// TestOddNodeIsStoppedAndReplaced tampers with the state of a stopped node. After a restart, the node must exit when the cluster compares the states,
+// and an operator must be able to replace it. Then the test damages the disk of a running node while clients use that node.
 func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Args: []string{"--verify-interval", "200ms", "--stabilize-after", "200ms"}})
@@ -321,8 +320,8 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	}
 }
 
-// writeUntilItEnds creates namespaces through one node until the node has ended. After that, made returns the status for
-// each name; 0 means no response.
+// writeUntilItEnds creates namespaces through one node until the node has exited. The returned function made then returns the HTTP status for each
+// namespace; 0 means no response.
 func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[string]int) {
 	t.Helper()
 	c := s.At(i)
@@ -336,8 +335,8 @@ func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[
 		writers.Go(func() {
 			for k := 0; ctx.Err() == nil && s.Nodes[i].Running(); k++ {
 				ns := fmt.Sprintf("w%d_%d", w, k)
-				// Without an Idempotency-Key the client sends the request once, so the response is about this attempt. It
-				// retries refused connections until ctx ends.
+				// Without an Idempotency-Key the client sends the request once, so the response is about this attempt. The client still retries
+				// refused connections until ctx ends.
 				req := client.NamespaceRequest(c, nil, ns)
 				req.Key = client.NoKey
 				res, err := c.Do(ctx, req)

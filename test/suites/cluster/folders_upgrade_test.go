@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestFoldersOfTheSecondRelease upgrades a cluster node by node. Its tables move before and during the upgrade, and share
-// a folder. The second release knows only their current locations.
+// TestFoldersOfTheSecondRelease upgrades a cluster node by node. The cluster's tables move before and during the upgrade, and share a directory. The
+// second release knows only the tables' current locations.
 func TestFoldersOfTheSecondRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

@@ -53,8 +53,7 @@ type freshness struct {
 	made  bool
 }
 
-// writeThenRead does one of four kinds of writes through one node and checks it through
-// another. The nodes change with n.
+// writeThenRead does one of four kinds of writes through one node, and checks the result through another node. n selects the two nodes.
 func (f *freshness) writeThenRead(n int) error {
 	w := f.nodes[n%len(f.nodes)]
 	r := f.nodes[(n+1+n/len(f.nodes)%(len(f.nodes)-1))%len(f.nodes)]

@@ -26,7 +26,7 @@ import (
 // raw is the text to send over a connection, and the expected responses.
 type raw struct {
 	what, text string
-	// statuses are the expected status codes, in order. None means that the connection ends without a response.
+	// statuses are the expected status codes, in order. An empty list means that the connection ends without a response.
 	statuses []int
 	// plain is true if the server rejects the request before it parses the path. Such a response has no Iceberg error body.
 	plain bool
@@ -97,7 +97,7 @@ func (r raw) send(address string) error {
 	if err := conn.SetDeadline(time.Now().Add(await.Timeout)); err != nil {
 		return err
 	}
-	// If the server closes the connection early, its response has the reason.
+	// Ignore the error: if the server closes the connection early, its response has the reason.
 	_, _ = io.WriteString(conn, r.text)
 	if r.cut {
 		if err := conn.(*net.TCPConn).CloseWrite(); err != nil {

@@ -21,8 +21,8 @@ type keyState struct {
 	Error   *string  `json:"error"`
 }
 
-// TestGossipKey replaces the gossip key by command while clients work. One node is down during
-// a part of it and must still find the others afterwards. No request may fail.
+// TestGossipKey replaces the gossip key by command while clients work. One node is down during a part of the replacement, and must still find the
+// other nodes afterwards. No request may fail.
 func TestGossipKey(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLabelsHoldAtOnce sets and removes a label through one node after the other. Policies hide a table with the label,
-// and mask a column with it. No node may authorize a request with the old labels after a change was acknowledged.
+// TestLabelsHoldAtOnce sets and removes a label through one node after the other. Policies hide a table, or mask a column, depending on the labels.
+// No node may authorize a request with the old labels after a change was acknowledged.
 func TestLabelsHoldAtOnce(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Args: []string{"--read-restrictions"}})

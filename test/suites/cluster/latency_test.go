@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// The limits are high, so that only broken code exceeds them on a calm machine.
+// The limits are high, so that only broken code exceeds them on an otherwise idle machine.
 
 // BenchmarkLimitLoadOnFollower measures loads of a table on a follower by one client.
 func BenchmarkLimitLoadOnFollower(b *testing.B) {

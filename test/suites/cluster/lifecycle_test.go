@@ -170,7 +170,7 @@ func ask(ctx context.Context, c *client.Client, r client.Request) <-chan respons
 	return responses
 }
 
-// TestPausedLeader pauses the leader's process until the others have elected a new leader, and resumes it. Its first
+// TestPausedLeader pauses the leader's process until the other nodes have elected a new leader, and then resumes the process. The old leader's first
 // response must include the writes made meanwhile.
 func TestPausedLeader(t *testing.T) {
 	t.Parallel()
@@ -234,7 +234,7 @@ func TestFirstStartInPieces(t *testing.T) {
 	up(s.Nodes[2])
 	up(s.Nodes[1])
 	awaitCluster(t, s)
-	// There must be one cluster: all nodes have a change made through one of them.
+	// The nodes must have formed a single cluster: a change made through one node must be visible on all nodes.
 	ns := must.Namespace(t, s.At(0))
 	for i := range s.Nodes {
 		must.Do(t, s.At(i), http.StatusOK, client.Get(s.At(i).NamespacePath(ns)))

@@ -57,13 +57,14 @@ func TestLosses(t *testing.T) {
 	}
 }
 
-// The nodes of a crashedCluster. The victim and the holder have all commits; the third node may lack some.
+// These are the indexes of a crashedCluster's nodes. The victim is the node that loses a file. The victim and the holder have all commits; the third
+// node may lack commits.
 const victim, holder, third = 0, 1, 2
 
 // crashedCluster is a stopped cluster with copies of its directories.
 type crashedCluster struct {
 	*cluster.Cluster
-	// copies holds the data directories after the crash. old is the victim's directory from the middle of the history.
+	// copies holds the data directories after the crash. old is an earlier copy of the victim's directory, made while the cluster was running.
 	copies, old string
 	gossipKey   string
 	namespace   string
@@ -121,9 +122,9 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 	return c
 }
 
-// awaitAuditHead waits until the victim's audit head, as the cluster has recorded it, covers all records in c.audited. The
-// loss of records after the head may go unnoticed. A stopping node tries to report its head for only a second, so the first
-// report may not arrive until the node has restarted.
+// awaitAuditHead waits until the cluster's copy of the victim's audit.Head covers all records in c.audited. The head marks the end of a node's audit
+// log, so the loss of later records may go unnoticed. A stopping node tries to report its head for only a second, so the first report may not arrive
+// until the node has restarted.
 func (c *crashedCluster) awaitAuditHead(t *testing.T) {
 	var last uint64
 	for _, line := range c.audited {
@@ -269,8 +270,8 @@ func (c *crashedCluster) checkServes(t *testing.T, i int) {
 	must.Namespace(t, c.At(i))
 }
 
-// repairKeyring waits until the victim uses the same gossip key as the other nodes. If the victim's log advises a repair
-// after the byte offset logged, it performs that repair and returns true.
+// repairKeyring waits until the victim uses the same gossip key as the other nodes. It skips the first logged bytes of the victim's log. If the rest
+// advises a repair, repairKeyring performs that repair and returns true.
 func (c *crashedCluster) repairKeyring(t *testing.T, logged int) (repaired bool) {
 	n := c.Nodes[victim]
 	await.Success(t, "all nodes to have the same gossip key", func() error {

@@ -121,7 +121,7 @@ func TestMembership(t *testing.T) {
 		}
 	}
 
-	// Remove two nodes, the leader first, while a client writes through the others.
+	// Remove two nodes, the leader first, while a client writes through the remaining nodes.
 	leader := s.MustLeader(t)
 	var stay []*cluster.Node
 	for i, n := range s.Nodes {
@@ -179,8 +179,7 @@ func addNode(t *testing.T, s *cluster.Cluster, args ...string) *cluster.Node {
 	return n
 }
 
-// TestNodesComeAndGo replaces a dead machine, removes a node, and brings another one back with
-// new addresses. A read replica runs beside them.
+// TestNodesComeAndGo replaces a dead machine, removes a node, and restarts another node with new addresses. The cluster also has a read replica.
 func TestNodesComeAndGo(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Args: []string{"--stabilize-after", "200ms"}})
@@ -296,8 +295,8 @@ func address(t *testing.T, n *cluster.Node, id string) (string, error) {
 	return "", fmt.Errorf("%s is not a member: %+v", id, list)
 }
 
-// TestRunningNodeJoins tells a running node without a cluster to join one. The node knows only
-// its own admin key, which permits nothing but joining.
+// TestRunningNodeJoins tells a running node that has no cluster to join a cluster. Until then, the node knows only its own admin key, which permits
+// nothing but joining.
 func TestRunningNodeJoins(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Nodes: 1, Args: []string{"--stabilize-after", "200ms"}})

@@ -26,8 +26,8 @@ func TestPagesWhileTablesComeAndGo(t *testing.T) {
 	listAmongChanges(t, long.Size(12, 60), 200)
 }
 
-// BenchmarkLimitPages measures the latency of such page requests. On a follower, a page waits until the node has synced
-// all changes that were acknowledged before.
+// BenchmarkLimitPages measures the latency of page requests while tables are created and dropped. On a follower, a page request waits until the node
+// has synced all changes that were acknowledged before the request.
 func BenchmarkLimitPages(b *testing.B) {
 	for _, perSecond := range []int{200, 50} {
 		b.Run(fmt.Sprint("changes=", perSecond), func(b *testing.B) {
@@ -62,7 +62,7 @@ func listAmongChanges(t testing.TB, listings, perSecond int) (took []time.Durati
 	return took
 }
 
-// fillNamespace creates tables without the catalog, which is much faster.
+// fillNamespace creates tables with raw transactions instead of the catalog's API, which is much faster.
 func fillNamespace(t testing.TB, c *cluster.Cluster, ns string, tables int) {
 	t.Helper()
 	all := c.Client()
@@ -84,8 +84,7 @@ func fillNamespace(t testing.TB, c *cluster.Cluster, ns string, tables int) {
 	}
 }
 
-// comeAndGo creates and drops this many tables a second, spread over the whole listing, and
-// counts the changes.
+// comeAndGo creates and drops perSecond tables each second, and counts the changes. The tables' names are spread over the whole listing.
 func comeAndGo(t testing.TB, all *client.Client, ns string, perSecond int) (changes *atomic.Int64, stop func()) {
 	const workers = 4
 	ctx, cancel := context.WithCancel(t.Context())

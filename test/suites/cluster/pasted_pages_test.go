@@ -153,7 +153,7 @@ func TestRetentionPage(t *testing.T) {
 	pastedPage{name: "maintenance.md", heading: retentionHeading, words: []string{"=event_time", "=event_time --yes"}}.paste(t, nodes.Nodes[0].URL)
 }
 
-// TestFoldersPage follows docs/storage.md with a table that has moved, and that shares its data path.
+// TestFoldersPage follows docs/storage.md with a table that has moved, and that shares its data path with another table.
 func TestFoldersPage(t *testing.T) {
 	t.Parallel()
 	warehouse := "file://" + t.TempDir()
@@ -271,7 +271,7 @@ func TestSignOnPage(t *testing.T) {
 	}
 }
 
-// signIn signs the page's user in at the console as a browser does, and returns the address of its first page.
+// signIn signs in at the console as a browser does, as the user from the manual's example. It returns the URL of the first page after the sign-in.
 func signIn(t *testing.T, address string) string {
 	t.Helper()
 	jar, err := cookiejar.New(nil)

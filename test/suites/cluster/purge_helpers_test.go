@@ -201,7 +201,7 @@ func (l *purgeLake) create(c *client.Client, name string) (list string, body []b
 	return list, body
 }
 
-// dropFailing begins a purge whose first attempt fails. The next one can succeed.
+// dropFailing begins a purge whose first attempt fails. Later attempts block (see hold), and succeed once they are released.
 func (l *purgeLake) dropFailing(c *client.Client, name string) {
 	l.t.Helper()
 	list, body := l.create(c, name)

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// dropHeld begins a purge, and waits until it reads its manifest list.
+// dropHeld creates a table and drops it with a purge. It waits until the purge blocks on reading the table's manifest list.
 func (l *purgeLake) dropHeld(c *client.Client, name string) {
 	l.t.Helper()
 	l.create(c, name)
@@ -23,7 +23,7 @@ func (l *purgeLake) dropHeld(c *client.Client, name string) {
 	await.True(l.t, "the purge of "+name+" to begin", func() bool { return l.proxy.Met() > before })
 }
 
-// In a mixed cluster, each version finishes the purges that the other one began.
+// In a mixed cluster, each version finishes the purges that the other version began.
 func TestPurgesInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	for _, release := range cluster.Releases[1:] {

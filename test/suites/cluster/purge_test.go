@@ -64,8 +64,8 @@ func TestPurgeOfManyFiles(t *testing.T) {
 	}
 }
 
-// A purge must continue although the node that runs it is killed, several times in a row. To keep a node from finishing
-// before it is killed, the store serves it the manifests of only one more batch.
+// A purge must continue although the node that runs it is killed, several times in a row. To keep a node from finishing before it is killed, the
+// store's proxy lets the node read the manifests of only one more batch.
 func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	t.Parallel()
 	lake := newPurgeLake(t)
@@ -93,7 +93,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 		}
 		holdFrom(kill + 2)
 		if kill == 0 {
-			// Another node continues after the lease of the dead one has expired.
+			// Another node continues the purge after the dead node's lease has expired.
 			awaitTaskThat(t, all, lake.ns, "events", func(i task) bool { return i.Node != "" && i.Node != worker.ID })
 		}
 		// After the later kills, the node resumes its own task without waiting for the lease.
@@ -105,7 +105,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	lake.wantPurged(all)
 }
 
-// A node that is stopped releases its task, so that another one continues at once.
+// A node that shuts down cleanly releases its task, so that another node continues the task at once.
 func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})

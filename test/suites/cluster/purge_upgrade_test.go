@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// A leader of release 0.4 would ignore a hold on the purge, so the drop is refused until the upgrade is final.
+// A leader of release 0.4 would ignore that the purge of an imported table is on hold. So a drop with a purge is refused until the upgrade is final.
 func TestImportOfAnOlderReleaseIsNotPurged(t *testing.T) {
 	t.Parallel()
 	release, err := cluster.FindRelease("0.4")

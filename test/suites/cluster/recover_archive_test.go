@@ -120,7 +120,7 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	clear(before, later, after)
 	check(second.ClusterID, after, last, "--to-time", afterAt)
 
-	// A new cluster must be told which history to restore. The output suggests the commands for that.
+	// The operator must tell a new cluster which old cluster's history to restore. The output suggests the commands for that.
 	fresh := start(t, cluster.Options{Nodes: 1, Warehouse: options.Warehouse, Args: options.Args})
 	addr := fresh.Nodes[0].URL
 	code, _, stderr := floeberg(t, "", "backup", "restore", "--addr", addr, "--yes", "--to-time", beforeAt)

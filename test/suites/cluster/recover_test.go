@@ -134,7 +134,7 @@ func TestRecover(t *testing.T) {
 			t.Errorf("%s has %s, want %s", s.Nodes[i].ID, got.MetadataLocation, want.MetadataLocation)
 		}
 	}
-	// With three nodes again, one may fail.
+	// The cluster has three nodes again, so it must survive the loss of one node.
 	if err := left.Kill9(); err != nil {
 		t.Fatal(err)
 	}
@@ -142,9 +142,8 @@ func TestRecover(t *testing.T) {
 	t.Logf("all %d acknowledged writes are there", len(acknowledged))
 }
 
-// TestRecoverBesideTheMajority recovers a node whose cluster is alive. The command refuses that. If it is forced, the
-// other nodes lose no acknowledged write, and each side warns about the other. The majority refuses changes until an
-// operator chooses it as the cluster to keep.
+// TestRecoverBesideTheMajority recovers a node whose cluster is alive. The recover command refuses that. If the recovery is forced, the other nodes
+// lose no acknowledged write, and each side warns about the other. The majority refuses changes until an operator chooses it as the cluster to keep.
 func TestRecoverBesideTheMajority(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

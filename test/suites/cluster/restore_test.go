@@ -178,7 +178,7 @@ func TestRestoreSurvivesItsNode(t *testing.T) {
 		}
 		ended <- nil
 	}()
-	// The command asked this node first. The restore may have reached any step.
+	// The restore command has contacted this node first. The restore may have reached any step by now.
 	if err := s.Nodes[0].Kill9(); err != nil {
 		t.Fatal(err)
 	}

@@ -37,9 +37,8 @@ func revocations(t *testing.T) int {
 	return n
 }
 
-// TestRevokedKeysAreNotHonoured creates keys through one node, uses them, revokes them through
-// another and uses them at once through a third. Meanwhile others write through all nodes, and
-// the leader is killed now and then. Once a revocation is acknowledged, no node may accept the
+// TestRevokedKeysAreNotHonoured creates keys through one node, uses them, revokes them through another and uses them at once through a third.
+// Meanwhile other clients write through all nodes, and the leader is killed now and then. Once a revocation is acknowledged, no node may accept the
 // key, or a token that was issued for it.
 func TestRevokedKeysAreNotHonoured(t *testing.T) {
 	t.Parallel()
@@ -100,7 +99,7 @@ func underLoad(ctx context.Context, t *testing.T, c *cluster.Cluster, ns string,
 	return &made
 }
 
-// leadersDie kills and restarts the leader after each third of the revocations.
+// leadersDie kills and restarts the leader twice: after one third and after two thirds of the revocations.
 func leadersDie(ctx context.Context, t *testing.T, c *cluster.Cluster, next *atomic.Int64, total int) {
 	for third := 1; third <= 2; third++ {
 		err := await.Check(ctx, "the next third", func(context.Context) error {
@@ -241,7 +240,7 @@ func (r revoker) revoke(n int) error {
 	if err := status(res, err, http.StatusOK); err != nil {
 		return fmt.Errorf("revoking a key: %w", err)
 	}
-	// Try it through all nodes at once.
+	// Try the revoked key through all nodes at once.
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	var honoured error

@@ -20,8 +20,8 @@ var routineWarnings = []string{
 	"use of closed network connection", "Refuting an alive message",
 }
 
-// TestPlannedRestartsLogNoWarnings restarts all nodes one by one with SIGTERM while a client writes,
-// and adds a node. Nothing fails, so no node warns of these steps, or logs a line for each request.
+// TestPlannedRestartsLogNoWarnings restarts all nodes one by one with SIGTERM while a client writes, and adds a node. Nothing fails, so no node may
+// log a warning about these steps. No node may log a line for each request either.
 func TestPlannedRestartsLogNoWarnings(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

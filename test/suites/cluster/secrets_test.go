@@ -57,10 +57,9 @@ func (k *keyFiles) generate() (text, name string) {
 	return string(raw), made.Name
 }
 
-// TestClusterKeyIsChanged changes the cluster key of three nodes as operators do: with rolling
-// restarts and one command. A step that would lock out a node is refused. A node with a wrong
-// key reports it, and the leader may be killed right after a rotation. No node may write a key
-// in plain text.
+// TestClusterKeyIsChanged changes the cluster key of three nodes as operators do: with rolling restarts and one command. A step that would lock out a
+// node is refused. A node with a wrong key reports the problem, and the leader may be killed right after a rotation. No node may write a key in plain
+// text.
 func TestClusterKeyIsChanged(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -145,7 +144,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 		t.Error("the data key is the same")
 	}
 
-	// The nodes no longer need the old key. A node with a wrong key reports it.
+	// The nodes no longer need the old key. A node with a wrong key reports the problem.
 	for _, n := range c.Nodes {
 		restart(n, next, next)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLogStaysBelowItsLimit commits large entries whose total size is several times the Raft log's size limit. They are too
-// few to reach the limit on the number of entries.
+// TestLogStaysBelowItsLimit commits large entries whose total size is several times the Raft log's size limit. The entries are too few to reach the
+// limit on their number, so only the size limit can truncate the log.
 func TestLogStaysBelowItsLimit(t *testing.T) {
 	t.Parallel()
 	const limit = 64

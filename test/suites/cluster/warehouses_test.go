@@ -20,8 +20,8 @@ import (
 
 const warehousesPath = "/management/v1/warehouses"
 
-// TestWarehousesOfRunTime creates a warehouse in an object store through one node, and uses, changes and deletes it
-// through the others immediately. The warehouse uses the nodes' credentials, or its own if the nodes have none.
+// TestWarehousesOfRunTime creates a warehouse in an object store through one node, and immediately uses, changes and deletes it through the other
+// nodes. The warehouse uses the nodes' credentials, or its own credentials if the nodes have none.
 func TestWarehousesOfRunTime(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

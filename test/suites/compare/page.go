@@ -102,7 +102,7 @@ func perSecond(res bench.Result) float64 { return res.PerSecond }
 
 func processorTime(res bench.Result) float64 { return *cmp.Or(res.CPUMs, new(float64)) }
 
-// mixed is the operation whose reads and writes run together. Their CPU time is measured together.
+// mixed is the operation whose reads and writes run concurrently. Their CPU time can't be separated, so they share one measurement.
 const mixed = "mixed"
 
 // measuredAs returns the name of the measurement that includes an operation's CPU time.
@@ -122,7 +122,8 @@ func (r *results) cell(server, operation string, t table) string {
 	return strings.Join(all, " / ")
 }
 
-// relative returns the best and the worst ratio of a server's CPU time to the first server's, for all reads or all changes.
+// relative divides a server's CPU time by the first server's for each operation, and returns the lowest and the highest ratio. It covers all changes
+// if write is set, and otherwise all reads.
 func (r *results) relative(server string, write bool) string {
 	var ratios []float64
 	for _, res := range r.runs[0].Results {

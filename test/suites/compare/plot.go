@@ -15,10 +15,10 @@ const (
 	headHeight, barHeight, gap     = 60, 14, 12
 )
 
-// barColours differ for colour-blind readers too. There is one for each server.
+// barColours has one colour for each server. Colour-blind readers can tell them apart.
 var barColours = []string{"#999999", "#56b4e9", "#0072b2", "#e69f00", "#d55e00"}
 
-// plot returns an SVG file with a group of bars for each operation, and in it a bar for each server.
+// plot returns an SVG bar chart. Each operation has a group of bars, with one bar for each server.
 func (r *results) plot() string {
 	var operations []string
 	longest := 0.0

@@ -199,7 +199,7 @@ func (c *session) busy(ctx context.Context, name string, rebase bool, duration t
 	}, nil
 }
 
-// tableOf sends a request to a writer's node. It returns no table after a conflict.
+// tableOf sends a request to a writer's node, and returns the table in the response. It returns nil after a conflict.
 func (c *session) tableOf(ctx context.Context, writer int, r client.Request) (*client.Table, error) {
 	res, err := c.DoAt(ctx, writer, r)
 	if err != nil || res.Status == http.StatusConflict {
@@ -208,8 +208,8 @@ func (c *session) tableOf(ctx context.Context, writer int, r client.Request) (*c
 	return res.Table()
 }
 
-// lists writes the manifests and manifest lists that a rebase reads. It uses the store without the delay, because the
-// time of the clients is not what is measured.
+// lists writes the manifests and manifest lists that a rebase reads. It bypasses the store's delay, because the benchmark measures the server and not
+// the clients.
 type lists struct {
 	store *distantStore
 	mu    sync.Mutex

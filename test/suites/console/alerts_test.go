@@ -32,8 +32,8 @@ var emptyPanels = map[string]string{
 	"Certificates":     "the nodes have no certificates",
 }
 
-// TestAlerts lets Prometheus watch a cluster. All series of the alerts and of the dashboard exist. After the loss of a
-// node, only the expected alerts fire.
+// TestAlerts lets Prometheus watch a cluster. All series that the alerts and the dashboard use must exist. After the loss of a node, only the
+// expected alerts may fire.
 func TestAlerts(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Args: []string{
@@ -70,7 +70,7 @@ func TestAlerts(t *testing.T) {
 		}) {
 			continue
 		}
-		// After one slow write on a busy machine, the nodes have a warning for a minute.
+		// Retry, because after one slow write on a busy machine, the nodes report a warning for a minute.
 		await.Success(t, "a result of "+query, func() error {
 			found, err := server.Query(t.Context(), query)
 			if err == nil && len(found) == 0 {
@@ -83,7 +83,7 @@ func TestAlerts(t *testing.T) {
 	fires := func(want ...string) {
 		t.Helper()
 		await.Success(t, fmt.Sprintf("the alerts %v", want), func() error {
-			// The speed of a busy machine is not tested.
+			// Ignore the alerts about slow commits and slow disks, which a busy test machine can cause.
 			found, err := server.Query(t.Context(), `ALERTS{alertname!="FloebergCommitsSlow",code!="disk-slow"}`)
 			var got []string
 			for _, a := range found {

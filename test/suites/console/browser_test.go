@@ -35,7 +35,7 @@ const alias = "node.test"
 type browser struct {
 	t   *testing.T
 	ctx context.Context
-	// axe enables the accessibility checks of axe in the method look. They take most of that method's time.
+	// axe enables the accessibility checks of axe-core in the method look. These checks take most of that method's time.
 	axe bool
 
 	mu sync.Mutex
@@ -158,7 +158,7 @@ const inLoadedPage = `(() => {
 	%s
 })()`
 
-// await runs the body of a function in the loaded page until it throws nothing. The function must not navigate away.
+// await runs the body of a JavaScript function in the loaded page, and repeats it until it throws no exception. The function must not navigate away.
 func (b *browser) await(what, body string, result any) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, await.Timeout)
@@ -205,8 +205,8 @@ func (b *browser) read(text string) {
 	b.await(fmt.Sprintf("the page to show %q", text), fmt.Sprintf(`if (!shown().includes(%q)) throw shown()`, text), nil)
 }
 
-// watch begins to look for a text that the page will show only briefly, which read could miss. It returns a function that
-// waits until the page has shown it.
+// watch begins to look for a text that the page will show only briefly, so that the method read could miss it. The returned function waits until the
+// page has shown the text.
 func (b *browser) watch(text string) (awaitShown func()) {
 	b.t.Helper()
 	b.await("the page", fmt.Sprintf(`new MutationObserver(() => shown().includes(%[1]q) && reportSeen(%[1]q))

@@ -28,7 +28,7 @@ func TestConsole(t *testing.T) {
 	provider := dexserver.Start(t)
 	c := start(t, cluster.Options{Args: []string{
 		"--oidc-issuer", provider.Issuer, "--oidc-client-id", dexserver.Console, "--oidc-client-secret", dexserver.ConsoleSecret, "--oidc-groups-map", dexserver.Group + "=reader",
-		// A transfer is refused if the successor does not respond in this time.
+		// Raise the heartbeat timeout, because a leadership transfer is refused if the successor does not respond within it.
 		"--raft-heartbeat-timeout", "2s",
 	}})
 	addTable(t, c)
@@ -119,8 +119,8 @@ func TestConsole(t *testing.T) {
 	b.checkErrors()
 }
 
-// transferLeadership makes a node other than the first the leader, and returns it. A busy machine causes elections at any
-// time, so no step depends on which node leads.
+// transferLeadership transfers the leadership to a node other than the first, and returns that node. A busy machine causes elections at any time, so
+// no step depends on which node leads.
 func (b *browser) transferLeadership(c *cluster.Cluster) *cluster.Node {
 	b.t.Helper()
 	status := func(i int) (s management.ClusterStatus) {

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestConsoleGrants makes an owner, who then gives and revokes a grant.
+// TestConsoleGrants makes a user an owner. That user then gives and revokes a grant.
 func TestConsoleGrants(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})

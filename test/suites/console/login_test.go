@@ -149,7 +149,7 @@ func (m terminal) run(args ...string) string {
 	return outputOf(m.t, m.command(args...))
 }
 
-// login starts "floeberg login". It returns the path of the link, and a function that waits for the command's end.
+// login starts "floeberg login". It returns the path of the link that the command prints, and a function that waits until the command exits.
 func (m terminal) login(address string) (page string, wait func() error) {
 	m.t.Helper()
 	cmd := m.command("login", address)

@@ -24,7 +24,7 @@ var (
 // axeVersion is also in axe/package.json.
 const axeVersion = "4.10.3"
 
-// runAxe returns the faults that axe-core finds, and ids that are not unique.
+// runAxe is a script that returns the accessibility violations that axe-core finds, and the element ids that are not unique.
 const runAxe = `const twice = [...document.querySelectorAll('[id]')].filter((e) => document.getElementById(e.id) !== e).map((e) => 'the id ' + e.id + ' is not unique');
 	return axe.run({preload: false, resultTypes: ['violations'], %s}).then(({violations}) =>
 		[...twice, ...violations.map((v) => v.id + ': ' + v.nodes[0].html + ' ' + v.nodes[0].failureSummary)])`
@@ -68,8 +68,8 @@ const cutWords = `const cut = [], texts = document.createTreeWalker(document.bod
 // cutNames returns the names in the header and the tree that are not wholly visible.
 const cutNames = `return [...document.querySelectorAll('.user bdi, .tree bdi')].filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.textContent)`
 
-// look checks that a page is small, fits on a phone and, with axe, suits screen readers. It takes pictures of the page
-// if a directory is given for them.
+// look checks that a page is small and fits on a phone. If b.axe is set, it also checks that the page suits screen readers. It saves screenshots of
+// the page if the flag -screens names a directory.
 func (b *browser) look(name string) {
 	b.t.Helper()
 	var faults []string

@@ -70,7 +70,8 @@ func (b *browser) lookAtChangesAndStorage(role, change, storage string) {
 	b.look(role + "-storage")
 }
 
-// addMeasuredTables creates sales.orders, which has grown, and the dropped sales.draft. The group shop owns them, and analysts read some rows.
+// addMeasuredTables creates sales.orders, which has grown, and the dropped sales.draft. The group shop owns both tables. The group analysts may read
+// them, under a row filter.
 func addMeasuredTables(t *testing.T, all *client.Client) {
 	t.Helper()
 	post := func(path string, body any) {
