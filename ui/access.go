@@ -13,7 +13,8 @@ import (
 
 const (
 	accessTab = "access"
-	// shownHolders limits the rows on a page. shownOrigins limits the policies or groups that one row lists.
+	// shownHolders limits the rows on a page of the Access tab. shownOrigins limits the policies or groups that one row lists as the origin of an
+	// access.
 	shownHolders, shownOrigins = 32, 4
 )
 
@@ -31,7 +32,7 @@ func usesOf(kind client.Kind) []use {
 	return []use{{"read", k.load}, {"write", write}, {"label", k.label}, {"rename", k.rename}, {"drop", k.drop}, {"grant", authz.ActionManageGrants}}
 }
 
-// accessLink returns the address of the tab Access of a place.
+// accessLink returns the URL of a place's Access tab.
 func accessLink(at place, kind client.Kind) string {
 	return at.link(kinds[kind].path, at.name) + "&tab=" + accessTab
 }
@@ -84,7 +85,7 @@ func grantsSize(grants []management.Grant) (size int) {
 	return size
 }
 
-// showsGrants reports whether the page of a warehouse or namespace lists its grants in place of its holders.
+// showsGrants reports whether the page of a warehouse or namespace lists the grants, instead of the principals and groups that have access.
 func (r *request) showsGrants() bool {
 	return r.kind() == client.KindNamespace && r.FormValue("list") == "grants"
 }

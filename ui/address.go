@@ -49,8 +49,8 @@ func addressOf(ctx context.Context) *url.URL {
 	return &address
 }
 
-// public turns a path of the node into the path that the browser must use. Each link, form,
-// redirect and cookie needs it: a proxy may serve the catalog below a path.
+// public turns a path of the node into the path that the browser must use. Each link, form, redirect and cookie must use this function, because a
+// proxy may serve the catalog below a path prefix.
 func public(ctx context.Context, link string) string { return addressOf(ctx).Path + link }
 
 // seeOther sends the browser to a page of the console.

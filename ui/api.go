@@ -26,8 +26,7 @@ const (
 
 var errTooLarge = errors.New("this is too large for the console: use the floeberg command")
 
-// client returns a client of this node's API that acts for the user of a page. The timeout applies
-// if the page changes nothing.
+// client returns a client of this node's API that acts for the user of a page. The timeout applies only to GET pages, which change nothing.
 func (c *console) client(w http.ResponseWriter, page *http.Request, key string, timeout time.Duration) (*client.Client, error) {
 	opts := client.Options{
 		Addresses: []string{"http://node"}, Key: key, Warehouse: page.FormValue("warehouse"),

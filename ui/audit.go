@@ -25,7 +25,7 @@ const (
 	followedAge = 15 * time.Minute
 )
 
-// events are the kinds of records that the page can be limited to.
+// events are the kinds of audit records by which the user can filter the page.
 var events = audit.EventNames()
 
 // audit shows the records that the parameters of the page's address select.
@@ -48,7 +48,7 @@ func (c *console) audit(r *request) (templ.Component, error) {
 	return auditPage(r, list, ""), nil
 }
 
-// auditRecords searches the audit log until it has found a page of records, or has used up its requests.
+// auditRecords searches the audit log until it has found a page of records, or has reached the limit on API requests (searches).
 func (r *request) auditRecords(query url.Values) (*management.AuditList, error) {
 	size, err := strconv.Atoi(query.Get("page_size"))
 	if err != nil {
@@ -72,7 +72,7 @@ func (r *request) auditRecords(query url.Values) (*management.AuditList, error) 
 	return list, nil
 }
 
-// auditQuery returns the query of the API for the parameters of the page's address.
+// auditQuery translates the page's URL parameters into a query for the API.
 func auditQuery(r *request) (url.Values, error) {
 	query := url.Values{"page_size": {strconv.Itoa(recordsPerPage)}, "page_token": {r.FormValue("page")}}
 	for _, name := range []string{"principal", "tenant", "action", "decision", "event", "request_id", "node", "warehouse", "since", "until"} {
@@ -111,7 +111,7 @@ func principalLink(id string) string {
 	return auditPath + "?" + url.Values{"principal": {id}}.Encode()
 }
 
-// hasRareFilter reports whether the address has one of the filters in the form's section that is collapsed by default.
+// hasRareFilter reports whether the URL sets a rarely used filter. The form's section with these filters is collapsed by default.
 func (r *request) hasRareFilter() bool {
 	return slices.ContainsFunc([]string{"until", "decision", "event", "warehouse", "tenant", "node"}, r.Form.Has)
 }
@@ -168,7 +168,7 @@ func changesGrant(a *management.AuditRecord) bool {
 	return a.Operation == "Grant" || a.Operation == "RevokeGrant" || strings.HasSuffix(a.Operation, "Restriction")
 }
 
-// removes reports whether a record belongs to a change that takes its object out of the catalog, and was not denied.
+// removes reports whether a record describes a change that removes its object from the catalog. It returns false if the change was denied.
 func removes(a *management.AuditRecord) bool {
 	return a.Decision != audit.Deny && slices.Contains([]string{"DropTable", "UnregisterTable", "DropView", "DropNamespace", "DeleteWarehouse"}, a.Operation)
 }
@@ -181,8 +181,8 @@ func toneOfStatus(status int) string {
 	return "warn"
 }
 
-// decidedBy returns the address of a policy, such as cluster/admin or warehouse/lake/readers, in the version that made
-// the authorization decision. The browser scrolls to the policy's name.
+// decidedBy returns the URL of a policy, such as cluster/admin or warehouse/lake/readers. The URL selects the policy version that made the record's
+// authorization decision, and makes the browser scroll to the policy's name.
 func decidedBy(a *management.AuditRecord, id string) string {
 	if !strings.Contains(id, "/") { // break-glass is in no set of policies
 		return policiesPath

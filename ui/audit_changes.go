@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// onePerChange merges each "allow" record into the outcome record of the same change, which inherits its policies. An "allow" record
-// without an outcome stays in the list, because its change may have been made. The records must be sorted newest first.
+// onePerChange merges each "allow" record into the outcome record of the same change, and copies the "allow" record's policies to the outcome record.
+// An "allow" record without an outcome stays in the list, because its change may have been made. The records must be sorted newest first.
 func onePerChange(records []management.AuditRecord) (kept []management.AuditRecord) {
 	for _, a := range records {
 		i := len(kept) - 1

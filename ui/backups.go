@@ -26,8 +26,7 @@ func (c *console) backups(r *request) (templ.Component, error) {
 	return backupsPage(r, list, work.Operations), nil
 }
 
-// startBackup creates a backup, or verifies the one with the id in the form. The list then shows
-// the progress.
+// startBackup creates a backup, or verifies the backup whose id is in the form. The list of backups then shows the progress.
 func (c *console) startBackup(r *request) (templ.Component, error) {
 	op := management.OpCreateBackup
 	if id := r.PostFormValue("verify"); id != "" {
@@ -39,7 +38,7 @@ func (c *console) startBackup(r *request) (templ.Component, error) {
 	return nil, redirect(backupsPath + "?follow=yes")
 }
 
-// latest describes the state of the newest operation of a kind. A non-empty id limits it to operations on that backup.
+// latest describes the state of the newest operation of a kind. If id is not empty, only operations on that backup count.
 func latest(all []management.BackupOperation, kind backup.Kind, id string) string {
 	for _, op := range all {
 		switch {
@@ -60,7 +59,7 @@ func since(t time.Time) string {
 	return ageOf(&seconds)
 }
 
-// abandonedNote is shown after the id of a backup that was created before a revert.
+// abandonedNote returns a note to show after the id of a backup that a revert has abandoned. For other backups it returns "".
 func abandonedNote(b *management.Backup) string {
 	if b.Abandoned {
 		return " abandoned by a revert"

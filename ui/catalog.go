@@ -43,8 +43,7 @@ func (r *request) place(levels int) (place, error) {
 	return at, err
 }
 
-// part returns one page of a long list, starting at the offset in the given URL parameter. Next is the URL of the
-// following page, or "".
+// part returns one page of a long list, starting at the offset in the given URL parameter. The result next is the URL of the following page, or "".
 func part[T any](r *request, parameter string, rows []T, size int) (shown []T, next string) {
 	from, _ := strconv.Atoi(r.FormValue(parameter)) // 0 if it is no number
 	rows = rows[min(max(from, 0), len(rows)):]
@@ -156,7 +155,7 @@ func (c *console) catalog(r *request) (templ.Component, error) {
 	return catalogPage(r, at, properties, lists, r.shownList(lists)), nil
 }
 
-// findWarehouse returns a redirect if the address names no warehouse and the user may not use the default one.
+// findWarehouse returns a redirect to another warehouse if the URL names no warehouse and the user may not use the default warehouse.
 func (r *request) findWarehouse() error {
 	if r.here().warehouse != "" || r.mayAt(authz.ActionGetConfig, place{}) || r.openWarehouse() == "" {
 		return nil
@@ -164,8 +163,7 @@ func (r *request) findWarehouse() error {
 	return redirect(r.with("warehouse", r.openWarehouse()))
 }
 
-// shownList returns the listing that the address selects, or else the first one with entries. It
-// returns nil for the other tabs.
+// shownList returns the listing that the URL selects, or else the first listing that has entries. It returns nil for the tabs Properties and Access.
 func (r *request) shownList(lists []*listing) *listing {
 	wanted := r.FormValue("tab")
 	for _, l := range lists {

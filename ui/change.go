@@ -66,8 +66,8 @@ func (c *change) make(r *request) (templ.Component, error) {
 	return page, err
 }
 
-// refused returns the message to show above a form, so that the user can correct the input. For a 401, 403 or 404,
-// other input would not help, so it returns the error instead.
+// refused returns the message to show above a form, so that the user can correct the input. For a 401, 403 or 404, other input would not help, so
+// refused returns the error instead.
 func refused(err error) (string, error) {
 	switch statusOf(err) {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound:

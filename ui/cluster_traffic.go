@@ -60,12 +60,12 @@ func trafficTotals(t *management.Traffic) string {
 		counted(sum.ClientErrors, "client error") + " (4xx) and " + counted(sum.ServerErrors, "server error") + " (5xx). The console's own requests count too."
 }
 
-// trafficGaps returns a sentence for each reason why the plots lack requests.
+// trafficGaps returns a sentence for each reason why requests are missing from the plots.
 func trafficGaps(t *management.Traffic) (gaps []string) {
 	for _, m := range t.Missing {
 		gaps = append(gaps, "The requests of "+m.Node+" are missing: it does not respond, or runs an older release.")
 	}
-	// The running interval is left out, because the nodes' clocks differ a little.
+	// Skip the current interval. The nodes' clocks differ a little, so a node may not have begun that interval yet.
 	for i := len(t.Intervals) - 2; i > 0; i-- {
 		if t.Intervals[i-1].Nodes < t.Intervals[len(t.Intervals)-2].Nodes {
 			return append(gaps, "A node started at "+t.Intervals[i].Start.UTC().Format("15:04 UTC")+". If it ran before, its earlier requests are missing.")

@@ -60,7 +60,7 @@ func (c *console) connect(r *request) (templ.Component, error) {
 	return connectPage(r, target, examples, shared), nil
 }
 
-// loginCommand returns the command that logs a terminal in to the target.
+// loginCommand returns the "floeberg login" command line for the target.
 func loginCommand(target engines.Target) string {
 	command := "floeberg login " + usertext.ShellWord(target.Address)
 	if target.CA != "" {

@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// showControls replaces each invisible or bidirectional control character in the text of an HTML page by its code, such
-// as \u202E. Attributes and text areas stay unchanged, because forms send them back. Each "<" begins a tag, because
-// templ has escaped all others.
+// showControls replaces each invisible or bidirectional control character in the text of an HTML page by its code, such as \u202E. Attributes and
+// text areas stay unchanged, because forms send them back. showControls can assume that each "<" begins a tag, because templ has escaped every other
+// "<".
 func showControls(html []byte) []byte {
 	out := make([]byte, 0, len(html))
 	for len(html) > 0 {

@@ -47,8 +47,7 @@ func (r *request) mayUse(action authz.Action, at place) bool {
 	return r.mayAt(action, at) && (action != kind.rename || r.mayAt(kind.create, at.parent()))
 }
 
-// mayChange is like mayUse, but returns false while the user views the catalog as another principal. The API then
-// refuses all changes.
+// mayChange is like mayUse, but returns false while the user views the catalog as another principal. In that mode, the API refuses all changes.
 func (r *request) mayChange(action authz.Action, at place) bool {
 	return viewedAs(r.Request) == nil && r.mayUse(action, at)
 }
@@ -141,8 +140,8 @@ func (r *request) editForm(levels int, form func(*request, *subject) templ.Compo
 	return form(r, s), nil
 }
 
-// afterEdit returns the URL to redirect to after an edit. It is the form's URL, or that of the parent place if the edit
-// has removed the user's access to the subject.
+// afterEdit returns the URL to redirect to after an edit. This is normally the form's URL. If the edit has removed the user's access to the subject,
+// it is the URL of the parent place.
 func (r *request) afterEdit(s *subject, form, done string) string {
 	// The edit can change which policies apply. Check access with a load, because whoami may read a stale state.
 	if _, err := r.subject(1); statusOf(err) == http.StatusForbidden || statusOf(err) == http.StatusNotFound {

@@ -19,7 +19,7 @@ import (
 
 var holderKinds = []string{"group", "user", "key"}
 
-// holder returns the form's holder as KIND:NAME. A name that already has this form overrides the chosen kind.
+// holder returns the holder from the grant form as KIND:NAME. If the entered name already starts with a kind, that kind overrides the selected one.
 func (r *request) holder() string {
 	name, kind := strings.TrimSpace(r.FormValue("holder")), r.FormValue("holder_kind")
 	hasKind := slices.ContainsFunc(holderKinds, func(k string) bool { return strings.HasPrefix(name, k+":") })
@@ -60,7 +60,7 @@ func (c *console) grant(r *request) (templ.Component, error) {
 	return afterChange(r, "grant", back, made.Warnings)
 }
 
-// afterChange redirects to the URL in the argument back. If the API has warned about the change, it shows the warnings first.
+// afterChange redirects to the URL in the argument back. If the API has warned about the change, afterChange shows the warnings first.
 func afterChange(r *request, done, back string, warnings []string) (templ.Component, error) {
 	if len(warnings) == 0 {
 		return nil, redirect(back + "&done=" + done)
@@ -72,7 +72,7 @@ func afterChange(r *request, done, back string, warnings []string) (templ.Compon
 // place "at".
 func revokeLink(at place, g *management.Grant) string {
 	on, kind := placeOf(g.On)
-	// Several keys can have one name, so the link has the id.
+	// Several API keys can have the same name, so the link identifies the holder by its id.
 	query := url.Values{"level": {g.Level}, "holder": {g.Holder.Kind + ":" + g.Holder.ID}}
 	if name := cmp.Or(g.Holder.KeyName, g.Holder.Name); name != "" {
 		query.Set("name", name)

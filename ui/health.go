@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// A table with fewer files is fast anyway.
+	// manyFiles is the minimum number of small files, or of delete files, for a warning. A table with fewer files is fast anyway.
 	manyFiles        = 50
 	smallFile        = 32 << 20
 	manySnapshots    = 500

@@ -120,7 +120,7 @@ func (r *request) readChanges(op changesOperation, query url.Values, token strin
 	return list, nil
 }
 
-// changesOf returns a page of changes from an operation of the API.
+// changesOf returns one page of the changes that an API operation lists. If mayUndo is set, the rows include undo links.
 func (r *request) changesOf(at place, op changesOperation, query url.Values, mayUndo bool) (*changePage, error) {
 	var older management.ChangeList
 	list, err := r.readWholeBuilds(op, query, r.FormValue("page"), shownChanges)

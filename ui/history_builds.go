@@ -9,8 +9,7 @@ import (
 // stepsOfABuild is the usual number of changes in a dbt build.
 const stepsOfABuild = 4
 
-// readWholeBuilds returns a page of changes. To avoid ending in the middle of a dbt build, it extends the page to at
-// most twice the given size.
+// readWholeBuilds returns a page of changes. To avoid ending in the middle of a dbt build, it may extend the page, up to twice the given size.
 func (r *request) readWholeBuilds(op changesOperation, query url.Values, token string, size int) (management.ChangeList, error) {
 	list, err := r.readChanges(op, query, token, size)
 	if err != nil {
@@ -38,9 +37,8 @@ func (r *request) newestChanges(at place) ([]management.ChangeGroup, error) {
 	return groups[:min(len(groups), overviewChanges)], err
 }
 
-// firstUndoneStep returns the revision of the oldest step that an undo of the first group reverts, or 0 if no undo is
-// offered. The undo excludes the staging steps of a dbt build if reverting them would also revert a step of the next
-// older group.
+// firstUndoneStep decides how far an undo of the first group goes back. It returns the revision of the oldest reverted step, or 0 if no undo is
+// offered. The undo excludes the staging steps of a dbt build if reverting them would also revert a step of the next older group.
 func firstUndoneStep(groups []management.ChangeGroup, offered map[uint64]bool) (revision uint64) {
 	for _, step := range groups[0].Steps {
 		undoesGroup := offered[step.Revision] && step.Revision <= groups[0].Revision

@@ -108,7 +108,8 @@ func snapshotPhrase(d *management.ChangeDetail) (phrase, preposition string) {
 	return "changed rows", "in"
 }
 
-// snapshotCounts lists the counts separately, because the number of deletes can differ from that of the deleted rows.
+// snapshotCounts formats a snapshot's numbers of added rows, deleted rows, position deletes and equality deletes. It lists them separately, because
+// the number of deletes can differ from the number of deleted rows.
 func snapshotCounts(d *management.ChangeDetail) string {
 	var counts []string
 	add := func(sign string, n uint64, noun string) {
@@ -144,7 +145,7 @@ func schemaPhrase(d *management.ChangeDetail) (phrase, preposition string) {
 	return "changed the schema (" + firstNames(names, d.Count) + ")", "of"
 }
 
-// firstNames joins names with commas. The argument all is the total number of names. If some are missing from the list, it appends "and N more".
+// firstNames joins names with commas. The argument all is the total number of names. If the list has fewer names, firstNames appends "and N more".
 func firstNames(names []string, all int) string {
 	text := strings.Join(names, ", ")
 	if all > len(names) {
@@ -153,7 +154,7 @@ func firstNames(names []string, all int) string {
 	return text
 }
 
-// rowsAfter returns the number of rows after a change, or "" if it has none.
+// rowsAfter returns the table's number of rows after a change, or "" if the change has no row count.
 func rowsAfter(c *management.Change) string {
 	if c.Rows == nil {
 		return ""

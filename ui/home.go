@@ -56,8 +56,8 @@ func (r *request) activeTables(at place) ([]homeRow, error) {
 	return r.homeRows(at, tables[:min(len(tables), homeTables)])
 }
 
-// homeRows describes those tables of a warehouse that still exist, and that the user may still load. It requests them
-// concurrently, because each status may wait for a slow store.
+// homeRows returns a row for each given table that is in the warehouse, still exists, and that the user may still load. It requests the tables'
+// statuses concurrently, because each request may wait for a slow store.
 func (r *request) homeRows(at place, tables []place) ([]homeRow, error) {
 	tables = slices.DeleteFunc(slices.Clone(tables), func(table place) bool {
 		return table.warehouse != at.warehouse || !r.mayAt(authz.ActionLoadTable, table)

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// openedCookie stores a digest of the user's id and the tables that the user opened last, so that nodes keep no such state.
+	// openedCookie stores the tables that the user opened last, together with a digest of the user's id. With a cookie, the nodes need not keep this
+	// state.
 	openedCookie              = "floeberg_opened"
 	maxOpened, maxOpenedBytes = 4, 1000
 	openedSeconds             = 30 * 24 * 60 * 60

@@ -55,8 +55,8 @@ func (c *console) keys(r *request) (_ templ.Component, err error) {
 	return keysPage(r, list), err
 }
 
-// mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may change another principal's
-// key that has no group, or a key with a group that the user is not in.
+// mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may change two kinds of keys: a key with a group that the
+// user is not in, and another principal's key without any group.
 func (r *request) mayChangeKey(k *management.Key) bool {
 	me := r.permissionsAt(r.here()).caller
 	foreign := len(without(k.Groups, me.Groups)) > 0 || len(k.Groups) == 0 && k.Principal != me.ID

@@ -32,7 +32,7 @@ func TestKeyFormOffersForceOnlyForSimilarGroups(t *testing.T) {
 	const checkbox = "The groups are correct"
 	wantWords(t, n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}, "groups": {"raeder"}}), checkbox)
 
-	// The error quotes the group, so its text contains the word "force".
+	// This error quotes the invalid group, so its text contains the word "force". The form must still not offer the checkbox.
 	refused := n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}, "groups": {"sales\x01force"}})
 	wantWords(t, refused, "Invalid key")
 	wantNoText(t, refused, checkbox)

@@ -15,7 +15,7 @@ var kinds = map[client.Kind]struct {
 	list, load, label, rename, drop authz.Action
 	// update is the permission to change properties.
 	update authz.Action
-	// create is the permission on the namespace that a rename needs too.
+	// create is the additional permission that a rename needs on the namespace.
 	create authz.Action
 }{
 	client.KindNamespace: {
@@ -34,7 +34,8 @@ var kinds = map[client.Kind]struct {
 	},
 }
 
-// kind returns the kind of object on a page of the catalog. The forms that change it are below its path.
+// kind returns the kind of object that this catalog page shows, based on the URL path. The forms that change the object have paths below the page's
+// path.
 func (r *request) kind() client.Kind {
 	switch {
 	case strings.HasPrefix(r.URL.Path, tablePath):

@@ -42,7 +42,7 @@ func maintainLink(at place, only []string) string {
 	return at.link(maintainPath, at.name) + "&" + url.Values{"only": only}.Encode()
 }
 
-// maintain asks whether to maintain a table. A POST starts the run, and the page then follows its task.
+// maintain shows a confirmation page for running maintenance on a table. A POST starts the run, and the page then follows the run's task.
 func (c *console) maintain(r *request) (templ.Component, error) {
 	at, err := r.place(2)
 	if err != nil {

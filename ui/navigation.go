@@ -102,7 +102,8 @@ func (r *request) usableWarehouses() []string {
 	return r.warehouses
 }
 
-// warehouseTabs links to this page in each warehouse. It is empty within a namespace, and if there is only one warehouse.
+// warehouseTabs renders a tab for each warehouse, which links to this page in that warehouse. It renders nothing within a namespace, or if there is
+// only one warehouse.
 func warehouseTabs(r *request, at place) templ.Component {
 	names := r.usableWarehouses()
 	if len(names) < 2 || len(at.name) > 0 {
@@ -154,7 +155,8 @@ func (r *request) tree() (roots []branch) {
 	})
 }
 
-// branches returns a closed branch for each name. The open branch replaces the one with its name, or else is appended.
+// branches returns a closed branch for each name, except that it uses the branch open for open.name. If names lacks open.name, that branch is
+// appended.
 func branches(names []string, open branch, closed func(name string) branch) (all []branch) {
 	for _, name := range names {
 		if name == open.name {

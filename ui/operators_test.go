@@ -176,7 +176,7 @@ func TestAuditPage(t *testing.T) {
 		t.Error("a page that refreshes itself searches the whole log")
 	}
 
-	// The nodes search only a part of their files for each page.
+	// The API can return an empty page with a token, because the nodes search only a part of their audit files for each page.
 	a.responses["GET /management/v1/audit"] = `{"records":[],"missing":[],"warnings":["no API key has the name"],"next_page_token":"older"}`
 	before := len(a.asked)
 	wantText(t, get(t, a, "/ui/audit"), http.StatusOK, "No records were found", "no API key has the name", `href="/ui/audit?page=older"`)

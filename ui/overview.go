@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// refreshHeader marks the requests of refresh.js, which uses only the part of a page in @refreshing.
+	// refreshHeader marks the requests of refresh.js. That script uses only the part of a page that the template wraps in @refreshing.
 	refreshHeader = "Floeberg-Refresh"
 	// overviewChanges is the number of changes on the overview.
 	overviewChanges = 8
@@ -20,7 +20,7 @@ const (
 // overview is the first page of administrators.
 func (c *console) overview(r *request) (templ.Component, error) {
 	status, err := client.Call(r.Context(), r.api, management.OpShowCluster)
-	// The other parts come from this node's own state, so that the page opens without a quorum.
+	// Read the rest of the page from this node's own state, so that the page opens without a quorum.
 	r.Header.Set(serve.ConsistencyHeader, "stale")
 	return overviewPage(r, status), err
 }

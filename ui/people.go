@@ -111,7 +111,7 @@ func offboardingConsequences(p *management.PersonAccess) []string {
 	}
 }
 
-// offboard asks whether to revoke the grants, logins and keys of a person, and revokes them.
+// offboard shows a confirmation page. On POST, it revokes the grants, logins and keys of a person.
 func (c *console) offboard(r *request) (templ.Component, error) {
 	p, err := r.personAccess()
 	switch {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// plotWidth and plotHeight are the units of a curve's path. The browser stretches it to the space that it has.
+	// plotWidth and plotHeight are the size of the coordinate system for a curve's SVG path. The browser stretches the plot to the available space.
 	plotWidth, plotHeight = 1000, 100
-	// maxSteps limits the steps between the ticks of an axis, so that their texts fit on a phone.
+	// maxSteps limits the steps between the ticks of an axis, so that the tick labels fit on a phone.
 	maxSteps = 3
 	// maxGroups limits the groups into which thinned divides a curve's points. Each group yields three points.
 	maxGroups = 100
@@ -29,7 +29,7 @@ type plot struct {
 	curves []curve
 }
 
-// curve has values in the order of time. Each holds until the next one.
+// curve has values in the order of time. Each value applies until the time of the next value.
 type curve struct {
 	name   string
 	points []point
@@ -41,7 +41,8 @@ type point struct {
 	value float64
 }
 
-// thinned returns fewer points with the same outline: the lowest, highest and last of each group.
+// thinned returns fewer points with the same outline. It divides the points into groups, and keeps the lowest, the highest and the last point of each
+// group.
 func thinned(points []point) []point {
 	out := []point{points[0]}
 	for group := range slices.Chunk(points[1:], len(points)/maxGroups+1) {
@@ -81,7 +82,7 @@ func (u unit) text(value float64) string {
 	return strconv.FormatFloat(math.Round(value*scale)/scale, 'f', -1, 64) + suffixes[0]
 }
 
-// tick is a text on an axis. Its place is a percentage of the width or height.
+// tick is a label on an axis. The field place is its position, as a percentage of the plot's width or height.
 type tick struct{ place, text string }
 
 func percent(share float64) string { return strconv.FormatFloat(100*share, 'f', 1, 64) + "%" }

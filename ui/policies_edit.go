@@ -94,7 +94,7 @@ func (c *console) putPolicies(r *request) (templ.Component, error) {
 	return policyReview(r, d, e, changes), err
 }
 
-// quoted splits the line that a problem refers to into the faulty word and the text before and after it.
+// quoted finds the line that a problem refers to. It returns the text before the faulty word, the word, and the text after it.
 func quoted(text string, p *management.PolicyProblem) (before, wrong, after string) {
 	lines := strings.Split(text, "\n")
 	if p.Line == nil || p.Column == nil || *p.Line > len(lines) {

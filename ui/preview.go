@@ -37,7 +37,7 @@ func (r *request) previewAt(at place) (*management.TableRows, error) {
 	return head, nil
 }
 
-// isPreviewRefusal reports whether a retry would fail in the same way.
+// isPreviewRefusal reports whether the API has refused a preview, so that a retry would fail in the same way.
 func isPreviewRefusal(err error) bool {
 	return slices.Contains([]int{http.StatusForbidden, http.StatusNotFound, http.StatusUnprocessableEntity}, statusOf(err))
 }

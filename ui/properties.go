@@ -10,7 +10,8 @@ import (
 	"github.com/a-h/templ"
 )
 
-// properties lists the properties of a namespace or a table, and sets or removes one. It changes only a value that the user has seen.
+// properties lists the properties of a namespace or a table, and sets or removes one. It refuses to change a property whose current value the user
+// has not seen.
 func (c *console) properties(r *request) (templ.Component, error) {
 	return r.editForm(1, propertiesForm, func(s *subject) (string, error) {
 		done, name, value := "remove", r.PostFormValue("name"), (*string)(nil)
@@ -40,7 +41,8 @@ func (c *console) properties(r *request) (templ.Component, error) {
 	})
 }
 
-// confirmRetention returns errUnconfirmed, and adds warnings, until the user has seen the preview of a new row retention.
+// confirmRetention makes the user confirm a property change that sets a new row retention. Until the user has done so, it adds the retention's
+// preview to the warnings, and returns errUnconfirmed.
 func (r *request) confirmRetention(s *subject, change map[string]*string) error {
 	if s.table == nil || r.PostFormValue("confirmed") == r.retentionDigest(s) {
 		return nil

@@ -58,7 +58,7 @@ func TestSignInAtProvider(t *testing.T) {
 		return visit{path: "/ui/sign-in/return?" + query, cookies: cookies}.of(t, a, opts)
 	}
 
-	// This API gives no login token, like one without a leader.
+	// This fake API issues no login token, like a cluster without a leader.
 	w := back("code=good&state=" + state)
 	wantText(t, w, http.StatusOK, "Continue")
 	if got := w.Header().Get("Refresh"); got != "0; url=/ui/cluster?x=1" {

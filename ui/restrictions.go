@@ -14,10 +14,11 @@ import (
 	"github.com/floeberg/floeberg/authz/restriction"
 )
 
-// shownScopes limits a page of masks and filters. It counts the names that they are defined on, not the masks and filters themselves.
+// shownScopes limits the size of a page of masks and filters. It counts the objects on which masks and filters are defined, not the masks and filters
+// themselves.
 const shownScopes = 8
 
-// otherMasks returns the masks besides the default.
+// otherMasks returns the names of all mask types except the default, which replaces values with null.
 func otherMasks() []string {
 	return slices.DeleteFunc(restriction.ActionNames(), func(name string) bool { return name == string(restriction.ReplaceWithNull) })
 }
@@ -83,8 +84,8 @@ func (r *request) createRestriction(at place, old *management.Restriction, dryRu
 	return made, r.dropReplaced(at, old, made)
 }
 
-// splitCoverage divides the coverage of a restriction into ways to bypass it and its other effects. It omits the
-// objects that don't have the column.
+// splitCoverage divides the lines that describe a restriction's coverage in two. leaks are the ways to bypass the restriction, and effects are all
+// other lines. It omits the objects that don't have the column.
 func splitCoverage(c *management.Coverage) (leaks, effects []management.CoverageLine) {
 	if c == nil {
 		return nil, nil

@@ -22,7 +22,7 @@ func (r *request) editRestrictionLink(one *management.Restriction) string {
 	return on.link(kinds[kind].path+"/restrictions", on.name) + "&" + url.Values{"type": {one.Type}, "edit": {one.ID}}.Encode()
 }
 
-// editedRestriction returns the mask or filter in the parameter "edit", or nil without that parameter.
+// editedRestriction returns the mask or filter whose id is in the URL parameter "edit". It returns nil if that parameter is absent.
 func (r *request) editedRestriction(at place, list *management.RestrictionList) (*management.Restriction, error) {
 	if r.FormValue("edit") == "" {
 		return nil, nil
@@ -56,8 +56,7 @@ func commaJoined[T any](values []T) string {
 	return strings.Join(fields, ", ")
 }
 
-// withKeyIDs replaces key names by key ids for the keys that the old rule already lists, because such a name may now
-// belong to another key.
+// withKeyIDs replaces a key's name by its id if the old rule already lists that key. The name may now belong to another key.
 func withKeyIDs(entered []string, old []management.GrantHolder) []string {
 	for _, h := range old {
 		if i := slices.Index(entered, h.String()); i >= 0 && h.Kind == "key" {

@@ -66,7 +66,7 @@ func setKey(w http.ResponseWriter, r *http.Request, key string) {
 	}
 }
 
-// toSignIn sends the browser to the sign-in, and from there back to the page. Refused is true if the user's key is no
+// toSignIn redirects the browser to the sign-in page, which later returns to the requested page. The argument refused is true if the user's key is no
 // longer valid. For a POST, it instead renders a page from which the user can resubmit the form.
 func (c *console) toSignIn(w http.ResponseWriter, r *http.Request, refused bool) {
 	if r.Method == http.MethodPost {
@@ -80,7 +80,7 @@ func (c *console) toSignIn(w http.ResponseWriter, r *http.Request, refused bool)
 	seeOther(w, r, signInPath+"?"+query.Encode())
 }
 
-// pageOf returns the page that a user wanted before signing in.
+// pageOf returns next, the page that a user wanted before signing in, if it is a page of the console. Otherwise it returns the home page.
 func pageOf(next string) string {
 	// Browsers take a backslash for a slash, so /ui/../\host would lead to another site.
 	page, _, _ := strings.Cut(next, "?")
@@ -123,8 +123,7 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 	c.render(w, r, status, signInPage(c.providerName(), next, why))
 }
 
-// check validates a key with a request that every principal may make. With an error, it returns the HTTP status for the
-// error page.
+// check validates a key with a request that every principal may make. If the request fails, check also returns the HTTP status for the error page.
 func (c *console) check(w http.ResponseWriter, r *http.Request, key string) (status int, err error) {
 	// Operators must be able to sign in when the cluster has no leader.
 	r.Header.Set(serve.ConsistencyHeader, "stale")

@@ -57,7 +57,7 @@ func refsOf(t *client.Table) map[int64][]client.Ref {
 	return out
 }
 
-// graphOf draws the newest snapshots, and older ones with a branch or tag or with several children.
+// graphOf draws the newest snapshots. It also draws each older snapshot that has a branch, a tag or several children.
 func graphOf(t *client.Table, all []client.HistoryEntry) *graph {
 	refs, parents, children := refsOf(t), map[int64]int64{}, map[int64]int{}
 	for _, s := range all {
@@ -114,7 +114,7 @@ func graphOf(t *client.Table, all []client.HistoryEntry) *graph {
 	return g
 }
 
-// firstSnapshots is the number of snapshots that the first page of a long, linear history reads.
+// firstSnapshots is the number of snapshots that the console reads for the first page of a long, linear history.
 const firstSnapshots = 200
 
 // snapshots returns the snapshots that a page needs, the newest first, and the total number of snapshots.
@@ -182,8 +182,8 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	return out
 }
 
-// estimatedRows returns a snapshot's row count for a plot. It treats a mere upper bound as unknown, because that bound
-// drops at each compaction.
+// estimatedRows returns a snapshot's row count for a plot. If the count is only an upper bound, it is reported as unknown, because the bound drops at
+// each compaction.
 func estimatedRows(s *client.Summary) client.Count {
 	rows := s.Rows()
 	if rows == nil || rows.AtMost {

@@ -60,7 +60,7 @@ func (s sortable[T]) page(r *request, token string, size int, read readPage[T]) 
 	return rows[min(len(rows), int(skipped)):], next, nil
 }
 
-// comparison returns nil if the list can't be sorted by a column.
+// comparison returns the function that orders rows by the column in sort. It returns nil if the list can't be sorted by that column.
 func (s sortable[T]) comparison(sort string) func(a, b T) int {
 	column, reversed := strings.CutPrefix(sort, "-")
 	sign := 1
@@ -84,7 +84,7 @@ func (s sortable[T]) matches(row *T, words []string) bool {
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(all.String(), word) })
 }
 
-// sortLink is the head of a column that sorts its list.
+// sortLink is the link in a column header that sorts the list by that column.
 type sortLink struct {
 	link string
 	// order is the value of aria-sort.

@@ -41,8 +41,8 @@ var styleSheets = sync.OnceValue(func() []string {
 	return names
 })
 
-// static serves one of the console's embedded files. They hold no data, so a page from another node may request one to
-// check whether this node responds.
+// static serves one of the console's embedded files. These files hold no catalog data, so a page from another node may request a file to check
+// whether this node responds.
 func static(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("file")
 	version, known := fileVersions()[name]
@@ -50,7 +50,7 @@ func static(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	// During an upgrade, the page can be from a node that has another version of the file.
+	// Allow caching only if the requested version matches. During an upgrade, the page can be from a node that has another version of the file.
 	if r.URL.Query().Get("v") == version {
 		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}

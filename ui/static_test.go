@@ -22,7 +22,7 @@ func TestBrowsersKeepTheFilesOfAPage(t *testing.T) {
 		if status, caching := get(link); status != http.StatusOK || !strings.Contains(caching, "immutable") {
 			t.Errorf("%s: status %d, Cache-Control %q, want a file that browsers keep", link, status, caching)
 		}
-		// During an upgrade, a load balancer can pass the link of one release to a node of another.
+		// During an upgrade, a load balancer can send a request for one release's file to a node of another release.
 		file, _, _ := strings.Cut(link, "?")
 		for _, other := range []string{file, file + "?v=0123456789abcdef"} {
 			if status, caching := get(other); status != http.StatusOK || caching != "no-store" {

@@ -44,7 +44,7 @@ func rowChange(s, parent *client.Summary) string {
 	case s.AddsDeletes() || hadDeletes && deleted > 0:
 		return uncertainChange(s, hadDeletes)
 	case totals && parent.TotalRecords.N+added == s.TotalRecords.N+deleted, !totals && added+deleted > 0:
-		// An overwrite removes whole files, and adds their remaining rows again.
+		// Report only the net change, because an overwrite removes whole files and adds their remaining rows again.
 		return difference(added, deleted)
 	case totals && !hadDeletes && added+deleted == 0: // the engine writes only totals
 		return difference(s.TotalRecords.N, parent.TotalRecords.N)
@@ -64,11 +64,12 @@ func uncertainChange(s *client.Summary, hadDeletes bool) string {
 	}
 	if n := s.AddedPositionDeletes.N; n > 0 {
 		text := counted(n, "position delete")
-		// Spark merges the deletes of a data file into a new delete file.
+		// Spark merges a data file's earlier deletes into the new delete file, so the added deletes include the removed ones.
 		if earlier := s.RemovedPositionDeletes.N; earlier > 0 {
 			text += " in place of " + grouped(earlier)
 		} else if hadDeletes || s.TotalPositionDeletes.N > n {
-			// DuckDB merges deletion vectors too, but counts the earlier deletes again, also in the total.
+			// DuckDB also merges earlier deletes into a new deletion vector, but counts them again, both as added and in the total. So n is only an
+			// upper bound.
 			text = "at most " + counted(n, "new position delete")
 		}
 		parts = append(parts, text)

@@ -21,7 +21,8 @@ func (r *request) changesAt(at place) (*management.AuditList, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A namespace can have the same name, and the API also returns the records of its contents.
+	// Filter the records, because a namespace can have the same name as this table, and the API also returns the records of that namespace's
+	// contents.
 	isThis := func(of *audit.Resource) bool {
 		return of != nil && of.Name != "" && slices.Equal(of.Path(), []string(at.name))
 	}

@@ -18,7 +18,7 @@ func shownSchema(r *request, current int) int {
 	return id
 }
 
-// matchingFields returns the fields with a text in their name, type, comment or labels.
+// matchingFields returns the fields whose name, type, comment or labels contain text, ignoring case.
 func matchingFields(fields []client.Field, text string) []client.Field {
 	text = strings.ToLower(strings.TrimSpace(text))
 	return slices.DeleteFunc(slices.Clone(fields), func(f client.Field) bool {

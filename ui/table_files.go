@@ -23,7 +23,8 @@ type fileSizes struct {
 	partial bool
 }
 
-// averageFileSize includes delete files, because a summary has only one size for all files. The table must have a current snapshot.
+// averageFileSize returns the average size of a table's files. The average includes delete files, because a snapshot summary has only one total size
+// for all files. The table must have a current snapshot.
 func averageFileSize(t *client.Table) client.Count {
 	s := client.SummaryOf(t.CurrentSnapshot.Summary)
 	if !s.TotalSize.Known || s.TotalFiles.N == 0 {
@@ -32,7 +33,8 @@ func averageFileSize(t *client.Table) client.Count {
 	return client.Count{N: s.TotalSize.N / (s.TotalFiles.N + s.TotalDeleteFiles.N), Known: true}
 }
 
-// measureFiles plans a scan of a snapshot, which reads its manifests from the store.
+// measureFiles returns a histogram of a snapshot's data file sizes. It gets the sizes by planning a scan, which reads the snapshot's manifests from
+// the store.
 func (r *request) measureFiles(at place, snapshotID int64) (sizes fileSizes, _ error) {
 	ctx, cancel := context.WithTimeout(r.Context(), slowReadTimeout)
 	defer cancel()

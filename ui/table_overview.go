@@ -60,7 +60,7 @@ func (r *request) growth(at place, t *client.Table) ([]plot, error) {
 	return slices.DeleteFunc(plotsOf(t, newest), func(p plot) bool { return p.title == dataFilesPlot }), err
 }
 
-// owner is an owner of a table. Its source is "label", "property", a namespace, or the kind of a grant's holder.
+// owner is an owner of a table. The field source says where the owner was found: "label", "property", a namespace, or the kind of a grant's holder.
 type owner struct{ name, source string }
 
 // ownersOf returns the owner that a table or its namespace names. If the user may see grants, it adds the holders of

@@ -12,12 +12,12 @@ import (
 // engineQuery reads the first rows of a table. Its text is empty if the engine can't address the table.
 type engineQuery struct{ id, engine, text string }
 
-// queriesOf returns the queries for engines that have the settings of the Connect page.
+// queriesOf returns a query on the table for each engine. The queries assume that the engine is configured as the Connect page shows.
 func queriesOf(name client.Name) []engineQuery {
 	selectFrom := func(table string) string { return "SELECT * FROM floeberg." + table + " LIMIT 100;" }
 	namespace, table := name.Split()
 	var duckDB, trino, clickHouse string
-	// These engines join the levels with dots, so a dot within a level would name another table.
+	// These engines join a namespace's levels with dots, so a dot within a level would name another table.
 	if !strings.Contains(strings.Join(namespace, ""), ".") {
 		duckDB = selectFrom(quoteIdentifier(strings.Join(namespace, "."), `"`) + "." + quoteIdentifier(table, `"`))
 		dotted := strings.Join(name, ".")

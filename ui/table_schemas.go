@@ -9,7 +9,7 @@ import (
 // fieldChange is a difference of a field between two schemas.
 type fieldChange struct {
 	column, verb string
-	// before and after are empty if the verb says all.
+	// before and after are empty if the verb alone describes the change.
 	before, after string
 }
 
@@ -82,12 +82,12 @@ func nullability(f *client.Field) string {
 
 // schemaStep describes the changes from one schema to the next. It may list only some of them.
 type schemaStep struct {
-	// key selects the step in an address. It is the id of the schema, or wentBack.
+	// key identifies the step in a URL. It is the id of the schema, or wentBack.
 	key, id int
-	// before is the id of the schema before it, or -1 for the oldest.
+	// before is the id of the previous schema, or -1 for the oldest schema.
 	before int
 	fields string
-	// changes are at most changesPerStep, unless the page is about this schema alone. Total counts all.
+	// changes has at most changesPerStep entries, unless the page shows only this schema. The field total counts all changes.
 	changes []fieldChange
 	total   int
 }
@@ -98,8 +98,8 @@ const changesPerStep = 10
 // back to the current one. Engines reuse an earlier schema if a change results in the same columns.
 const wentBack = -2
 
-// schemaSteps returns the history of a table's schemas, the newest first, and the address of its
-// next part or "". The parameter "schema" selects one schema with all its changes.
+// schemaSteps returns the history of a table's schemas, the newest first, and the URL of the history's next page, or "". The parameter "schema"
+// selects one schema with all its changes.
 func schemaSteps(r *request, schemas *client.Schemas, current int) (steps []schemaStep, next string) {
 	ids := schemas.IDs()
 	if len(ids) > 0 && ids[len(ids)-1] != current {

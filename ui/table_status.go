@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// tableStatus returns an empty status after an error, so that the page can show the rest.
+// tableStatus returns a table's status. After an error it returns an empty status, so that the caller can still show the rest of the page.
 func (r *request) tableStatus(at place) (*management.TableStatus, error) {
 	op := management.OpShowEffectiveProperties.In(at.warehouse).Of(at.name).With(url.Values{"status": {"true"}})
 	found, err := client.Call(r.Context(), r.api, op)

@@ -17,7 +17,7 @@ const tableAPI, tablePage = "GET /v1/default/namespaces/a/tables/b", "/ui/catalo
 
 var tags = regexp.MustCompile(`<[^>]*>`)
 
-// wantWords checks the text of a page without its tags. A bar stands for the end of a cell.
+// wantWords checks the text of a page without its tags. In texts, "|" stands for the end of a cell.
 func wantWords(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
 	t.Helper()
 	_, main, _ := strings.Cut(w.Body.String(), "<main")

@@ -94,8 +94,8 @@ type visit struct {
 	cookies      []*http.Cookie
 }
 
-// of sends the visit's request to a console. It first sends it as if through a proxy, so that every test also checks
-// the links in its pages.
+// of sends the visit's request to a console. Before that, it sends the same request as if through a proxy, so that every test also checks the links
+// in its pages.
 func (v visit) of(t *testing.T, a *api, opts ui.Options) *httptest.ResponseRecorder {
 	t.Helper()
 	unseen := api{responses: a.responses, refusals: a.refusals, key: a.key}

@@ -73,7 +73,7 @@ func (r *request) usageSortLinks() map[string]sortLink {
 	return links
 }
 
-// usageParts are the parts of a total, each with the class of its colour.
+// usageParts are the parts of the total storage usage, each with the CSS class for its colour.
 var usageParts = []struct{ label, class string }{
 	{"Live", "live"}, {"Held by old snapshots", "held"}, {"Waiting for deletion", "waiting"}, {"Unreferenced", "unreferenced"},
 }
@@ -103,7 +103,7 @@ func stackText(f *management.UsageFigures) string {
 	return orElse(strings.Join(texts, ", "), "No size")
 }
 
-// usageName returns the name of an entry within the page's place.
+// usageName returns the name of a usage entry, relative to the page's place.
 func usageName(at place, e *management.UsageEntry) string {
 	if len(e.Path) == 0 {
 		return e.Warehouse

@@ -36,7 +36,8 @@ func (t *sizeTrend) grownText() string {
 	return "no change"
 }
 
-// sizeTrends returns the trends of the first measured tables of a list, the largest growth first.
+// sizeTrends returns the size trends of the first trendTables tables in a list, sorted by growth, the largest first. It skips tables that are dropped
+// or have no measured data.
 func (r *request) sizeTrends(tables []management.UsageEntry, now time.Time) (trends []sizeTrend, _ error) {
 	tables = slices.DeleteFunc(slices.Clone(tables), func(e management.UsageEntry) bool { return e.Dropped || e.LiveBytes == 0 })
 	for _, e := range tables[:min(len(tables), trendTables)] {
@@ -47,7 +48,7 @@ func (r *request) sizeTrends(tables []management.UsageEntry, now time.Time) (tre
 		if err != nil {
 			return nil, err
 		}
-		// A rollback, a branch or a staged commit leaves newer snapshots than the current one.
+		// Skip the snapshots that are newer than the current snapshot. A rollback, a branch or a staged commit leaves such snapshots.
 		if status, _ := r.tableStatus(place{e.Warehouse, e.Path}); status.Current != nil {
 			for len(list.Snapshots) > 0 && list.Snapshots[0].ID != status.Current.ID {
 				list.Snapshots, list.Total = list.Snapshots[1:], list.Total-1

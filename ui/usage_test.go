@@ -50,7 +50,7 @@ func TestStorageChartsHaveTheStatsOfTheAPI(t *testing.T) {
 			id, parent, time.Now().UTC().AddDate(0, 0, -days).UnixMilli(), size)
 	}
 	const namespaces = "GET /management/v1/warehouses/default/namespaces/"
-	// Snapshot 3 is on another branch, and 1 is too old.
+	// Snapshot 3 is on another branch, and snapshot 1 is too old.
 	a.responses[namespaces+"a/tables/old/snapshots"] = `{"total":4,"snapshots":[` +
 		strings.Join([]string{entry(4, "2", 3, 3500), entry(3, "2", 4, 99000), entry(2, "1", 40, 3000), entry(1, "null", 50, 10)}, ",") + `]}`
 	a.responses[namespaces+"b/tables/new/snapshots"] = `{"total":1,"snapshots":[` + entry(1, "null", 5, 900) + `]}`

@@ -12,7 +12,7 @@ import (
 // roomForSQL limits the bytes that the SQL of one view version may take up on a page.
 const roomForSQL = roomForRows * 2 / 3
 
-// shownVersions returns a part of a view's versions, the newest first, and the address of the next part or "".
+// shownVersions returns one page of a view's versions, the newest first. It also returns the URL of the next page, or "".
 func shownVersions(r *request, v *client.View) ([]client.ViewVersion, string) {
 	all := slices.SortedFunc(slices.Values(v.Versions), func(a, b client.ViewVersion) int { return cmp.Compare(b.ID, a.ID) })
 	return fitting(r, "versions", all, roomForRows, func(version *client.ViewVersion) int {

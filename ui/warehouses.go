@@ -81,7 +81,7 @@ func (r *request) changeWarehouse(name string) error {
 	allowed, readOnly, planning := strings.FieldsFunc(r.PostFormValue("allowed"), isLineEnd), r.PostFormValue("read_only") != "", r.PostFormValue("planning") != ""
 	delegation := management.Delegation(r.PostFormValue("delegation"))
 	body := management.UpdateWarehouse{AllowedRoots: &allowed, ReadOnly: &readOnly, ServerPlanning: &planning, Delegation: &delegation}
-	// Changes that others made since the page was opened must not be undone.
+	// Send the warehouse's generation (its version) from when the page was opened, so that the form can't undo changes that others have made since.
 	if generation, err := strconv.ParseUint(r.PostFormValue("generation"), 10, 64); err == nil {
 		body.ExpectedGeneration = &generation
 	}
@@ -121,7 +121,7 @@ func (r *request) newPurgeDelay() string {
 	return r.PostFormValue("purge_delay")
 }
 
-// secretHint explains why the secret is missing in a refused form.
+// secretHint returns a hint for a form that the API has refused. The hint explains why the secret that the user entered is now missing.
 func (r *request) secretHint() string {
 	if r.PostFormValue("secret_access_key") == "" {
 		return ""

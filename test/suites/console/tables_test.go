@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/dexserver"
 )
 
-// signInAtProvider signs in at an identity provider on another site than the console, and returns
-// to the page that was wanted.
+// signInAtProvider signs in at an identity provider that is on a different site than the console. The browser must then return to the page that it
+// first requested.
 func (b *browser) signInAtProvider(n *cluster.Node, provider *dexserver.Server) {
 	b.t.Helper()
 	page := strings.Replace(n.URL, "127.0.0.1", "localhost", 1) + "/ui/catalog?in=fleet"
@@ -39,8 +39,8 @@ func (b *browser) signInAtProvider(n *cluster.Node, provider *dexserver.Server) 
 	b.read("API key")
 }
 
-// TestConsoleLongHistory opens a table with many snapshots. In the full size, its metadata has more bytes than the
-// console keeps in memory.
+// TestConsoleLongHistory opens a table with many snapshots. Under `make long`, the table's metadata is larger than the console's limit for a buffered
+// response.
 func TestConsoleLongHistory(t *testing.T) {
 	t.Parallel()
 	count := long.Size(5_000, 100_000)
@@ -126,7 +126,7 @@ func addHistory(t *testing.T, c *cluster.Cluster, count int) {
 	if err := os.WriteFile(file, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// The node allows more time for this request than must.Do does.
+	// Don't use must.Do: its timeout is shorter than the time that the node allows for this request.
 	res, err := all.Do(t.Context(), client.Request{Method: http.MethodPost, Path: all.NamespacePath("fleet") + "/register", Body: client.Object{"name": "log", "metadata-location": "file://" + file}})
 	if err != nil || res.Status != http.StatusOK {
 		t.Fatalf("registering the table: %v (error: %v)", res, err)

@@ -27,7 +27,7 @@ type chartCluster struct {
 	workstation *box.Docker
 	store       box.S3
 	shell       box.Shell
-	// pasted has the text of each block that has run.
+	// pasted has the text of each block of the manual that the test has run.
 	pasted map[string]bool
 }
 
@@ -52,7 +52,7 @@ func (c *chartCluster) logPods() {
 	}
 }
 
-// step runs a subtest that starts and ends with a healthy catalog, so each can run alone. A failure ends the whole test.
+// step runs a subtest that starts and ends with a healthy catalog, so each subtest can run alone. A failure ends the whole test.
 func (c *chartCluster) step(name string, body func(*chartCluster)) {
 	passed := c.t.Run(name, func(t *testing.T) {
 		own := *c
@@ -81,7 +81,7 @@ func (c *chartCluster) run(script string) string {
 	return out
 }
 
-// refused runs a script that must fail for a reason.
+// refused runs a script that must fail with output that contains reason.
 func (c *chartCluster) refused(script, reason string) {
 	c.t.Helper()
 	out, err := c.try(script)
@@ -110,7 +110,7 @@ func (c *chartCluster) paste(block manual.Block, names ...string) {
 	}
 }
 
-// useService makes later scripts call the Service as admin. Unlike a forwarded port, it survives the restart of a pod.
+// useService makes later scripts call the Service as admin. Unlike a forwarded port, the Service survives the restart of a pod.
 func (c *chartCluster) useService(keysDir string) {
 	key := c.shell.Run("sed -n s/^FLOEBERG_BOOTSTRAP_KEY=//p " + keysDir + "/environment")
 	c.shell = c.shell.With("FLOEBERG_ADDR="+chartService, "FLOEBERG_KEY="+key, "SSL_CERT_FILE="+keysDir+"/ca/ca.crt")

@@ -90,7 +90,7 @@ done`)
 	outside.compact("outside", "2")
 }
 
-// drainOnlyOneMachine checks that neither a second drain nor a new volume for the wrong pod causes a loss of quorum.
+// drainOnlyOneMachine checks that the cluster keeps its quorum if an operator drains a second machine, or replaces the volume of the wrong pod.
 func (c *chartCluster) drainOnlyOneMachine() {
 	blocks := c.section("Drain a machine")
 	c.paste(blocks[0])
@@ -101,7 +101,7 @@ func (c *chartCluster) drainOnlyOneMachine() {
 	c.paste(blocks[1])
 }
 
-// loseMachine cuts the power of a machine. Its pod then shares another machine until the first is back.
+// loseMachine cuts the power of a machine. That machine's pod then shares a machine with another pod, until the dead machine is back.
 func (c *chartCluster) loseMachine() {
 	dead, shared := c.section("A machine is dead"), c.section("Two pods share a machine")
 	machine := c.kubernetes.Machine(c.run("kubectl -n lake get pod floeberg-0 -o jsonpath={.spec.nodeName}"))

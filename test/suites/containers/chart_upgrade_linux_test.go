@@ -52,7 +52,8 @@ func TestChartFromLastRelease(t *testing.T) {
 	}
 }
 
-// installLastRelease follows that release's manual, with default resources, another user and the strictest Pod Security level.
+// installLastRelease installs the last release by following that release's manual. It uses the default resources, a non-default user and the
+// strictest Pod Security level.
 func (c *chartCluster) installLastRelease() {
 	archive := exec.Command("git", "-C", "../../..", "archive", "--prefix=old/", "--output", filepath.Join(c.box.Checkout, "old.tar"),
 		cluster.LastRelease.Commit, "deploy", "docs/"+chartPage)

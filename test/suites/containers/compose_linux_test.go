@@ -94,7 +94,7 @@ func checkComposeServices(t *testing.T, host box.Shell) {
 	for _, query := range []string{"query?query=count%20by(job)(up==1)==3", "rules"} {
 		host.Await("Prometheus", "curl -fsS 'http://127.0.0.1:9090/api/v1/"+query+"' | grep floeberg")
 	}
-	// A busy machine may cause other problems.
+	// Tolerate the problems that a busy machine may cause.
 	host.Await("a healthy cluster", `floeberg cluster status --output json |
   jq -e '[.problems[]?.code | select(test("backup|archived|store|setting|secret|maintenance|node"))] | debug | length == 0'`)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// runRelease06 is the command of 0.6's manual, with a name for the container.
+// runRelease06 is the "docker run" command from the manual of release 0.6, plus a name for the container.
 const runRelease06 = `docker run --detach --name floeberg --read-only --volume floeberg:/var/lib/floeberg --publish 8181:8181 \
   --env FLOEBERG_HTTP_LISTEN=0.0.0.0:8181 --env FLOEBERG_HTTP_ADVERTISE=catalog.example.com:8181 floeberg:0.6`
 
@@ -24,7 +24,7 @@ func TestImageWithDocker(t *testing.T) {
 	testImage(t, "docker", `test "$(docker inspect --format '{{.State.Health.Status}}' floeberg)" = healthy`)
 }
 
-// Without systemd, Podman doesn't schedule health checks.
+// Without systemd, Podman doesn't schedule health checks, so the test runs the check itself.
 func TestImageWithPodman(t *testing.T) {
 	testImage(t, "podman", "podman healthcheck run floeberg")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/box"
 )
 
-// TestPodsWithIPv6 gives new addresses to pods that have only IPv6. Their release, namespace and user differ from the manual's.
+// TestPodsWithIPv6 gives new addresses to pods that have only IPv6. The Helm release, the namespace and the user differ from the manual's.
 func TestPodsWithIPv6(t *testing.T) {
 	const image = "localhost/floeberg:1"
 	b := box.New(t)

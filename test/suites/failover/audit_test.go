@@ -12,7 +12,7 @@ import (
 	check "github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// auditBesideARelease checks the audit log and the creators of keys in a cluster with two versions.
+// auditBesideARelease checks the audit log, and the recorded creators of API keys, in a cluster that runs an old release and this version.
 func auditBesideARelease(t *testing.T, released, current *client.Client) {
 	t.Helper()
 	const keys, audit = "/management/v1/keys", "/management/v1/audit"

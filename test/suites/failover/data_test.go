@@ -83,8 +83,8 @@ func sameMetadata(t *testing.T, c *client.Client, path string) func() {
 	}
 }
 
-// useFoldersAndHistory writes the records of command versions 3 and 4: it moves one table and drops another. It returns a
-// function that checks them.
+// useFoldersAndHistory writes the records of command versions 3 and 4: it moves one table and drops another. It returns a function that checks these
+// records.
 func useFoldersAndHistory(t *testing.T, c *cluster.Cluster) (checkAll func()) {
 	t.Helper()
 	all := c.Client()

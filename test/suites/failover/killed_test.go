@@ -36,7 +36,7 @@ func killLeader(t testing.TB) load.Gaps {
 // killLeaders kills and restarts one leader after the other.
 func killLeaders(t testing.TB, c *cluster.Cluster, tr *trial.Trial, count int) {
 	for range count {
-		// Wait for the last node that was killed: the cluster needs a majority.
+		// Wait for the previously killed node, so that the cluster keeps its quorum after the next kill.
 		must(t, c.AwaitReady(trial.Context(t)))
 		victim := c.Nodes[c.MustLeader(t)]
 		tr.Inject(victim.Kill9)

@@ -63,9 +63,9 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 type labelled struct {
 	t     *testing.T
 	admin *client.Client
-	// analystKey reads with the column masked.
+	// analystKey is an API key for which the column email is masked.
 	analystKey string
-	// past is the warehouse as it was before any drop.
+	// past names a past state of the warehouse, from before any drop.
 	past string
 }
 
@@ -94,7 +94,7 @@ func createLabelled(t *testing.T, c *cluster.Cluster) labelled {
 	return l
 }
 
-// checkMixedLabels checks that each binary obeys the labels that the other one writes and moves.
+// checkMixedLabels checks that each version obeys the labels that the other version writes and moves.
 func checkMixedLabels(old, upgraded labelled) {
 	upgraded.create(http.StatusOK, "first", "id", "email")
 	upgraded.label("table=first")
@@ -140,7 +140,7 @@ func (l labelled) checkOriginal(paths ...string) {
 	}
 }
 
-// wantEmailAt checks the labels of a table or view, and that a table has a mask on only the labelled field.
+// wantEmailAt checks that the given field is the only labelled column of a table or view. For a table, it also checks that only this field is masked.
 func (l labelled) wantEmailAt(path string, field int32) {
 	l.t.Helper()
 	analyst := l.admin.With(func(o *client.Options) { o.Token = l.analystKey })

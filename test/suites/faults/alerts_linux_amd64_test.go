@@ -72,7 +72,7 @@ var causes = map[string]cause{
 	"FloebergProxyFails":           never,
 	"FloebergVirtualIPLost":        never,
 	"FloebergVirtualIPShared":      never,
-	// A new leader counts the entries as not archived until it has read the archive.
+	// This alert can be pending after an election: a new leader counts log entries as not archived until it has read the archive.
 	"FloebergLogNotArchived":  election,
 	"FloebergNoLeader":        anyFault,
 	"FloebergRedundancyLost":  anyFault,
@@ -156,7 +156,7 @@ type watch struct {
 	server *prometheus.Server
 	// waits has the time that each alert is pending before it fires, by name and severity.
 	waits map[[2]string]time.Duration
-	// since is a time after the first scrape. Before that, Prometheus rightly finds no node.
+	// since is a time after the first scrape. Earlier alerts don't count, because Prometheus has not seen any node yet.
 	since time.Time
 }
 
@@ -177,7 +177,7 @@ func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 	}
 	var targets []string
 	for _, n := range nodes {
-		// The nodes are in other network namespaces.
+		// Prometheus scrapes through a proxy, because the nodes are in other network namespaces.
 		proxy := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			status, body, err := n.Get(r.Context(), r.URL.Path)
 			if err != nil {

@@ -130,10 +130,10 @@ func (c *chaos) round(t *testing.T, seed uint64) {
 	}
 }
 
-// measureMemory counts RssAnon, because the rest is pages of files, which the system can drop.
+// measureMemory records the highest anonymous memory (RssAnon) of any node. It ignores file-backed pages, which the system can drop.
 func (c *chaos) measureMemory() {
 	for _, n := range c.Nodes {
-		// A node may have ended.
+		// Ignore errors, because a node may have exited.
 		if process, err := procfs.NewProc(n.PID()); err == nil {
 			if status, err := process.NewStatus(); err == nil {
 				c.memory = max(c.memory, status.RssAnon)
@@ -186,7 +186,7 @@ func (c *chaos) inject(l *load.Load, f fault, patient bool) {
 	c.measureMemory()
 	node, lasts := c.random.IntN(len(c.Nodes)), time.Duration(500+c.random.IntN(2500))*time.Millisecond
 	if c.random.IntN(2) == 0 {
-		// There may be no leader.
+		// Aim the fault at the leader. Use a short timeout, because there may be no leader.
 		ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
 		if i, err := c.Leader(ctx); err == nil {
 			node = i

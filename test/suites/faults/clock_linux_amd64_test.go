@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestClocks changes the wall clocks of the leader and the followers by hours, ahead and behind, under load. Then a node
-// with a wrong clock takes over from one with a correct clock, and the other way round.
+// TestClocks changes the wall clocks of the leader and the followers by hours, ahead and behind, under load. Then a node with a wrong clock takes
+// over from a leader with a correct clock, and the other way round.
 func TestClocks(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})
@@ -94,8 +94,8 @@ func TestClockOfLeader(t *testing.T) {
 	}
 }
 
-// TestLeapOfAllClocks has the cluster follow clocks that are two hours ahead. When the clocks are corrected, the cluster's
-// time moves back automatically, and a table that was created meanwhile gets a time that clients accept.
+// TestLeapOfAllClocks makes the cluster's time jump to clocks that are two hours ahead. When the clocks are corrected, the cluster's time moves back
+// automatically, and a table that was created meanwhile gets a time that clients accept.
 func TestLeapOfAllClocks(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})

@@ -27,7 +27,7 @@ func TestOldDisk(t *testing.T) {
 	must(t, c.AwaitReady(trial.Context(t)))
 
 	tr.Inject(victim.Kill9)
-	// Changes that are acknowledged now are on both other nodes.
+	// The victim is down, so both other nodes have each change that is acknowledged from now on.
 	tr.AwaitProgress()
 	must(t, os.RemoveAll(victim.Dir))
 	must(t, os.CopyFS(victim.Dir, os.DirFS(image)))

@@ -87,7 +87,7 @@ func TestDisks(t *testing.T) {
 		nodes.start(t, i)
 		await.True(t, "a sync to fail", func() bool { return nodes.diskFailed(i) })
 		tr.AwaitProgress()
-		// The process may exit a few seconds after this.
+		// The node may still exit a few seconds after its disk is good again.
 		disks[i].Set(disk.Faults{})
 		nodes.awaitReady(t)
 		tr.Verify(trial.NoFailure)
@@ -105,7 +105,7 @@ func mountDisks(t testing.TB, dir string) []*disk.Disk {
 	return disks
 }
 
-// noticed returns a check that passes once the node has exited, or reports that it is not ready because of its log.
+// noticed returns a check that passes once the node has exited, or reports that it is not ready because it can't write its log.
 func noticed(n *cluster.Node) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if !n.Running() {

@@ -108,7 +108,7 @@ func (h hanging) hangLeader(t testing.TB, name, only, named string) (took hangTi
 	return took
 }
 
-// stopFollower stops a node whose disk hangs. It must end by itself and say why, and start again with its files.
+// stopFollower stops a node whose disk hangs. The node must exit without being killed, and log why. It must then start again with its files.
 func (h hanging) stopFollower(t *testing.T) {
 	tr := trial.New(t, h.Cluster, h.Client(), load.Options{Namespace: "stop"})
 	i := h.Follower(t)

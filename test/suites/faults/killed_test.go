@@ -73,8 +73,7 @@ func termLeader(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	}
 }
 
-// rollingRestart restarts one node after the other, as for an upgrade, and waits until all are
-// ready in between.
+// rollingRestart restarts one node after the other, as for an upgrade. Before each restart, it waits until all nodes are ready.
 func rollingRestart(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	for _, n := range c.Nodes {
 		must(t, c.AwaitReady(trial.Context(t)))

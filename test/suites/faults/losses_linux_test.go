@@ -24,9 +24,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestLosses tests files whose I/O hangs; test/suites/losses has the other kinds of loss. Each file of a running node
-// hangs in turn, under load. The node goes on serving, or is not ready and names the disk. The others go on if they are a
-// quorum, and nothing is lost.
+// TestLosses tests files whose I/O hangs; test/suites/losses has the other kinds of loss. Each file of a running node hangs in turn, under load. The
+// node goes on serving, or is not ready and names the disk. The other nodes go on if they form a quorum, and nothing is lost.
 func TestLosses(t *testing.T) {
 	parallel(t)
 	var table damage.Table
@@ -126,7 +125,7 @@ func (h *hangingFiles) hang(t *testing.T, pattern string) (outcome string) {
 	if h.others == "behind" {
 		must(t, third.Start())
 	}
-	// A node writes its audit log only for its own requests. The change may hang or be refused.
+	// Send a change to this node, because a node writes audit records only for the requests that it receives. The change may hang or be refused.
 	_ = succeeds(t.Context(), h.At(0), client.NamespaceRequest(h.At(0), nil, client.NewName("audited")))
 	within := h.writesWithin
 	if pattern == "raft/raft.db" {
@@ -195,7 +194,7 @@ func (h *hangingFiles) awaitReaction(t *testing.T) (outcome string) {
 	return outcome
 }
 
-// succeeds makes one short attempt at a request, for a loop that repeats it.
+// succeeds sends a request with a short timeout, and returns an error unless it succeeds. Callers retry it in a loop.
 func succeeds(ctx context.Context, c *client.Client, r client.Request) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()

@@ -12,8 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// pauseFor is long enough for several elections, and for the others to close their connections
-// to the paused node.
+// pauseFor is long enough for several elections, and for the other nodes to close their connections to the paused node.
 const pauseFor = 3 * time.Second
 
 // TestPaused pauses the leader's process under load, as a live migration does, and resumes it after the others have
@@ -25,7 +24,7 @@ func TestPaused(t *testing.T) {
 	tr := trial.New(t, c, c.Client(), load.Options{})
 	old := c.MustLeader(t)
 
-	// The paused leader responds to its pending requests when it resumes.
+	// The first workers also use the old leader. It responds to their pending requests when it resumes.
 	before, stop := context.WithCancel(t.Context())
 	defer stop()
 	tr.Load.Go(before, c.Client(), trial.Workers/2)
@@ -43,7 +42,7 @@ func TestPaused(t *testing.T) {
 	tr.Go(c.At(old), 2)
 	tr.AwaitProgress()
 	endBurst()
-	// The old leader's timeouts expire, and its old requests reach the others.
+	// Wait until the old leader's timeouts have expired, and its outdated requests have reached the other nodes.
 	hold(pauseFor)
 	tr.Verify(trial.NoFailure)
 }

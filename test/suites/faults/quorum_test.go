@@ -15,14 +15,14 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestQuorumLost kills two of three nodes under load. The third refuses changes without applying them, serves reads that
-// may be stale, and reports why it is not ready. When the others are back, everything works again.
+// TestQuorumLost kills two of three nodes under load. The third refuses changes without applying them, serves reads that may be stale, and reports
+// why it is not ready. When the killed nodes are back, everything works again.
 func TestQuorumLost(t *testing.T) {
 	parallel(t)
 	loseQuorum(t)
 }
 
-// BenchmarkLimitQuorumLost checks that a node lets a request wait for a quorum for 30 seconds at most.
+// BenchmarkLimitQuorumLost checks that a request waits at most 30 seconds for a quorum.
 func BenchmarkLimitQuorumLost(b *testing.B) {
 	for b.Loop() {
 		trial.Limit(b, "answer", loseQuorum(b), 45*time.Second)

@@ -27,8 +27,8 @@ var (
 	returns = flag.Int("returns", 1, "how often one does")
 )
 
-// lackedOnReturn is the number of entries that a returning node lacks. Over a bad network, fetching them takes longer
-// than the node waits for a leader.
+// lackedOnReturn is the number of log entries that a restarted node lacks. Over a bad network, fetching these entries takes longer than the node's
+// timeout for finding a leader.
 const lackedOnReturn = 700
 
 // shortLogs are flags that make the nodes truncate their Raft logs early, so that a node that was down needs a snapshot.
@@ -37,8 +37,8 @@ var shortLogs = []string{
 	"--raft-trailing-logs", "64", "--raft-snapshot-threshold", "128", "--raft-snapshot-interval", "1s", "--log-level", "debug",
 }
 
-// TestLongAway kills a follower and restarts it long after. It gets the missing entries from
-// the log or by a snapshot, and accepts no client before it has them.
+// TestLongAway kills a follower and restarts it long after. The follower gets the missing entries from the log or from a snapshot. It must accept no
+// client until it has caught up.
 func TestLongAway(t *testing.T) {
 	parallel(t)
 	for name, snapshot := range catchUps {

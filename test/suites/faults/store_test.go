@@ -105,7 +105,7 @@ func awaitAffected(t *testing.T, p *storeproxy.Proxy, before int) {
 	await.True(t, "a request to meet the fault", func() bool { return p.Met() > before })
 }
 
-// goesOn creates and reads namespaces through all nodes, for storeBadFor or longer. That needs no object store.
+// goesOn creates and reads namespaces through all nodes, for storeBadFor or longer. These requests must succeed, because they need no object store.
 func goesOn(t *testing.T, c *cluster.Cluster, prefix string) {
 	t.Helper()
 	const changes = 20

@@ -77,7 +77,7 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 	healthy := c.But(i)
 	tr.Go(healthy, trial.Workers)
 
-	// A slow disk may keep up with a paced load.
+	// Run at full speed, because even a slow disk may keep up with a paced load.
 	endBurst := tr.Load.Burst()
 	tr.Inject(func() error { disks[i].Set(u.faults); return nil })
 	began := time.Now()

@@ -22,7 +22,7 @@ const responseTimeout = 5 * time.Second
 // commits is a list of commit names. Each commit writes its own key.
 type commits []string
 
-// valueOf returns what a commit writes. It can't be compressed, so that the files have several blocks.
+// valueOf returns the value that a commit writes. The value is incompressible, so that the files have several blocks.
 func valueOf(name string) []byte {
 	value := make([]byte, 700)
 	_, _ = rand.NewChaCha8(sha256.Sum256([]byte(name))).Read(value) // never fails

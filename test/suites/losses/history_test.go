@@ -39,7 +39,7 @@ var histories = []history{
 	{name: "power_cut", powerCut: true, fixedLog: true},
 }
 
-// unsyncedFile is the only file that a node writes without a sync before it responds.
+// unsyncedFile is the only file that a node does not sync before it responds to a write.
 const unsyncedFile = "raft/acknowledged"
 
 // recording holds the data directories at the end of a history. Each case begins with a copy.
@@ -70,7 +70,7 @@ func newCluster(t *testing.T, logger *slog.Logger) *clustertest.Cluster {
 	}})
 }
 
-// record runs a cluster through the history and saves its data directories. If lagging is set, the third node crashes early.
+// record runs a cluster through the history and saves the nodes' data directories. If lagging is set, the third node crashes early.
 func (h history) record(t *testing.T, lagging bool) *recording {
 	r := &recording{history: h, root: t.TempDir()}
 	clustertest.Run(t, func(t *testing.T) {

@@ -1,8 +1,7 @@
 //go:build integration
 
-// Package losses tests that a node which has lost a file of its log or state never silently loses a commit. It runs whole
-// clusters in virtual time. The other files of a node are in test/suites/cluster, and files that hang in
-// test/suites/faults.
+// Package losses tests that a node which has lost a file of its log or state never silently loses a commit. It runs whole clusters in virtual time.
+// test/suites/cluster tests the loss of a node's other files, and test/suites/faults tests files whose I/O hangs.
 package losses
 
 import (
@@ -22,7 +21,7 @@ type others string
 const (
 	// current means that both undamaged nodes are running and have all commits.
 	current others = "current"
-	// behind is the dangerous case: the undamaged node that is running lacks commits, and the one that has them is down.
+	// behind is the dangerous case: the running undamaged node lacks commits, and the undamaged node that has these commits is down.
 	behind others = "behind"
 	// down means that both undamaged nodes have all commits, but start after the damaged node.
 	down others = "down"
@@ -45,7 +44,7 @@ const (
 	whole = "whole"
 	// refused: the damaged node stopped, and the repair in its message worked.
 	refused = "refused"
-	// reported: commits were lost, and the node that has them reports the loss and preserves them; see runWithoutObserver.
+	// reported: commits were lost, and the node that still has these commits reports the loss and preserves them; see runWithoutObserver.
 	reported = "reported"
 )
 

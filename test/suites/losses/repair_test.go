@@ -55,7 +55,7 @@ func (tr *trial) repair() {
 	}
 }
 
-// startEmpty starts a node with an empty folder. It counts as a new node, so its earlier reads are forgotten.
+// startEmpty starts a node with an empty data directory. The node counts as new, so the test forgets its earlier reads.
 func (tr *trial) startEmpty(i int) {
 	must(tr.t, os.RemoveAll(tr.c.Dir(i)))
 	tr.shown[i] = nil

@@ -121,13 +121,14 @@ func (tr *trial) startOthers() {
 	}
 }
 
-// start starts a node. If it refuses, it is started again, as a supervisor would: the first start must not destroy the
-// signs of the loss.
+// start starts a node. If the node refuses to start, start tries again, as a supervisor would. This checks that the first attempt has not destroyed
+// the signs of the loss.
 func (tr *trial) start(i int) {
 	err := tr.c.TryStartNode(i)
 	if err != nil {
 		tr.checkRefusal(i, err)
-		// If bbolt panics while it opens a file, only the end of the process releases the lock. A copy of the file is not locked.
+		// Replace the directory with a copy to get rid of file locks. If bbolt panics while it opens a file, it holds the lock until the process
+		// ends.
 		dir, moved := tr.c.Dir(i), tr.c.Dir(i)+".moved"
 		must(tr.t, errors.Join(damage.Copy(dir, moved), os.RemoveAll(dir), os.Rename(moved, dir)))
 		err = tr.c.TryStartNode(i)
@@ -164,7 +165,7 @@ func (tr *trial) await(what string, holds func() error) {
 	}
 }
 
-// step lets some time pass, checks the invariants, and does what an operator would.
+// step lets some time pass, checks the invariants, and repairs a node that has stopped itself, as an operator would.
 func (tr *trial) step() {
 	time.Sleep(step)
 	tr.check()

@@ -34,7 +34,7 @@ func TestRepeatedCommitThatLanded(t *testing.T) {
 			t.Fatalf("the repeat changed the snapshots (-first +again):\n%s", diff)
 		}
 	}
-	// A later snapshot does not turn the repetition into a conflict.
+	// Even after a later snapshot, repeating the commit must not cause a conflict.
 	must.Append(t, c, ns, name)
 	again := must.TableOf(t, must.Do(t, c, http.StatusOK, r))
 	if n := len(again.Metadata.Snapshots); n != 2 {
@@ -159,8 +159,8 @@ func TestReAddedSchema(t *testing.T) {
 	}
 }
 
-// TestReAddedSpecAndOrder adds a partition spec and a sort order that the table already has.
-// "Last added" must refer to the existing ones.
+// TestReAddedSpecAndOrder adds a partition spec and a sort order that the table already has. The id -1, which means "last added", must then refer to
+// the existing spec and order.
 func TestReAddedSpecAndOrder(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

@@ -50,7 +50,7 @@ func TestTagsAreEqualOnAllNodes(t *testing.T) {
 		must.Do(t, s.At(i), http.StatusOK, asked(path, tag))
 		must.Do(t, s.At(i), http.StatusNotModified, asked(path, committed.Header.Get("ETag")))
 	}
-	// A new table with the same name must not match the cached one.
+	// A new table with the same name must not match the old table's ETag.
 	must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: path})
 	must.Do(t, c, http.StatusNotFound, asked(path, committed.Header.Get("ETag")))
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, ns, name))
@@ -90,7 +90,7 @@ func TestHeadersOfResponses(t *testing.T) {
 	if got := must.Do(t, c, http.StatusNotFound, named).Header.Get("X-Request-Id"); got != "a-name-of-mine" {
 		t.Errorf("X-Request-Id came back as %q", got)
 	}
-	// A response without a body must say so, or clients wait for one.
+	// The headers of a response without a body must show that there is none, or clients wait for a body.
 	for _, r := range []client.Request{
 		{Method: http.MethodHead, Path: c.NamespacePath(ns)},
 		{Method: http.MethodHead, Path: c.TablePath(ns, name)},

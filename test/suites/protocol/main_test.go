@@ -86,7 +86,8 @@ func (c *cluster) start() (err error) {
 			"node-id": id, "data-dir": filepath.Join(c.dir, id), "warehouse": c.Warehouse(), "bootstrap-key": adminKey,
 			"http-listen": "127.0.0.1:0", "cluster-listen": "127.0.0.1:0", "gossip-listen": gossip[i],
 			"join": strings.Join(gossip, ","), "bootstrap-expect": strconv.Itoa(len(gossip)),
-			// Tests name s3:// locations that the nodes must refuse. Even a faulty node reaches no real store.
+			// Tests name s3:// locations that the nodes must refuse. Use an endpoint without a store, so that even a buggy node can't reach a real
+			// store.
 			"s3-endpoint": "http://" + noStore, "s3-region": "none", "s3-access-key-id": "none", "s3-secret-access-key": "none",
 		}})
 		if err != nil {

@@ -74,7 +74,7 @@ func TestNamesThatAreKeptApart(t *testing.T) {
 		}
 		locations[location] = name
 	}
-	// a.b as one level and as two levels.
+	// Use "a.b" both as a namespace of one level and as a namespace of two levels.
 	dotted := client.NewName("d")
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, dotted))
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, dotted, "b"))

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestRegisterUnderAnotherName registers metadata under another name than its own, and replaces
-// a table if the request asks for it.
+// TestRegisterUnderAnotherName registers a table's metadata under a different table name. It also replaces an existing table if the request sets
+// "overwrite".
 func TestRegisterUnderAnotherName(t *testing.T) {
 	t.Parallel()
 	s := shared(t)

@@ -95,7 +95,7 @@ func TestChartUpgrade(t *testing.T) {
 	k.kubectl("delete", "pods", "--all", "--wait=false")
 	k.awaitImages("e e e")
 
-	// The same holds for a cluster that began with this chart.
+	// Repeat the checks for a cluster that was first installed with this chart.
 	run(t, "", binary, "uninstall", chartRelease, "--kubeconfig", k.config, "--namespace", chartNamespace)
 	k.kubectl("delete", "pods", "--all", "--wait=false") // no garbage collector runs
 	accepted(root, needed[1], "image=f")

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestChartPlatformValues counts how often each value appears in the manifest: twice if nodes and workers get it.
+// TestChartPlatformValues counts how often each value appears in the manifest: twice if the value applies to both nodes and workers.
 func TestChartPlatformValues(t *testing.T) {
 	manifest, _ := render(t, append(platformValues, "workers.count=1")...)
 	for text, want := range map[string]int{

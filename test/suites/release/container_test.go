@@ -24,7 +24,7 @@ func TestContainer(t *testing.T) {
 	if _, err := exec.LookPath("buildah"); err != nil {
 		run(t, root, "test/tools/apt.sh", "buildah")
 	}
-	// With the driver overlay, a build of several stages leaves a mount behind.
+	// Use the storage driver vfs. With the driver overlay, a multi-stage build leaves a mount behind.
 	buildah := func(args ...string) []string {
 		return append([]string{"buildah", "--storage-driver", "vfs", "--root", filepath.Join(dir, "storage"), "--runroot", filepath.Join(dir, "run")}, args...)
 	}
@@ -42,7 +42,8 @@ func TestContainer(t *testing.T) {
 	run(t, dir, "cp", "own/ca.crt", "own/ca-certificates.crt")
 	build("own/ca.crt", "--build-context", "certs="+filepath.Join(dir, "own"))
 
-	// The test uses no registry. In place of Alpine it makes an image with only the file that the build copies.
+	// The test uses no registry. In place of Alpine, it makes an image that has only the CA bundle, which is the only file that the build copies from
+	// Alpine.
 	run(t, dir, "./floeberg", "cert", "ca", "--out", "public")
 	alpine := run(t, dir, buildah("from", "scratch")...)
 	run(t, dir, buildah("copy", alpine, "public/ca.crt", bundle)...)

@@ -131,7 +131,7 @@ EOF`, binary, store.AccessKey, store.SecretKey, store.Endpoint, port.Address(t),
 	return m
 }
 
-// shell returns a command that runs a script with the variables that earlier scripts exported. It finds no credentials for AWS.
+// shell returns a command that runs a script with the variables that earlier scripts exported. The script's environment has no AWS credentials.
 func (m *loneMachine) shell(script string) *exec.Cmd {
 	cmd := exec.Command("bash", "-euc", "[ ! -e .exported ] || . ./.exported\n"+m.local.Replace(script))
 	cmd.Dir = m.dir
@@ -139,7 +139,8 @@ func (m *loneMachine) shell(script string) *exec.Cmd {
 	return cmd
 }
 
-// paste runs commands and returns their standard output. If the last one is systemctl, it starts the node instead.
+// paste runs commands and returns their standard output. If the last command is systemctl, paste starts the node itself instead of running that
+// command.
 func (m *loneMachine) paste(script string) string {
 	m.t.Helper()
 	script, _, starts := strings.Cut(script, "systemctl ")

@@ -154,7 +154,7 @@ func TestPackagesWithDNF(t *testing.T) {
 	if _, err := exec.LookPath("dnf"); err != nil {
 		run(t, root, "test/tools/apt.sh", "dnf")
 	}
-	// The system is Debian, so rpm does not know about its binaries. Install an empty package that declares them.
+	// The system is Debian, so rpm does not know which binaries are installed. Install an empty package that declares the needed binaries.
 	s.write("/base.yaml", "{name: base, version: 1.0.0, arch: all, provides: [/bin/sh, /usr/sbin/useradd]}")
 	run(t, s.root, run(t, root, "test/tools/nfpm.sh"), "package", "--config", "base.yaml", "--target", "base.rpm")
 	run(t, s.root, "rpm", "--root", s.root, "--install", "base.rpm")
@@ -189,7 +189,7 @@ func (s *system) checkPurge(deb string) {
 	s.run("useradd", "--system", "other") // gets the highest free UID
 	installAgain()
 
-	// Imitate the purge of older packages. The new user gets a different UID than the owner of the files.
+	// Imitate the purge of older packages, which removed the user. The recreated user gets a different UID than the owner of the files.
 	purge()
 	s.run("sh", "-ec", "chown root:root /etc/floeberg "+data+"; userdel floeberg; useradd --system --user-group --uid 900 floeberg")
 	installAgain()

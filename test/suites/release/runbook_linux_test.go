@@ -28,8 +28,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// TestRunbook follows the manual setup from three empty Debian servers to a cluster with TLS. Then it replaces one of them by an
-// empty one, while clients write.
+// TestRunbook follows the manual setup from three empty Debian servers to a cluster with TLS. Then it replaces one server with an empty server, while
+// clients write.
 func TestRunbook(t *testing.T) {
 	o := newOperator(t, built(t, *dist, ".deb"))
 	for i := range o.machines {

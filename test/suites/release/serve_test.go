@@ -26,7 +26,7 @@ func serve(t *testing.T, cmd *exec.Cmd, ready func() error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	missing := await.Check(ctx, "the node to be ready", func(context.Context) error { return ready() })
-	// Buildah starts the binary through intermediate processes, which would kill it if they got the signal.
+	// Find the node's own process. Buildah starts the node through intermediate processes, which would kill the node if they got the signal.
 	pid, err := strconv.Atoi(run(t, "", "pgrep", "--pgroup", strconv.Itoa(cmd.Process.Pid), "--exact", "floeberg"))
 	if err != nil {
 		t.Fatal(err)

@@ -139,7 +139,7 @@ func createScatteredTable(t *testing.T, c *client.Client, namespace string, put 
 	succeeded(c.Commit(t.Context(), namespace, "t", requirements, updates))
 }
 
-// checkMerged checks what "floeberg table maintain" has printed for a table of createScatteredTable.
+// checkMerged checks the output of "floeberg table maintain" for a table that createScatteredTable has created.
 func checkMerged(t *testing.T, printed string) {
 	t.Helper()
 	if !regexp.MustCompile(`manifests +done +5 files, .* 1 file, `).MatchString(printed) {

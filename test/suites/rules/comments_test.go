@@ -69,7 +69,7 @@ func sentences(file, source string) (found []sentence) {
 	return found
 }
 
-// instead returns how to write a sentence that is indirect, or "".
+// instead returns advice on how to rewrite an indirect sentence, or "" if the sentence is not indirect.
 func instead(text string) string {
 	for _, i := range indirect {
 		if i.sign.MatchString(text) {

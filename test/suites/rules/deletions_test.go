@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// deletions maps each source file to its number of calls that delete files from a store, either directly or by passing them
-// to code that deletes.
+// deletions maps each source file to its number of calls that delete files from a store. A call counts if it deletes files itself, or passes them to
+// code that deletes them.
 var deletions = map[string]int{
 	// These delete committed files, after deletion.Check has allowed it. TestEachHoldStopsEachDeletion covers each of these code paths.
 	"internal/maintenance/delete.go":          1,

@@ -12,11 +12,11 @@ const anyBelow = "*"
 // topPackage is a directory at the top of the module or of internal, with all packages below it.
 type topPackage struct {
 	name string
-	// imports has the top-level packages that it imports directly, besides internal/base.
+	// imports lists the other top-level packages that this package imports directly, except internal/base.
 	imports string
 }
 
-// topPackages lists the top-level packages in order. Each imports only those below it, so there is no cycle.
+// topPackages lists the top-level packages in order. Each package imports only packages that come later in the list, so there is no cycle.
 var topPackages = []topPackage{
 	{"cmd", "internal/app internal/install api internal/config ops authz internal/inherit internal/secret internal/storage internal/iceberg internal/datadir"},
 	{"internal/app", anyBelow},

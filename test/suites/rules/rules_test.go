@@ -59,7 +59,7 @@ func packages(t *testing.T) map[string]pkg {
 	return all
 }
 
-// forTests has the packages that only tests use.
+// forTests is the import path prefix of the packages that only tests use.
 const forTests = module + "/test"
 
 // below reports whether path is the package pkg or below it.
@@ -87,8 +87,7 @@ func product(t *testing.T) map[string]pkg {
 	return all
 }
 
-// TestHomes checks that a library is imported only by the packages that wrap it, so
-// that it can be replaced there.
+// TestHomes checks that a library is imported only by the packages that wrap it, so that replacing the library changes only these packages.
 func TestHomes(t *testing.T) {
 	t.Parallel()
 	for library, homes := range map[string][]string{

@@ -44,7 +44,7 @@ func TestOneWordForEachThing(t *testing.T) {
 		{retired: "snapshot", instead: `"backup"`, files: []string{"docs/backup.md", "ui/backups.templ"}},
 		{retired: "snapshot", instead: `"backup"`, files: []string{"docs/commands.md"}, heading: "backup"},
 	} {
-		// The names of flags, files and fields are not words of a sentence.
+		// The pattern matches only words of a sentence, not the names of flags, files and fields.
 		word := regexp.MustCompile(`(?im)(?:^|[\s*>["(])(` + strings.ReplaceAll(rule.retired, " ", `\s+`) + `s?)(?:[\s*<,:;')"\]]|\.\s|$)`)
 		for _, file := range userTexts(t, rule.files) {
 			text := read(t, file)
@@ -77,7 +77,7 @@ func TestOneWordForEachThing(t *testing.T) {
 func TestMessagesUseStandardTerms(t *testing.T) {
 	t.Parallel()
 	retired := regexp.MustCompile(`(?i)(?:^|[\s"(])(folders?|answer(?:s|ed|ing)?)(?:[\s,:;.')"]|$)`)
-	// These are a command, a field of a Go type, and a key in the output of "bench".
+	// Exceptions: a command, a field of a Go type, and a key in the output of "bench".
 	names := regexp.MustCompile(`table folders|folders NAMESPACE|Store, Folder or|^no answer$`)
 	descriptions := []string{"Description", "Returns", "Summary"} // of the OpenAPI document
 	metricHelp := []string{"ops/metrics.go", "ops/series.go"}
@@ -98,7 +98,7 @@ func TestMessagesUseStandardTerms(t *testing.T) {
 				return !ok || !slices.Contains(descriptions, key.Name)
 			case *ast.BasicLit:
 				text, _ := strconv.Unquote(node.Value) // empty for numbers
-				// A single word is a key.
+				// Skip strings without a space: a single word is a key, not a message.
 				if m := retired.FindStringSubmatch(names.ReplaceAllString(text, "")); m != nil && strings.Contains(text, " ") {
 					t.Errorf("%s says %q in %q: write directory, prefix or location; response or respond", file, m[1], text)
 				}

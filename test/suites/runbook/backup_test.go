@@ -27,7 +27,7 @@ func (m *machines) withBackups() *machines {
 	return m
 }
 
-// backUp creates a backup. An election can interrupt that.
+// backUp creates a backup. It retries, because an election can interrupt a backup.
 func (m *machines) backUp() {
 	m.t.Helper()
 	await.Success(m.t, "a backup", func() error { return says(m.shell(nil, "floeberg backup create")) })

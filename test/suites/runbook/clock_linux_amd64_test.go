@@ -30,7 +30,7 @@ func TestRunbookTimeIsAhead(t *testing.T) {
 		s.wantUnfinished()
 		s.asAdmin()
 		s.finish()
-		// The Java client refuses to commit to a table that is more than a minute ahead.
+		// A new commit must not be more than a minute ahead of the clocks, because the Java client refuses to commit to such a table.
 		m.commit(m.Nodes...)
 		if ahead := time.UnixMilli(m.last.Metadata.LastUpdatedMs).Sub(time.Now().Add(offset)); ahead > time.Minute {
 			t.Errorf("a new commit is %s ahead of the clocks", ahead)

@@ -108,7 +108,7 @@ func (m *machines) twice(emergency func()) {
 	}
 }
 
-// commit changes the table through some nodes, as soon as they are ready. The change does not depend on the test's clock.
+// commit changes the table through the given nodes, as soon as they are ready. The change does not depend on the test's clock.
 func (m *machines) commit(through ...*cluster.Node) {
 	m.t.Helper()
 	m.awaitReady(through...)
@@ -168,7 +168,7 @@ func (m *machines) localize(on *cluster.Node, text string) string {
 	return strings.NewReplacer(pairs...).Replace(strings.NewReplacer(m.words...).Replace(text))
 }
 
-// gossipAddress returns the address of node i in the manual.
+// gossipAddress returns the gossip address that the manual uses for node i.
 func gossipAddress(i int) string { return fmt.Sprintf("10.%d.0.%d:8183", i/3, i+1) }
 
 func (m *machines) start(nodes ...*cluster.Node) {

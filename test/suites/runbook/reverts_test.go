@@ -34,19 +34,19 @@ func TestRunbookOldCopy(t *testing.T) {
 	})
 }
 
-// showProgress lets one node see that another one has applied a new commit. They must be the only running nodes.
+// showProgress lets the node "to" see that the node "of" has applied a new commit. These two must be the only running nodes.
 func (m *machines) showProgress(of, to *cluster.Node) {
 	m.t.Helper()
 	m.commit(of, to)
 	m.wantLastCommit(of)
-	// Nodes exchange their progress when they connect.
+	// Restart the node, because nodes exchange their progress when they connect.
 	m.stop(of)
 	m.start(of)
 	m.commit(of, to)
 }
 
-// TestRunbookLostChanges lets a node that was reverted to an old disk image form a quorum with a node that has been down
-// since before the image was taken.
+// TestRunbookLostChanges reverts a node to an old disk image. That node then forms a quorum with a node that has been down since before the image was
+// taken.
 func TestRunbookLostChanges(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3).boot()

@@ -46,7 +46,7 @@ func TestRunbookPlannedMove(t *testing.T) {
 	tr.Go(all, 4)
 	s := m.open(secondSite, "Planned switchover")
 
-	// Voters must agree on the consistency, so the status warns between the first two steps.
+	// Voters must agree on --read-consistency, so the status shows a warning between the first two steps.
 	promote, rest, _ := strings.Cut(s.next("admin").Text, "\n")
 	tr.Inject(func() error { m.changeMembers(promote); return nil })
 	m.repeat(manual.Block{Text: "floeberg cluster status\n", Prints: "…--read-consistency differs…"})
@@ -66,7 +66,7 @@ func TestRunbookPlannedMove(t *testing.T) {
 	m.commit(second...)
 }
 
-// changeMembers runs commands and repeats one that fails, as the page says. The leader refuses a change if a node responds late.
+// changeMembers runs commands, and retries any command that fails, as the page says. The leader refuses a change if a node responds late.
 func (m *machines) changeMembers(commands string) {
 	m.t.Helper()
 	for line := range strings.Lines(commands) {
@@ -101,7 +101,7 @@ func TestRunbookMoveAfterALoss(t *testing.T) {
 		m.wantLastCommit(behind)
 		m.commit(second...)
 
-		// The old site starts by itself.
+		// The old site comes back without any action by the operator.
 		m.start(main...)
 		m.awaitWarning(winner, "another cluster")
 		s = m.open(secondSite, "When the old site returns")

@@ -14,7 +14,8 @@ import (
 // stopAtError makes a script fail with its first failing command.
 const stopAtError = "set -euo pipefail\n"
 
-// steps are the blocks of a section that are not yet pasted. The test says where each one runs, in the order of the page.
+// steps are the blocks of a manual section that the test has not pasted yet. The test takes the blocks in the order of the page, and chooses the
+// machine for each block.
 type steps struct {
 	*machines
 	blocks []manual.Block
@@ -66,7 +67,7 @@ func (s *steps) finish() {
 	s.repeat(b)
 }
 
-// wantUnfinished waits until the last block reports the emergency. A check that always passes would prove nothing.
+// wantUnfinished waits until the section's last block, which checks for the emergency, fails. This shows that the check can fail at all.
 func (s *steps) wantUnfinished() {
 	s.t.Helper()
 	b := s.blocks[len(s.blocks)-1]
@@ -120,7 +121,7 @@ func (m *machines) awaitWarning(n *cluster.Node, text string) {
 		m.t.Fatalf("docs/operations.md does not have the symptom %q", text)
 	}
 	await.Success(m.t, "the warning "+text, func() error {
-		// The exit code is 1 in most emergencies.
+		// Ignore the error, because "cluster status" exits with 1 in most emergencies.
 		if out, _ := m.shell(nil, "floeberg cluster status --addr "+n.URL); !strings.Contains(strings.ToLower(out), strings.ToLower(text)) {
 			return fmt.Errorf("the status is:\n%s", out)
 		}

@@ -67,8 +67,7 @@ func NewFiller(addresses []string, namespace, location string, document []byte) 
 // Close closes the connections.
 func (f *Filler) Close() { f.client.CloseIdleConnections() }
 
-// tablesAtOnce is the number of tables in a transaction. The state machine allows some thousand
-// writes in one.
+// tablesAtOnce is the number of tables in a transaction. The state machine allows a few thousand writes per transaction.
 const tablesAtOnce = 200
 
 // Fill creates the tables from first up to, but not including, last.
@@ -121,8 +120,8 @@ func must(data []byte, err error) []byte {
 
 const timeout = 30 * time.Second
 
-// propose sends a transaction to one node after the other until the state machine has applied or rejected it. Its id makes
-// sure that it is applied once.
+// propose sends a transaction to one node after the other until the state machine has applied or rejected it. The transaction's id ensures that it is
+// applied only once.
 func (f *Filler) propose(ctx context.Context, tx *command.Transaction) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -22,12 +22,13 @@ import (
 )
 
 const (
-	// few is the number of tables that TestGrowth begins with. It ends with at least 20 times as many.
+	// few is the number of tables that TestGrowth begins with. The test ends with at least 20 times as many.
 	few = 1_000
 	// The factors by which the work for a request may grow. A lookup reads blocks in each level of the database, and a
 	// larger database has more levels.
 	allocatedGrowth, blocksGrowth = 2, 5
-	// batches is how often the work is counted. A node's background work only adds to it, so the lowest count is the most accurate.
+	// batches is the number of batches of requests for which the test counts the work. A node's background work can only increase a count, so the
+	// lowest count is the most accurate.
 	batches = 5
 )
 

@@ -88,7 +88,7 @@ func TestRestore(t *testing.T) {
 	addr := strings.Join(s.URLs(), ",")
 	var got restored
 	took := timed(t, &got, addr, "backup", "restore", source.ID, "--cluster-id", source.ClusterID, "--yes")
-	// The copies of the template have no metadata files.
+	// The restore must report all copies of the template as missing, because they have no metadata files.
 	if got.StateChecksum != source.StateChecksum || got.Tables != uint64(count)+1 || got.Checked != got.Tables || got.MissingCount != uint64(count) {
 		t.Errorf("%+v instead of %+v", got, source)
 	}
@@ -173,8 +173,8 @@ func join(t *testing.T, s *cluster.Cluster, count int) {
 	must(t, c, client.Request{Method: http.MethodGet, Path: c.TablePath("many", scale.Name(count-1))})
 }
 
-// trailing is the number of log entries that nodes keep. It is lower than the number written
-// before the new node comes, and higher than the number written while it installs a snapshot.
+// trailing is the number of log entries that nodes keep. It is lower than the number of entries written before the new node joins, so that node needs
+// a snapshot. It is higher than the number written while the node installs the snapshot.
 func trailing(count int) int { return 400 + count/100 }
 
 // isCut returns an error unless a node has truncated its log.

@@ -42,8 +42,8 @@ func TestSnapshotAmongCommits(t *testing.T) {
 			run(t, &made, leader.URL, "backup", "create", "--output", "json")
 			took = time.Since(begun)
 		}, leader)
-		// The mapped file of the log grows with the commits. A period of the same length without a snapshot shows how much
-		// memory that is.
+		// The memory-mapped Raft log grows with the commits. To see how much memory that accounts for, measure a period of the same length without a
+		// snapshot.
 		after := load.during(ctx, func() { time.Sleep(took) }, leader)
 		t.Logf("a snapshot of %d tables: %d bytes in %s", count, made.Bytes, took.Round(time.Millisecond))
 		t.Logf("commits before:  %s", calm)

@@ -152,7 +152,7 @@ type repeat struct {
 	first    command.Result
 }
 
-// offerRepeat queues each request with an unknown outcome, and some of the others.
+// offerRepeat queues a request to be sent again. It queues every request with an unknown outcome, and about a third of the other requests.
 func (m *model) offerRepeat(r repeat, unknown bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -202,8 +202,8 @@ func (p *process) propose(ctx context.Context, table int) error {
 
 // resend sends a transaction again, and checks invariant I3.
 func (p *process) resend(ctx context.Context, r repeat) {
-	// A real node never resends a transaction after its process has ended. So don't resend one after a possible data loss,
-	// when its revisions may refer to other changes.
+	// A real node never resends a transaction after its process has ended. So don't resend one after a possible data loss, when the transaction's
+	// revisions may refer to other changes.
 	if p.node.ClusterID() != r.timeline.id || p.model.mayFork() {
 		return
 	}

@@ -22,14 +22,15 @@ import (
 )
 
 const (
-	// leapAfter is short, so that some clock jumps of a schedule outlast it and others don't.
+	// leapAfter is how long a clock jump must last before the cluster's time follows it. It is short, so that some clock jumps of a schedule last
+	// longer and others don't.
 	leapAfter = 1500 * time.Millisecond
 	// keptFor is how long history and dropped objects are kept. It is longer than any schedule, and shorter than each leap.
 	keptFor = time.Hour
 	year    = 365 * 24 * time.Hour
 )
 
-// leapClocks moves the clocks of most nodes. Some leaps come while all nodes are off.
+// leapClocks moves the clocks of all nodes, or of all but one, by hours or more. Sometimes it does that while all nodes are down.
 func (r *run) leapClocks() {
 	r.dropNamespace()
 	nodes := r.shuffled(isUsed)

@@ -53,7 +53,7 @@ func (r *run) loseFile() {
 	r.end(n)
 	losses, err := damage.List(r.c.Dir(n.index), n.oldCopy)
 	r.must(err)
-	// Nodes in virtual time use no other files.
+	// Keep only damage to the Raft log and the state, because nodes in virtual time use no other files.
 	losses = slices.DeleteFunc(losses, func(l damage.Loss) bool {
 		return !strings.HasPrefix(l.Path, "raft") && !strings.HasPrefix(l.Path, "state")
 	})

@@ -102,7 +102,7 @@ type model struct {
 
 	mu        sync.Mutex
 	timelines []*timeline
-	// current is the cluster that the operator keeps; nil while a new one is expected.
+	// current is the timeline of the cluster that the operator keeps. It is nil while the test waits for a new cluster.
 	current   *timeline
 	changes   []*change // indexed by change id
 	revisions map[revision]*change
@@ -166,7 +166,7 @@ func (m *model) newChange(v *state.View, table int, parent *change, key string) 
 	if first := parent.withKey(key); key != "" && first != nil {
 		c.repeatsExpired = v.Calendar.Steady(v.TimeMs) >= first.responseUntilMs
 	}
-	// Before SetTimeVersion, steady time leaps with the clocks when all nodes start, so the idempotency record may expire.
+	// Before SetTimeVersion, steady time jumps with the clocks when all nodes start, so the idempotency record may expire early.
 	if v.CommandVersion < command.SetTimeVersion {
 		c.responseUntilMs = v.Calendar.Steady(v.TimeMs) + uint64(idempotencyLifetime.Milliseconds())
 	}
@@ -305,8 +305,8 @@ func (m *model) lowerBoundOf(node string, linearizable bool) lowerBound {
 	return f
 }
 
-// checkRead checks the result of a read. Not even a legitimate loss lets a node drop changes that it has returned from a
-// read: only that node can detect the loss.
+// checkRead checks the result of a read. A node must never drop changes that it has returned from a read, even if the model allows a data loss. That
+// node is the only one that can detect the loss.
 func (m *model) checkRead(node string, f lowerBound, p point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -28,7 +28,7 @@ type node struct {
 	refusal error
 	// clock is the offset of the node's wall clock from the correct time.
 	clock atomic.Int64
-	// badDisk is set while its disk hangs or is slow. stateHang is not nil while its state hangs.
+	// badDisk is set while the node's disk hangs or is slow. stateHang is not nil while the node's state machine hangs.
 	badDisk   bool
 	stateHang atomic.Pointer[hang]
 
@@ -98,8 +98,7 @@ type process struct {
 	// quiet prevents the clients from writing. caughtUp is true once a linearizable read has succeeded.
 	quiet, caughtUp atomic.Bool
 
-	// These are from the last check: the state, the last entry whose checksum was compared, and the node's estimate of
-	// steady time.
+	// These fields hold the results of the last check: the state, the last entry whose checksum was compared, and the node's estimate of steady time.
 	seen          point
 	summed, nowMs uint64
 	offsetMs      int64
@@ -226,7 +225,7 @@ func (r *run) crash(nodes ...*node) {
 	for _, i := range indexes {
 		r.detach(r.nodes[i])
 	}
-	// A hanging node ends only when its disk responds, which is after its files were copied.
+	// A node with a hanging disk can't stop until the disk responds. End the hang only after the crash has copied the node's files.
 	for _, i := range indexes {
 		n := r.nodes[i]
 		n.badDisk = false

@@ -142,8 +142,8 @@ func (r *run) repair(leader *node) string {
 	return r.verify(admin)
 }
 
-// isReplacedCopy reports whether a node was reverted to a copy in which it is the only voter, and now leads alone although
-// the real cluster has removed it. It needs no vote, so no node can stop it. The manual tells the operator to reset it.
+// isReplacedCopy reports whether a node was reverted to a copy in which it is the only voter, and now leads alone although the real cluster has
+// removed it. Such a node needs no vote, so no other node can stop it. The manual tells the operator to reset that node.
 func (r *run) isReplacedCopy(n *node) bool {
 	isCopyOfOnlyVoter := n.damaged && n.oldVoters == 1 && r.model.mayFork()
 	if !isCopyOfOnlyVoter || !n.removalAsked || !isLeader(n) {
@@ -251,7 +251,7 @@ func (r *run) otherHistories(n *node) map[string]bool {
 	return apart
 }
 
-// recoverOne recovers the cluster from any node, although it may be behind, and the others may return.
+// recoverOne recovers the cluster from a random node, although that node may be behind and the other nodes may return.
 func (r *run) recoverOne() {
 	survivor := r.pick(r.isSound)
 	if survivor == nil || !r.isCalm() {
@@ -285,8 +285,8 @@ func (r *run) recoverBest() {
 	r.startAll()
 }
 
-// recoverFrom recovers a new cluster from a stopped node. The model requires the new cluster to have every change that
-// this node has returned from a read. The others keep their directories if split is set.
+// recoverFrom recovers a new cluster from a stopped node. The model requires the new cluster to have every change that this node has returned from a
+// read. If split is set, the other nodes keep their data directories.
 func (r *run) recoverFrom(survivor *node, split bool) {
 	r.journal.step("recovery", "from %s; the others keep their folders: %t", survivor, split)
 	rec, err := recovery.Open(recovery.Options{
@@ -313,8 +313,8 @@ func (r *run) recoverFrom(survivor *node, split bool) {
 	})
 }
 
-// endSplit demands that both clusters work, that they warn of each other, and that the old one refuses changes. Then it
-// abandons one of the clusters.
+// endSplit checks the old and the recovered cluster after a split brain. Both must work and warn of each other, and the old cluster must refuse
+// changes. endSplit then abandons one of the clusters.
 func (r *run) endSplit() {
 	recovered := r.model.currentTimeline()
 	isIn := func(l *timeline) func(*node) bool {
@@ -462,8 +462,8 @@ func (r *run) restore() {
 	}
 }
 
-// continueRestore starts or continues the restore on a node, and returns why it has not ended. The restorer ends with the
-// node's process.
+// continueRestore starts or continues the restore on a node, and returns why the restore has not ended yet. The restorer ends with the node's
+// process.
 func (r *run) continueRestore(n *node, briefly bool) string {
 	p, b := n.process, r.backup
 	restorer, err := restore.New(restore.Options{
@@ -489,7 +489,7 @@ func (r *run) continueRestore(n *node, briefly bool) string {
 	case err != nil:
 		return err.Error()
 	case status.Status == restore.Failed:
-		// A restore fails if it loses its quorum for a long time. It has changed nothing then.
+		// A restore fails if the cluster has no quorum for a long time. Such a restore has changed nothing, so try again.
 		r.journal.step("failed restore", "%s", status.Error)
 		r.restores++
 	case status.Status == restore.Done && status.Checksum != b.manifest.StateChecksum:

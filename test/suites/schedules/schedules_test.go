@@ -32,13 +32,13 @@ var (
 var logDir = os.TempDir()
 
 func TestMain(m *testing.M) {
-	// A crash of a process loses no unsynced write, so syncs only cost time here.
+	// Keep the files in memory if there is room. Syncs to a disk would only cost time, because a process crash loses no unsynced write.
 	if free, err := disk.Free("/dev/shm"); err == nil && free > 1<<30 {
 		if err := os.Setenv("TMPDIR", "/dev/shm"); err != nil {
 			panic(err)
 		}
 	}
-	// The heap is small, and each start of a node allocates megabytes.
+	// Collect garbage less often, because the heap is small and each start of a node allocates megabytes.
 	debug.SetGCPercent(400)
 	clustertest.VerifyTestMain(m)
 }
@@ -48,7 +48,7 @@ func TestSchedules(t *testing.T) {
 	if testing.Short() {
 		count = min(count, 10)
 	}
-	// With t.Parallel, all subtests would wait in memory.
+	// Use workers instead of t.Parallel, which would keep all waiting subtests in memory.
 	var workers sync.WaitGroup
 	var next, ended atomic.Uint64
 	var failed atomic.Int64
@@ -56,7 +56,7 @@ func TestSchedules(t *testing.T) {
 		workers.Go(func() {
 			for i := next.Add(1) - 1; i < count && failed.Load() < *failures; i = next.Add(1) - 1 {
 				seed := *firstSeed + i / *repeats
-				// Go would tell equal names apart by a "#", which the location of a backup must not have.
+				// Give each subtest a unique name. Go would add a "#" to duplicate names, and a backup's location must not contain "#".
 				if !t.Run(fmt.Sprintf("%d.%d", seed, i%*repeats), func(t *testing.T) {
 					clustertest.Run(t, func(t *testing.T) { newRun(t, seed).play() })
 				}) {

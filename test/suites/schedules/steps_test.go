@@ -17,8 +17,8 @@ type step struct {
 	do     func(*run)
 }
 
-// families are the steps, in groups that a schedule includes or omits as a whole. A schedule with few families gets
-// deeper into each of them. All schedules include the first family.
+// families are the steps, in groups that a schedule includes or omits as a whole. A schedule with few families tests each family more thoroughly. All
+// schedules include the first family.
 var families = [][]step{
 	{{3, (*run).crashSome}, {2, (*run).crashAndStart}, {1, (*run).stopOne}, {1, (*run).restartOne}, {6, (*run).startSome}, {1, (*run).restoreHealth}},
 	{{2, (*run).cutOneWay}, {2, (*run).cutAllWays}, {3, (*run).partition}, {4, (*run).heal}},

@@ -22,7 +22,7 @@ import (
 
 const rowsPerFile = 10
 
-// text is the value of each row. It is long, so that its bounds fill the manifest cache within twenty minutes.
+// text is the value of each row. It is long, so that the column bounds in the manifests fill the manifest cache within twenty minutes.
 var text = strings.Repeat("x", 1500)
 
 // row is a row of client.Schema.

@@ -128,7 +128,7 @@ func (w *workload) createAndDrop(n int) error {
 	return err
 }
 
-// plan fills the cache of manifests.
+// plan requests a scan plan for a random table, which fills the node's manifest cache.
 func (w *workload) plan(int) error {
 	path := w.client.TablePath(namespace, tableName(rand.N(tables))) + "/plan"
 	_, err := w.send("plans", client.Request{Method: http.MethodPost, Path: path, Body: client.Object{}})

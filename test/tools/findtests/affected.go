@@ -63,9 +63,9 @@ func printAffected(files []testFile, changed []string, stdout, stderr io.Writer)
 	return err
 }
 
-// affectedBy returns the packages whose tests depend on the files, grouped by distance. The first group has the packages
-// that contain the files. The second has the dependent packages in their parent directories. Then come the direct importers,
-// the importers of those, and so on. A package can appear in several groups.
+// affectedBy returns the packages whose tests depend on the files, grouped by distance. The first group has the packages that contain the files. The
+// second group has the dependent packages that are in parent directories of the first group. Then come the direct importers, the importers of those,
+// and so on. A package can appear in several groups.
 func (g graph) affectedBy(files []string) [][]string {
 	var own, changedCode []string
 	for _, file := range files {

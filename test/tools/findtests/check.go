@@ -9,7 +9,7 @@ import (
 // isLongPart reports whether a build tag names a part of make long.
 func isLongPart(tag string) bool { return strings.HasPrefix(tag, "long_") }
 
-// checkTargets returns an error for each test file that breaks the rule of test/README.md.
+// checkTargets returns an error for each test file that does not belong to a make target; see test/README.md.
 func checkTargets(files []testFile, tags []string) error {
 	var problems []error
 	for _, f := range files {

@@ -1,4 +1,4 @@
-// Command releases builds the released programs that the tests need, unless they are installed.
+// Command releases builds the released binaries that the tests need, unless they are already installed.
 package main
 
 import (

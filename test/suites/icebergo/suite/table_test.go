@@ -102,7 +102,7 @@ func TestReferences(t *testing.T) {
 			t.Errorf("%d rows at %s, want %d", got, ref, want)
 		}
 	}
-	// This requires that the tag does not exist yet.
+	// This commit must fail, because it requires that the tag does not exist yet.
 	_, _, err = cat.CommitTable(t.Context(), ident, []table.Requirement{table.AssertRefSnapshotID("v1", nil)},
 		[]table.Update{table.NewSetSnapshotRefUpdate("v1", first, table.TagRef, 0, 0, 0)})
 	if !errors.Is(err, table.ErrCommitFailed) {
@@ -234,7 +234,7 @@ func TestSeveralTables(t *testing.T) {
 		}
 		for _, tbl := range []*table.Table{a, b} {
 			change := tbl.NewTransaction()
-			// Only one of two clients can make this change.
+			// A schema change asserts the current schema, so only one of two concurrent clients can make it.
 			if err := change.UpdateSchema(true, false).
 				AddColumn([]string{value}, iceberg.PrimitiveTypes.Int64, "", false, nil).Commit(); err != nil {
 				t.Fatal(err)
@@ -310,8 +310,8 @@ func files(t *testing.T, location string) []string {
 func TestNames(t *testing.T) {
 	cat := open(t)
 	ns := namespace(t, cat)
-	// There are no plus signs, percent signs or slashes: this client does not encode them in
-	// table names, or refuses them.
+	// The names have no plus signs, percent signs or slashes, because iceberg-go either doesn't encode these characters in table names, or refuses
+	// them.
 	names := []string{"with space", "ünïcode", "it's", "日本"}
 	if os.Getenv("FLOEBERG_TEST_REFERENCE") == "" {
 		names = append(names, "a.b") // the reference server parts levels with dots
