@@ -1,4 +1,4 @@
-// Package deploy embeds the shipped files from which floeberg generates those of a machine.
+// Package deploy embeds the shipped configuration files that floeberg uses as templates for a machine's own files.
 package deploy
 
 import _ "embed" // for the files below

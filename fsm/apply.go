@@ -19,8 +19,8 @@ func (m *Machine) Apply(log *raft.Log) any {
 // []command.Result, one for each command. The result is nil for a configuration change and for an entry that was
 // applied before.
 //
-// If this binary does not know an entry, or if the store fails, the machine halts: it applies the entries before it,
-// but not the entry itself and the following ones. Their results are the error.
+// If this binary does not know an entry, or if the store fails, the machine halts: it applies the earlier entries, but neither
+// the failing entry nor later ones. The result for each unapplied entry is the error.
 func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	m.applying.Lock()
 	defer m.applying.Unlock()

@@ -19,8 +19,8 @@ type batch struct {
 	before appliedState
 	// marks are the positions of the state after each entry.
 	marks []position
-	// moved is set once the batch contains an entry. heard is set once it contains a command, and so a leader's
-	// timestamp.
+	// moved is set once the batch contains an entry. heard is set once the batch contains a command, which always has a
+	// leader's timestamp.
 	moved, heard bool
 	nextExpiry   uint64
 

@@ -39,8 +39,8 @@ func spread(n uint64) []byte {
 	return sum[:16]
 }
 
-// tableCommit returns the writes of a table commit: the pointer, the head, a snapshot, a log entry, an idempotency
-// record that expires, and an event.
+// tableCommit returns the writes of a table commit: the table's record, the head of its metadata (see state.HeadKey), a
+// snapshot, a log entry, an idempotency record that expires, and an event.
 func tableCommit(n, nowMs uint64) *command.Command {
 	table := spread(n % 1000)
 	write := func(key []byte, size int, expiresMs uint64) *command.Write {

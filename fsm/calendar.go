@@ -127,8 +127,8 @@ func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	return err
 }
 
-// continueTime adopts the calendar gaps of a restored state. The cluster's steady time and offset don't change, so it
-// converts the expiry of each restored value to preserve the replicated time at which the value expires.
+// continueTime adopts the calendar gaps of a restored state. The cluster's steady time and offset don't change, so continueTime
+// converts the expiry of each restored value. The value then expires at the same replicated time as before.
 func (b *batch) continueTime(restored appliedState) error {
 	if b.pos.version < command.SetTimeVersion {
 		b.pos.steadyMs = max(b.pos.steadyMs, restored.steadyMs)

@@ -47,15 +47,15 @@ func (h *hasher) row(key, value []byte) Sum {
 	return Sum{Hi: sum.Hi, Lo: sum.Lo}
 }
 
-// Checksum returns the checksum of the whole state and its index. It is equal on all nodes at one index, and costs
-// nothing.
+// Checksum returns the checksum of the whole state, and the state's log index. The checksum is equal on all nodes at the same
+// index. The call reads no rows.
 func (m *Machine) Checksum() (sum [16]byte, index uint64) {
 	p := m.pos.Load()
 	return p.sum.Bytes(), p.index
 }
 
-// VerifyChecksum reads the whole state and compares it with the checksum that the writes kept up to date. It does not
-// block writes.
+// VerifyChecksum computes the checksum from all rows of the state, and compares it with the checksum that the writes have kept
+// up to date. It does not block writes.
 func (m *Machine) VerifyChecksum(ctx context.Context) (sum [16]byte, index uint64, err error) {
 	h, err := m.pinState()
 	if err != nil {
@@ -69,7 +69,7 @@ func (m *Machine) VerifyChecksum(ctx context.Context) (sum [16]byte, index uint6
 	return found.Bytes(), h.pos.index, h.compare(found)
 }
 
-// compare returns an error if the rows of the state have another checksum than the recorded one.
+// compare returns an error if found, the checksum computed from the rows, differs from the recorded checksum.
 func (h *pinnedState) compare(found Sum) error {
 	if found == h.pos.sum {
 		return nil

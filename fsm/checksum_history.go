@@ -21,7 +21,7 @@ func (h *history) add(marks ...position) {
 	}
 }
 
-// ChecksumAt returns the checksum of the whole state after an entry, and the entry's term. It is equal on all nodes.
+// ChecksumAt returns the checksum of the whole state after an entry, and the entry's term. The checksum is equal on all nodes.
 // ok is false if this machine did not apply the entry, or has applied too many since.
 func (m *Machine) ChecksumAt(index uint64) (sum [16]byte, term uint64, ok bool) {
 	m.history.mu.Lock()

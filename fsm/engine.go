@@ -43,7 +43,7 @@ func (m *Machine) engineOptions() *pebble.Options {
 	return opts
 }
 
-// openEngine opens Pebble, and lets it compact only after that has succeeded. A failed pebble.Open closes its files
+// openEngine opens Pebble, and allows compactions only after pebble.Open has succeeded. A failed pebble.Open closes its files
 // without waiting for the compaction that it has started, and that compaction panics.
 func openEngine(dir string, opts *pebble.Options) (*pebble.DB, error) {
 	// This is Pebble's default scheduler without its timer. The timer only detects a raised limit of concurrent
@@ -81,8 +81,8 @@ func (s *heldScheduler) release() {
 	}
 }
 
-// engineEvents returns the listener that halts the machine on Pebble's errors and logs its disk warnings. Pebble holds
-// its locks during the callbacks, so they must not call back into Pebble.
+// engineEvents returns the listener that halts the machine on Pebble's errors and logs its disk warnings. Pebble holds its
+// locks during the callbacks, so the callbacks must not call back into Pebble.
 func (m *Machine) engineEvents() *pebble.EventListener {
 	log := m.opts.Logger
 	return &pebble.EventListener{

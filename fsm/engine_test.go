@@ -61,8 +61,8 @@ func TestFailureWhileOpening(t *testing.T) {
 		var counting, compacted atomic.Bool
 		var count atomic.Int64
 		m, err := fsm.Open(options(hook(fs, func(op errorfs.Op) error {
-			// Pebble picks a compaction just before it creates its log. An earlier failure, in the manifest, ends the
-			// process.
+			// Start to inject failures when Pebble creates its log, because it picks a compaction just before that. An earlier
+			// failure, in the manifest, would end the process.
 			if op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".log") {
 				counting.Store(true)
 			}
@@ -94,7 +94,7 @@ func TestFailureWhileOpening(t *testing.T) {
 	}
 }
 
-// The compaction that waited for Open starts without a write or a read.
+// A compaction that was delayed during Open starts afterwards, even if the machine gets no write or read.
 func TestCompactionAfterOpening(t *testing.T) {
 	t.Parallel()
 	compacting := make(chan struct{})

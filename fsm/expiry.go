@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// noExpiry is a nextExpiry that is never reached.
+// noExpiry is the value of nextExpiry if no key expires.
 const noExpiry = math.MaxUint64
 
 // scheduleExpiry adds a key to the expiry index. If expiresMs is 0, the key does not expire.

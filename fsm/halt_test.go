@@ -137,7 +137,7 @@ func TestHaltPanicsByDefault(t *testing.T) {
 	t.Error("went on")
 }
 
-// A machine whose disk is full can be closed: the log has the entries that it could not write.
+// Close returns even if the disk stays full. No data is lost, because the Raft log has the entries that the machine could not write.
 func TestCloseDoesNotWaitForADiskThatStaysFull(t *testing.T) {
 	t.Parallel()
 	var full atomic.Bool

@@ -126,7 +126,7 @@ func TestHorizonRefusesThePastOfOneWarehouse(t *testing.T) {
 	want("a", 5, "4", 0)
 	want("b", 2, "1", 0)
 
-	// A recovery renumbers all revisions after 2, including the horizon.
+	// A recovery renumbers all revisions after 2, including the horizon (see state.HorizonKey).
 	if err := m.SkipRevisions(identity(9), 2); err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// shorten deletes timeline entries of one warehouse, and moves its horizon to the newest of them.
+// shorten deletes timeline entries of one warehouse. It moves the warehouse's horizon, the point at which its history begins,
+// to the newest deleted entry.
 func (b *batch) shorten(s *command.Shorten) error {
 	var newest *state.TimelineEntry
 	for _, revision := range s.GetRevisions() {
@@ -40,7 +41,7 @@ func (b *batch) shorten(s *command.Shorten) error {
 	return b.set(key, appendValue(nil, storedValue{revision: newest.Revision, data: newest.Horizon()}))
 }
 
-// removePassedHorizons deletes the horizons that the oldest revision of the cluster has reached.
+// removePassedHorizons deletes each warehouse's horizon that is no longer after the oldest revision in the cluster's history.
 func (b *batch) removePassedHorizons() error {
 	var passed [][]byte
 	horizons := state.SpaceRange(state.SpaceHorizon)

@@ -22,7 +22,7 @@ type Machine struct {
 	cache  *pebble.Cache
 	folder *folder
 
-	// applying is held to change the state, or to block changes to it.
+	// applying must be locked to change the state, or to block changes to it.
 	applying sync.Mutex
 	// nextExpiry is a lower bound for the earliest time in the expiry index. So sweeping only starts when something has
 	// expired, and does not read rows that were deleted long ago.
@@ -177,8 +177,8 @@ func (m *Machine) SteadyMs() (steady uint64, appliedAt time.Time) {
 // Calendar returns the relation of replicated time to steady time.
 func (m *Machine) Calendar() calendar.Calendar { return m.pos.Load().calendar }
 
-// NeedsRestore reports whether a start must restore the latest snapshot because the state on disk is older or lost. It
-// must be called at each start: always restoring, or never restoring, would lose data.
+// NeedsRestore reports whether a start must restore the latest snapshot because the state on disk is older or lost. The caller
+// must check this at each start, because both an unnecessary restore and a missing one would lose data.
 func (m *Machine) NeedsRestore(latestSnapshotIndex uint64) bool {
 	return m.pos.Load().index < latestSnapshotIndex
 }
@@ -204,8 +204,8 @@ func (m *Machine) acquire() (*store, error) {
 	return m.store, nil
 }
 
-// Close flushes and closes the state. Open views stay readable; the store closes and the directory is unlocked with the
-// last of them. A second call does nothing.
+// Close flushes and closes the state. Open views stay readable; the store is closed and the directory is unlocked when the last
+// view is closed. A second call does nothing.
 func (m *Machine) Close() error {
 	m.applying.Lock()
 	defer m.applying.Unlock()
@@ -218,7 +218,7 @@ func (m *Machine) Close() error {
 	}
 	m.stopSharing()
 	m.waiters.fail(ErrClosed)
-	// A halted machine may have a batch that must not be flushed. The log still has all of it.
+	// A halted machine may have a batch that must not be flushed. The Raft log still has all entries of that batch.
 	var err error
 	if m.Failure() == nil {
 		err = s.flush()

@@ -127,8 +127,8 @@ func empty(from, to string) *command.Precondition {
 
 func event(text string) *command.Event { return &command.Event{Payload: []byte(text)} }
 
-// apply applies commands as one entry and returns their results.
-// As in a new cluster, the first entry begins by raising the command version to the newest, unless it names a version itself.
+// apply applies commands as one entry and returns their results. As in a new cluster, the first entry begins by raising the
+// command version to the newest, unless commands already begins with a RaiseVersion.
 func apply(t testing.TB, m *fsm.Machine, index uint64, commands ...*command.Command) []command.Result {
 	t.Helper()
 	applied, _ := m.Applied()

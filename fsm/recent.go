@@ -14,7 +14,7 @@ import (
 type recent struct {
 	mu     sync.RWMutex
 	values map[string]recentValue
-	// newest is the last entry that may have changed values.
+	// newest is the index of the last log entry that may have changed values.
 	newest uint64
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// TestViewsBetweenWrites reads keys while each entry changes them. A view must have the values of its own entry, also if
-// others read older or newer states at the same time.
+// TestViewsBetweenWrites reads keys while each entry changes them. A view must return the values at its own log index, even if
+// other views read older or newer states at the same time.
 func TestViewsBetweenWrites(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

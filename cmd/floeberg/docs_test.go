@@ -124,7 +124,8 @@ func TestLinksOfPackages(t *testing.T) {
 	checkLinks(t, dir)
 }
 
-// checkLinks checks the Markdown files below a directory, and other files that name them by their installed path.
+// checkLinks checks the links in the Markdown files below root. It also checks the files in others, which refer to those
+// Markdown files by their installed path.
 func checkLinks(t *testing.T, root string, others ...string) {
 	t.Helper()
 	var pages []string

@@ -252,7 +252,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		for _, c := range entry.GetCommands() {
 			if tx := c.GetTransaction(); tx != nil {
-				// Must decide, not panic.
+				// The result does not matter, but WellFormed must not panic.
 				_ = tx.WellFormed()
 			}
 		}

@@ -50,8 +50,8 @@ const (
 	// AddedFoldersVersion is the first version in which no member deletes files in directories that were added to a
 	// table.
 	AddedFoldersVersion = PatchesVersion
-	// HoldsVersion is the first version in which all members honor holds on file deletion, and the restrictions of a
-	// restore drill.
+	// HoldsVersion is the first version in which all members honor a suspension (hold) of file deletion, and the restrictions
+	// of a restore drill.
 	HoldsVersion uint32 = 6
 	// ClaimsVersion is the first version in which all members store a tombstone for each table that has left the
 	// catalog, and delete no file that another table references.

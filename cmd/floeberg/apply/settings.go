@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// settings has the keys of a warehouse's section, which are the flags of "warehouse update". Each function returns the canonical
-// form of a value.
+// settings maps each key of a warehouse's section to a function that returns the canonical form of its value. The keys are the
+// flags of "warehouse update".
 var settings = map[string]func(value) any{
 	"maintenance": readMaintenance, "purge-delay": readDelay, "max-format-version": readFormatVersion, "delegation": readDelegation,
 	"read-only": readFlag, "server-planning": readFlag, "share-credentials": readFlag, "own-credentials": readFlag, "path-style": readFlag,
@@ -27,7 +27,7 @@ var settings = map[string]func(value) any{
 	"root": func(v value) any { return readLocation(v) }, "allow-locations": func(v value) any { return v.set(readLocation) },
 }
 
-// storeOrAddress matches the client settings that could lead to another cluster's store or services.
+// storeOrAddress matches the client settings that could point clients to another cluster's store or services.
 var storeOrAddress = regexp.MustCompile(`"(s3|gcs|adls|client)\.|://`)
 
 // ofStore reports whether a setting is specific to the warehouse's store, and so is valid only for a warehouse with the same root.

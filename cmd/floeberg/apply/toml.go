@@ -24,7 +24,7 @@ type file struct {
 	errs    []error
 }
 
-// value is a part of a file. Its methods record an error if it has the wrong type.
+// value is a key's value or a list item in a TOML file. Its methods record an error in the file if the value has the wrong type.
 type value struct {
 	file   *file
 	path   string

@@ -39,13 +39,15 @@ func (p *plan) planWarehouse(ctx context.Context, s *section) {
 	p.planProperties(ctx, s)
 }
 
-// hasOtherRoot reports whether the files give a warehouse a different root than it has here. They then describe another cluster's storage.
+// hasOtherRoot reports whether the TOML files give a warehouse a different root than it has in this cluster. If so, the files
+// describe another cluster's storage.
 func (p *plan) hasOtherRoot(ctx context.Context, name string) bool {
 	root, wh := p.section(place{kindWarehouse, name, nil}).settings["root"], p.warehouse(ctx, name)
 	return root != nil && wh != nil && root != wh.Root
 }
 
-// createWarehouse returns the new warehouse. It gets only the settings that the test of its store needs.
+// createWarehouse adds the creation of a warehouse to the plan, and returns the warehouse as it will be then. The request has
+// only the settings that the node needs to test the store.
 func (p *plan) createWarehouse(s *section) *management.Warehouse {
 	body := management.CreateWarehouse{Name: s.warehouse, Region: s.at.get("region").text()}
 	if body.Root, _ = s.settings["root"].(string); body.Root == "" {

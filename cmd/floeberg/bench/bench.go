@@ -26,7 +26,8 @@ type Options struct {
 	Client *client.Client
 	// Operations are the names of the operations to measure; default is all.
 	Operations []string
-	// Connections lists the connection counts at which each operation is measured. Each operation has a default.
+	// Connections lists the connection counts at which each operation is measured. If it is empty, each operation uses its own
+	// default counts.
 	Connections []int
 	// Duration is the time of each measurement.
 	Duration time.Duration
@@ -109,7 +110,7 @@ func (r *run) measureAll(ctx context.Context, phases []phase, workers int) (*Rep
 	if err := r.prepare(ctx, workers); err != nil {
 		return nil, fmt.Errorf("preparing the benchmark: %w", err)
 	}
-	// Each request is tried once, so that a missing permission ends the run at once.
+	// Send each kind of request once before measuring, so that a missing permission ends the run at once.
 	total := 0
 	for i := range phases {
 		p := &phases[i]
@@ -155,7 +156,7 @@ func (r *run) dropSpare(ctx context.Context) {
 	r.spare = nil
 }
 
-// prepare creates the namespace and the tables of the workers, and other namespaces to fill a page.
+// prepare creates the run's namespace and the workers' tables. It also creates enough other namespaces to fill one page of a listing.
 func (r *run) prepare(ctx context.Context, workers int) error {
 	r.Progress("creating the benchmark's tables", 0, 0)
 	for i := range workers {

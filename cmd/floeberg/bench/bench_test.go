@@ -95,8 +95,8 @@ func TestBenchRefuses(t *testing.T) {
 	}
 }
 
-// Failed requests are counted by their status, and the command fails. It still removes its tables, even if it does not
-// know whether they were created.
+// Failed requests are counted by their status, and the command fails. The command still removes its tables, including any whose
+// creation had an unknown outcome.
 func TestBenchWithErrors(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)
@@ -198,7 +198,7 @@ func TestBenchInterrupted(t *testing.T) {
 	}
 }
 
-// writeTwoReports writes a report and a changed one into files.
+// writeTwoReports writes two report files. The second report is the first one after a call of change.
 func writeTwoReports(t *testing.T, change func(r *bench.Result)) (before, after string) {
 	t.Helper()
 	cpu := 0.5

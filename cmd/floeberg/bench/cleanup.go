@@ -85,8 +85,8 @@ func (r *run) left(ctx context.Context) (names []client.Name, err error) {
 	return names, nil
 }
 
-// remove drops a table or a namespace. It removes the snapshots of a table before, because some servers delete no files
-// if they can't read the manifest lists, which the benchmark never wrote.
+// remove drops a table or a namespace. It first removes a table's snapshots, because their manifest lists may never have been
+// written. Some servers delete none of a table's files if they can't read these lists.
 func (r *run) remove(ctx context.Context, name client.Name) error {
 	kind, location := client.KindNamespace, ""
 	if len(name) == 2 {

@@ -23,7 +23,7 @@ import (
 // credentialEnv is the default of --credential.
 const credentialEnv = "FLOEBERG_CREDENTIAL"
 
-// More output formats of Command.
+// The output formats that Command supports besides table and JSON.
 const (
 	outputCSV  = "csv"
 	outputHTML = "html"

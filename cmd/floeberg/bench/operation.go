@@ -30,7 +30,7 @@ type phase struct {
 const pageSize = 100
 
 var (
-	// errNothingLeft ends the measurement of a drop before its time.
+	// errNothingLeft ends the measurement of a drop operation early, because all objects have been dropped.
 	errNothingLeft = errors.New("nothing is left to drop")
 	errNoETag      = errors.New("the server does not respond with 304 to If-None-Match")
 )
@@ -117,8 +117,8 @@ func appendOwn(w *worker, ctx context.Context) (err error) {
 	return err
 }
 
-// appendShared appends to the table of all workers. As engines do, it loads the table and tries
-// again if another worker was faster.
+// appendShared appends to the table that all workers share. If another worker commits first, it reloads the table and retries,
+// as engines do.
 func (w *worker) appendShared(ctx context.Context) (err error) {
 	for {
 		if w.shared == nil {
@@ -136,7 +136,7 @@ func (w *worker) appendShared(ctx context.Context) (err error) {
 	}
 }
 
-// setProperty returns an update that changes a table each time.
+// setProperty returns an update that sets a property to a new value for each request, so that no commit is a no-op.
 func (w *worker) setProperty() []object {
 	return []object{{"action": "set-properties", "updates": object{"bench": strconv.Itoa(w.sent)}}}
 }

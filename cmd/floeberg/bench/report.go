@@ -95,7 +95,7 @@ func (r *Report) Err() error {
 	return nil
 }
 
-// Missed returns the service level objectives that a result does not meet.
+// Missed returns a message for each service level objective that one of the report's results does not meet.
 func (r *Report) Missed() []string {
 	var missed []string
 	for _, res := range r.Results {

@@ -141,8 +141,8 @@ func (t *table) manifestList(id any) string {
 // existing file.
 func localPath(location string) string { return strings.TrimPrefix(location, "file://") }
 
-// writeList writes the manifest of an append, and a manifest list that adds it to the current snapshot's manifests. A
-// catalog that rebases appends reads these files. Nothing is written if the table's files are on another machine.
+// writeList writes two files for an append: a new manifest, and a manifest list with that manifest and those of the current
+// snapshot. A catalog that rebases appends reads these files. Nothing is written if the table's files are on another machine.
 func (w *worker) writeList(t *table, id int64) error {
 	if !w.local {
 		return nil

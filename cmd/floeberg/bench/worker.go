@@ -59,7 +59,7 @@ func (r *run) exchange(ctx context.Context, address, method, path string, body a
 	return raw, res.Header, err
 }
 
-// status returns the status code of a refusal, or 0.
+// status returns the HTTP status code of an error response, or 0 if err is not such a response.
 func status(err error) int {
 	var refusal *client.Error
 	if errors.As(err, &refusal) {
@@ -88,7 +88,7 @@ func (w *worker) ensureTables(ctx context.Context) (err error) {
 // pauseAfterError limits the load on a server that refuses everything at once.
 const pauseAfterError = 50 * time.Millisecond
 
-// work sends requests until its time is over.
+// work sends requests until the schedule ends.
 func (w *worker) work(ctx context.Context, part []*request, s *schedule, found map[*request]*recorder) {
 	for {
 		due, ok := s.next(ctx)

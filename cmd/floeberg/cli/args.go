@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// NoArgs refuses arguments. Most often they are a misspelled command, or the value of a
-// switch, which needs an equals sign.
+// NoArgs returns an error if there are any arguments. A stray argument is most often a misspelled command, or a boolean flag's
+// value without the equals sign that it needs.
 func NoArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -22,8 +22,7 @@ func NoArgs(cmd *cobra.Command, args []string) error {
 // OneArg requires one argument, described by what.
 func OneArg(what string) cobra.PositionalArgs { return ExactArgs(1, what) }
 
-// ExactArgs requires n arguments, described by what. An empty one is an error: most often
-// it is an unset shell variable.
+// ExactArgs requires n arguments, described by what. An empty argument is an error: most often it is an unset shell variable.
 func ExactArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -90,7 +89,8 @@ func KeyValues(flag string, given []string) (map[string]string, error) {
 	return out, nil
 }
 
-// KeyChanges parses the words KEY=VALUE and KEY-. The value of a key to remove is nil.
+// KeyChanges parses arguments of the forms KEY=VALUE, which sets a key, and KEY-, which removes it. In the result, a key to
+// remove maps to nil.
 func KeyChanges(what string, words []string) (map[string]*string, error) {
 	change := map[string]*string{}
 	for _, word := range words {

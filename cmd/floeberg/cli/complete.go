@@ -84,7 +84,7 @@ func flagSources() map[string]Source {
 	}
 }
 
-// AddCompletions sets the completion of the arguments and flags of a command, and of all below it.
+// AddCompletions sets up shell completion for the arguments and flags of cmd and all of its subcommands.
 func AddCompletions(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		AddCompletions(sub)
@@ -136,8 +136,8 @@ func (s Source) complete(cmd *cobra.Command, _ []string, typed string) ([]string
 	return slices.Compact(offered), directive
 }
 
-// isPlainWord reports whether a word needs no quotes in a shell. Other users choose the names, and
-// bash inserts the common beginning of several choices unquoted and evaluates it at the next Tab.
+// isPlainWord reports whether a word needs no quotes in a shell. Other words are unsafe to offer, because other users choose
+// the names: bash inserts the common prefix of several choices unquoted, and evaluates that prefix at the next Tab.
 func isPlainWord(word string) bool {
 	return !strings.HasPrefix(word, "-") && !strings.ContainsFunc(word, func(r rune) bool {
 		return !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) && !strings.ContainsRune("_-.:@+", r)
@@ -164,7 +164,7 @@ func askNodes(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]C
 			defer close(ended)
 			defer each[address].Close()
 			choices, err := ask(ctx, each[address])
-			// The other nodes would refuse a wrong key or name too.
+			// Stop at a client error, such as a wrong key or name, because the other nodes would return the same error.
 			if refusal := (*client.Error)(nil); err == nil || errors.As(err, &refusal) && refusal.Status < http.StatusTooManyRequests {
 				first.Do(func() { found = choices })
 				cancel()

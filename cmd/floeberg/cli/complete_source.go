@@ -26,7 +26,8 @@ func FixedChoices(words ...string) Source {
 	}
 }
 
-// actions completes the actions of policies. The audit log is also filtered by operations.
+// actions completes the actions of policies. For the audit commands, it also offers the operations by which the audit log can
+// be filtered.
 func actions(cmd *cobra.Command, typed string) (choices []Choice) {
 	if cmd.Parent().Name() == "audit" {
 		return FixedChoices(access.AuditActions()...)(cmd, typed)
@@ -121,7 +122,7 @@ func nodes(cmd *cobra.Command, _ string) []Choice {
 	})
 }
 
-// keyIDs completes the ids and names of the keys that can still be changed.
+// keyIDs completes the ids and names of the keys that are not revoked.
 func keyIDs(cmd *cobra.Command, _ string) []Choice {
 	return listed(cmd, management.OpListKeys, func(page *management.KeyList) (choices []Choice) {
 		for _, k := range page.Keys {
@@ -133,7 +134,7 @@ func keyIDs(cmd *cobra.Command, _ string) []Choice {
 	})
 }
 
-// principals completes the principals of all keys. Ended keys still have audit records.
+// principals completes the principals of all keys. It includes expired and revoked keys, because they still have audit records.
 func principals(cmd *cobra.Command, _ string) []Choice {
 	return listed(cmd, management.OpListKeys, func(page *management.KeyList) (choices []Choice) {
 		for _, k := range page.Keys {
@@ -143,7 +144,8 @@ func principals(cmd *cobra.Command, _ string) []Choice {
 	})
 }
 
-// backupIDs completes the backups of the running cluster. It does not open the store of --from.
+// backupIDs completes the backups of the running cluster. If --from is set, it does not open that store, and offers only
+// backup.NewestID.
 func backupIDs(cmd *cobra.Command, _ string) []Choice {
 	newest := []Choice{{word: backup.NewestID}}
 	if cmd.Flags().Changed("from") {

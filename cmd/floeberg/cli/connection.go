@@ -38,7 +38,8 @@ func SavedContext(cmd *cobra.Command) (c contexts.Context, err error) {
 	return c, err
 }
 
-// ActiveContext is like SavedContext, but prefers the key from --key or its variable. With such a key, the result has no name.
+// ActiveContext is like SavedContext, but a key in --key or its environment variable replaces the saved token. The result then
+// has no Name.
 func ActiveContext(cmd *cobra.Command) (contexts.Context, error) {
 	c, err := SavedContext(cmd)
 	source, key := FlagOrEnv(cmd, "key", KeyEnv)

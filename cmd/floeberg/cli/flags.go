@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// HideFlags hides flags that a command shares with its group but does not use. They are accepted.
+// HideFlags hides flags that a command shares with its group but does not use. The command still accepts these flags.
 func HideFlags(cmd *cobra.Command, names ...string) {
 	for _, name := range names {
 		cmd.Flags().String(name, "", "")
@@ -33,7 +33,8 @@ func Changed[T any](flags *pflag.FlagSet, name string, value *T) *T {
 	return value
 }
 
-// FlagOrEnv returns the value of a flag, or of a variable if the flag is empty, and the name of that source.
+// FlagOrEnv returns the value of a flag or, if the flag is empty, of an environment variable. source names the flag or variable
+// that was used.
 func FlagOrEnv(cmd *cobra.Command, flag, variable string) (source, value string) {
 	if value := cmd.Flag(flag).Value.String(); value != "" {
 		return "--" + flag, value

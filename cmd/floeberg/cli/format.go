@@ -57,7 +57,7 @@ func YesNo(yes bool) string {
 // TimeText formats a time in UTC.
 func TimeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// TimeOr formats a time; without one it returns the other text.
+// TimeOr formats t, or returns other if t is nil.
 func TimeOr(t *time.Time, other string) string {
 	if t == nil {
 		return other
@@ -89,7 +89,7 @@ func OrDash(text string) string {
 	return text
 }
 
-// ScopeText returns the warehouse that a policy belongs to, or a word for the cluster.
+// ScopeText returns the name of a policy's warehouse, or "(the cluster)" if warehouse is nil.
 func ScopeText(warehouse *string) string {
 	if warehouse == nil {
 		return "(the cluster)"

@@ -55,7 +55,8 @@ func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error
 	return err
 }
 
-// wayBack describes the rename or drop of a missing object, with the command that brings it back. It returns "" if there was none.
+// wayBack describes how a missing object was renamed or dropped, and names the command that brings it back. It returns "" if it
+// finds no such rename or drop.
 func (r *Remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Kind, name client.Name) string {
 	if kind != client.KindNamespace {
 		last, err := client.Call(ctx, r.Client, management.OpListChanges.With(url.Values{"path": {PathParam(name)}, "page_size": {"1"}}))
@@ -88,7 +89,7 @@ func (r *Remote) withLoginHint(cmd *cobra.Command, err error) error {
 	if !errors.As(err, &refusal) || !slices.Contains(r.Addresses(), refusal.Address) {
 		return err
 	}
-	// A new user has no grants, so the default warehouse is hidden.
+	// A new user has no grants, so the node reports the default warehouse as missing.
 	if flag := cmd.Flag("warehouse"); refusal.Type == "NoSuchWarehouseException" && flag != nil && !flag.Hidden && !flag.Changed {
 		return fmt.Errorf("you have no access to the default warehouse, or there is none: ask an owner for a grant, or add --warehouse with one that floeberg whoami lists (%w)", err)
 	}
@@ -96,7 +97,8 @@ func (r *Remote) withLoginHint(cmd *cobra.Command, err error) error {
 	return WithLoginHint(c, err)
 }
 
-// WithLoginHint replaces the refusal of a context's token by an error that names the fix.
+// WithLoginHint returns an error that says how to log in again, if err means that the node rejected the context's token. It
+// returns any other error unchanged.
 func WithLoginHint(c contexts.Context, err error) error {
 	target := strings.Join(c.Addresses, ",")
 	if !c.Current {
@@ -122,5 +124,5 @@ func ShellWord(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// RenewRecoveryFile is the warning for a change of the admin key.
+// RenewRecoveryFile is the warning that commands print for a change of the admin key.
 const RenewRecoveryFile = "if a recovery file has the old key, renew it after the change, as root on a node: floeberg cluster recovery-file --out FILE"

@@ -72,7 +72,8 @@ func RunLocally(cmd *cobra.Command, run func(cmd *cobra.Command, p *Printer, arg
 	}
 }
 
-// WriteJSON also escapes the control characters beyond ASCII, which JSON allows in strings.
+// WriteJSON writes value as indented JSON. It also escapes non-ASCII control characters, which JSON allows in strings, so that
+// they can't control the terminal.
 func WriteJSON(w io.Writer, value any) error {
 	var plain, escaped strings.Builder
 	out := json.NewEncoder(&plain)
@@ -114,7 +115,7 @@ func WriteRows(w io.Writer, rows [][]string) error {
 		return err
 	}
 	for line := range strings.Lines(text.String()) {
-		// tabwriter pads the cells before an empty last one.
+		// Trim the trailing spaces that tabwriter leaves if a row's last cell is empty.
 		if _, err := fmt.Fprintln(w, strings.TrimRight(line, " \n")); err != nil {
 			return err
 		}

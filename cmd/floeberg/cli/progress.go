@@ -18,11 +18,11 @@ func IsTerminal(stream any) bool {
 
 const barWidth = 30
 
-// quietTime is the time without output after which any progress gets a line.
+// quietTime is the time without output after which Show prints a line, even if the work has not advanced by another 10 %.
 const quietTime = 10 * time.Second
 
-// Progress reports the progress of a long operation: with a bar on a terminal, else with
-// a line for each phase and each 10 % of it.
+// Progress reports the progress of a long operation. On a terminal it draws a bar. Otherwise it prints a line for each phase,
+// and for each 10 % of a phase.
 type Progress struct {
 	w        io.Writer
 	terminal bool
@@ -56,7 +56,7 @@ func (p *Progress) Bytes(phase string, done, total int64) {
 	p.Show(phase, text, done, total)
 }
 
-// Show updates the bar, or prints a line if w is not a terminal. A total of 0 is unknown.
+// Show updates the bar, or prints a line if w is not a terminal. total is 0 if it is unknown.
 func (p *Progress) Show(phase, text string, done, total int64) {
 	tenth := int64(0)
 	if total > 0 {

@@ -32,8 +32,8 @@ type Remote struct {
 // Connect reads the connection flags of a command. The caller must close the result.
 type Connect func(cmd *cobra.Command) (*Remote, error)
 
-// Connected returns the function of a command that needs a connection, such as one to the
-// nodes. It opens the connection before run and closes it afterwards.
+// Connected returns the RunE function for a command that needs a connection, for example to the nodes. That function opens the
+// connection, calls run, and closes the connection.
 func Connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run func(cmd *cobra.Command, c C, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := open(cmd)
@@ -57,8 +57,7 @@ func Connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 // ofWarehouse lists the command groups that use --warehouse. The other groups accept the flag, but hide it in their help.
 var ofWarehouse = []string{"connect", "namespace", "table", "view", "undo", "events", "search", "usage", "reclaim", "import", "export", "grant", "revoke", "grants", "mask", "filter", "policy", "audit", "bench"}
 
-// RemoteCommand returns a group of commands that call a node. They print tables, JSON and the
-// other formats.
+// RemoteCommand returns a group of commands that call a node. Their --output flag accepts table, json and the given formats.
 func RemoteCommand(use, short, long string, formats ...string) (*cobra.Command, Connect) {
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: NoArgs,

@@ -49,7 +49,7 @@ func AddSetting(flags *pflag.FlagSet, s config.Setting, given map[string]string)
 	return f
 }
 
-// SettingFlag stores a value unchecked: config checks the values of all sources.
+// SettingFlag is the flag of a setting. It does not validate its value, because package config validates the values from all sources.
 type SettingFlag struct {
 	name     string
 	given    map[string]string
@@ -75,8 +75,8 @@ func (f *SettingFlag) Type() string {
 	return "string"
 }
 
-// StoreFlags adds the settings that are needed to open a backup store. The returned
-// function loads them for the store at the URL in from, as a node would.
+// StoreFlags adds the settings that are needed to open a backup store. The returned function loads these settings as a node
+// would, with *from as the store's URL.
 func StoreFlags(cmd *cobra.Command, from *string) func() (*config.Config, error) {
 	given := make(map[string]string)
 	AddSettings(cmd, config.StoreSettings(), given)

@@ -115,7 +115,7 @@ func Named(name string) (Context, error) {
 	return Context{}, err
 }
 
-// Has reports whether all addresses are those of the context.
+// Has reports whether each of the given addresses is one of the context's addresses.
 func (c *Context) Has(addresses []string) bool {
 	return !slices.ContainsFunc(addresses, func(a string) bool { return !slices.Contains(c.Addresses, a) })
 }

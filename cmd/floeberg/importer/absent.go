@@ -56,7 +56,7 @@ func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		// A namespace is an item only if its listing has failed.
+		// A namespace appears in listed only if the source failed to list its contents, so its tables must not count as absent.
 		if !i.covers(namespace) || listed[key(client.KindNamespace, namespace)] != nil {
 			continue
 		}
@@ -87,8 +87,9 @@ func (i *Import) covers(namespace client.Name) bool {
 	})
 }
 
-// removeAbsent removes an imported object that the source no longer lists, provided that it was not changed in the warehouse. It
-// requires evidence of a drop or a rename: the object's files are gone, or a skipped item uses them under another name.
+// removeAbsent removes an imported object that the source no longer lists, provided that it was not changed in the warehouse.
+// The source must also have dropped or renamed the object: either its files are gone, or a skipped item uses these files under
+// another name.
 func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[string]*Item) error {
 	var origin management.ImportState
 	if err := i.Target.Origin(ctx, old.Kind, old.Name, &origin); err != nil && !isRefusal(err) {

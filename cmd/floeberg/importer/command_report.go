@@ -31,7 +31,7 @@ type ImportedInfo struct {
 	OutsideFolders []string    `json:"outside_folders,omitempty"`
 }
 
-// printImport lists all items of a dry run, and otherwise those with a remark.
+// printImport prints the result of an import. For a dry run it lists all items, and otherwise only the items that have a Reason.
 func printImport(r *cli.Remote, job *Import, items []*Item) error {
 	info := ImportInfo{Counts: map[Status]int{}, Items: make([]ImportedInfo, len(items)), AllowLocations: job.NeededLocations()}
 	var rows [][]string

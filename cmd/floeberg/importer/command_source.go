@@ -73,7 +73,8 @@ func (s *importSource) open(cmd *cobra.Command, args []string, job *Import) (Sou
 // databaseURL matches the addresses of JDBC catalogs, and of PyIceberg's SQL catalogs.
 var databaseURL = regexp.MustCompile(`^(jdbc:|(sqlite|postgres|mysql|mariadb)[\w+]*://)`)
 
-// checkCatalogURL returns an error for a list or a metastore that would be taken for the host of a REST catalog.
+// checkCatalogURL returns an error if text looks like a list file, a database URL or a metastore's address. The import would
+// otherwise mistake it for the host of a REST catalog.
 func checkCatalogURL(text string) error {
 	if info, err := os.Stat(text); err == nil && info.Mode().IsRegular() {
 		return fmt.Errorf("expected the URL of a catalog, not a file; for a list, write --list %s", usertext.ShellWord(text))
@@ -103,8 +104,8 @@ func (s *importSource) readList(in io.Reader) (Source, error) {
 	return List(rows), nil
 }
 
-// readSecrets reads the secrets for the source from the environment, unless flags have them,
-// and from files.
+// readSecrets reads the source's secrets from environment variables, unless a flag has set one. It replaces each file:// value
+// with the contents of that file.
 func readSecrets(s *REST) error {
 	if s.Token+s.Credential+s.SigV4 == "" {
 		s.Token, s.Credential = os.Getenv(sourceTokenEnv), os.Getenv(sourceCredentialEnv)

@@ -13,8 +13,8 @@ import (
 // mayHaveLeft reports whether an item is missing from the warehouse, although an earlier import has fenced it.
 func (i *Item) mayHaveLeft() bool { return i.wasFenced() && i.here == "" }
 
-// checkNotDropped returns an error if a fenced table was dropped from the warehouse, under any name. The metastore's
-// version may lack the commits that were made in the warehouse.
+// checkNotDropped returns an error if a fenced table was dropped from the warehouse, under any name. Importing it again could
+// lose data, because the metastore's version may lack the commits that were made in the warehouse.
 func (i *Import) checkNotDropped(ctx context.Context, it *Item, raw json.RawMessage) error {
 	if !it.mayHaveLeft() || raw == nil {
 		return nil

@@ -33,7 +33,7 @@ func (i *Import) checkMovedHere(e *entry) error {
 	return nil
 }
 
-// adopt declares to the cluster that no other catalog uses a table. It reports whether the table needed this adoption.
+// adopt declares to the cluster that no other catalog uses a table. needed is false if the table did not need an adoption.
 func (i *Import) adopt(ctx context.Context, it *Item, dryRun bool) (needed bool, err error) {
 	err = repeat(func() error {
 		adoption, err := client.Send(ctx, i.Target, management.OpAdoptTable.Of(it.Name), management.AdoptTable{DryRun: dryRun})
@@ -165,7 +165,7 @@ func (i *Import) fenceFailed(ctx context.Context, it *Item, failed error) error 
 
 // liftFence gives an item back to the metastore after the warehouse has refused it.
 func (i *Import) liftFence(ctx context.Context, it *Item, refusal error) error {
-	// The refusal may have come after an attempt that succeeded.
+	// Keep the fence if the table may be in the warehouse after all: an earlier attempt may have succeeded before the refusal.
 	switch have, err := client.Load[metadata](ctx, i.Target, it.Kind, it.Name); {
 	case err == nil && descendsFrom(have, it.file), err != nil && !client.IsNotFound(err):
 		return refusal
@@ -177,7 +177,7 @@ func (i *Import) liftFence(ctx context.Context, it *Item, refusal error) error {
 	return fmt.Errorf("%w; its fence was lifted again", refusal)
 }
 
-// withTransit adds to a fatal error the names of the items that may be usable in neither catalog.
+// withTransit extends a fatal error with the names of the items that may be fenced in the metastore, but missing from the warehouse.
 func (i *Import) withTransit(err error) error {
 	var names []string
 	for _, it := range i.items {

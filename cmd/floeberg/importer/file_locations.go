@@ -51,8 +51,8 @@ func isUnknownRoute(err error) bool {
 	return ok && (refusal.Type == "NoSuchEndpointException" || refusal.Status == http.StatusMethodNotAllowed)
 }
 
-// locatePresent finds the file locations of a table that is already in the warehouse, unless they are known for its
-// current metadata file.
+// locatePresent finds the file locations of a table that is already in the warehouse. It does nothing if they were already
+// found for the table's current metadata file.
 func (i *Import) locatePresent(ctx context.Context, it *Item) error {
 	if it.fileLocations != nil && it.fileLocations.file == it.here {
 		return nil
@@ -83,7 +83,7 @@ func (i *Import) record(it *Item, s *fileLocations) {
 	}
 }
 
-// blockerFor returns why a folder can't be added to the table, or "".
+// blockerFor returns the reason why the directory f can't be added to the table, or "" if it can be added.
 func (i *Item) blockerFor(f management.OutsideFolder) string {
 	if rival := i.rivals[f.Location]; rival != nil && f.Obstacle == "" {
 		return fmt.Sprintf("%s has files there too", rival.Name)
@@ -139,7 +139,7 @@ func (i *Import) unreadable(it *Item) string {
 
 func (i *Item) isShared(f management.Folder) bool { return f.Shared || i.rivals[f.Location] != nil }
 
-// conclude completes the result of an item.
+// conclude sets an item's final Status, and adds the last remarks to its Reason.
 func (i *Import) conclude(it *Item) {
 	switch {
 	case it.Status == Skipped && it.Fenced && !i.Unfence:

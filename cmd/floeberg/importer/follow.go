@@ -42,11 +42,12 @@ type viewVersion struct {
 	Representations any               `json:"representations"`
 }
 
-// createdByImport is a key in the summary of a view that has no metadata file at the source.
+// createdByImport is a key in a view's summary. It marks a view that the import has created, because the source has no metadata
+// file for it.
 const createdByImport = "floeberg.imported"
 
 var (
-	// errBehind is returned if the source's version may replace the one here.
+	// errBehind is returned if the source's version may replace the version in the warehouse.
 	errBehind = errors.New("it was changed at the source")
 	errForked = errors.New("it may have been changed both here and at the source")
 )
@@ -104,7 +105,8 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 		}
 		return fmt.Errorf("%w. Keep this history with --exclude, or discard it: floeberg table register --overwrite takes the source's file %s", errForked, source.MetadataLocation)
 	}
-	// An object whose files still exist elsewhere may be from another source.
+	// If the warehouse's object still has files in another directory, it may have been imported from another source. It then
+	// does not count as rebuilt.
 	rebuilt := origin.FilesGone || (!outdated && tableFolderOf(source.MetadataLocation) == tableFolderOf(have.MetadataLocation))
 	follows := (origin.Unchanged && !origin.Adopted && rebuilt) || isAsCreated(have)
 	switch {
@@ -116,7 +118,8 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 	return fmt.Errorf("%w. Keep this view with --exclude, or drop the view here and repeat the command", errForked)
 }
 
-// origin returns the state of an item in the warehouse. Older nodes lack this route, and then the item counts as changed.
+// origin returns the import state of an item in the warehouse. If the node is too old to have this endpoint, origin reports the
+// item as changed.
 func (i *Import) origin(ctx context.Context, it *Item) (origin management.ImportState, err error) {
 	if err := i.Target.Origin(ctx, it.Kind, it.Name, &origin); !isUnknownRoute(err) && err != nil {
 		return origin, err
@@ -125,7 +128,7 @@ func (i *Import) origin(ctx context.Context, it *Item) (origin management.Import
 	return origin, nil
 }
 
-// descendsFrom reports whether a metadata file is the current or an earlier one of an item.
+// descendsFrom reports whether file is the item's current metadata file, or is in the item's metadata log.
 func descendsFrom(item *loaded, file string) bool {
 	return item.MetadataLocation == file || slices.Contains(item.Metadata.MetadataLog, earlierFile{file})
 }

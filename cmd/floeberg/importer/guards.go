@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
-// guardedPass is the pass that changes the items. It guards the items against drops before it fences them, because the pass may be
-// interrupted. After the pass, only the fenced items stay guarded.
+// guardedPass is the pass that changes the items. It guards the items against drops (see hive.Client.Guard) before it fences
+// them, so that an interruption leaves no fenced item unguarded. After the pass, only the fenced items stay guarded.
 func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *Item) error) error {
 	const what = "tables and views"
 	moving := i.movingByDatabase()
@@ -29,7 +29,7 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 		if len(moving[database]) == 0 {
 			continue
 		}
-		// A fence without a guard still stops all commits.
+		// Only warn if the metastore refuses the guard, because a fence without a guard still stops all commits.
 		if err := i.guard(ctx, database, moving[database]); hive.IsRefusal(err) {
 			i.warn(database + ": " + err.Error())
 		} else if err != nil {
@@ -49,8 +49,9 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 	return nil
 }
 
-// guard protects a database's fenced entries, and the entries in moving, from drops. If moving is nil, it also repairs all sealed
-// fences (see hive.Table.Sealed), because even one that the import skips would break the listing of the database.
+// guard protects a database's fenced entries, and the entries in moving, from drops. If moving is nil, it also repairs all
+// sealed fences (see hive.Table.Sealed), including those of skipped tables, because a single sealed fence breaks the listing of
+// the database.
 func (i *Import) guard(ctx context.Context, database string, moving map[string]bool) error {
 	names, err := i.metastore().TableNames(ctx, database)
 	if err != nil {

@@ -68,7 +68,8 @@ func TestImportComparesAncestry(t *testing.T) {
 	)
 	want := map[string]string{
 		"same": "present", "ahead": "present", "behind": "importable: it was changed", "forked": forked, "forked_by_property": forked,
-		// The metadata log of the "short" tables keeps only one entry, and views have no such log.
+		// The metadata log of the "short" tables keeps only one entry, and views have no such log. So the import can't rule out
+		// a fork.
 		"short_ahead": forked, "short_forked": forked, "short_rolled_back": forked, "short_property": forked,
 		"view_ahead": forked, "view_behind": "importable: it was changed", "view_forked": forked,
 	}

@@ -1,8 +1,8 @@
 // Package importer registers the tables and views of another catalog in a warehouse of this cluster.
 //
-// An import examines all items before it changes the first one, because two tables that share a folder must both stay
-// out. It keeps no metadata between these two passes, and no state between runs: a repeated import finds the results
-// of an interrupted one in the two catalogs.
+// An import examines all items before it changes the first one, because it must skip both of two tables that share a directory.
+// It keeps no metadata between these two passes, and no state between runs: after an interruption, the next import finds the
+// earlier results in the two catalogs.
 package importer
 
 import (
@@ -83,7 +83,7 @@ type Import struct {
 	Source Source
 	// Target is the client of the warehouse.
 	Target *client.Client
-	// Warehouse has only a name if the caller lacks the permission ShowWarehouse.
+	// Warehouse describes the target warehouse. Only its name is set if the caller lacks the permission ShowWarehouse.
 	Warehouse management.Warehouse
 	// Namespaces limits the import to these namespaces and their descendants. The default is all namespaces.
 	Namespaces []client.Name
@@ -162,7 +162,7 @@ func (i *Import) planAll(ctx context.Context) error {
 	return i.warnOfDatabases(ctx, all)
 }
 
-// resumable adds the next step to an error that has interrupted the import. It returns nil for nil.
+// resumable appends the advice to repeat the command to an error that has interrupted the import. It returns nil if err is nil.
 func resumable(err error) error {
 	if err == nil {
 		return nil

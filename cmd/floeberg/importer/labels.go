@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// The protocol can't register a table together with its labels, and policies depend on them. So the import checks its
-// permission first, sets the labels at once, and removes the table if that fails.
+// The protocol can't register a table together with its labels, but policies depend on the labels. So the import first checks
+// that it may set labels. It sets them right after the registration, and removes the table if setting them fails.
 
 // maxNamedLabels limits how many labels an item's Reason lists.
 const maxNamedLabels = 5

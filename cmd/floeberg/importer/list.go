@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// listSource has the rows of a list by their namespace.
+// listSource holds the rows of a list of tables, keyed by namespace.
 type listSource map[string][]Row
 
 // List returns the rows of a list as a source.

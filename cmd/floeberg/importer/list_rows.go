@@ -23,7 +23,7 @@ type Row struct {
 	File string
 }
 
-// columns are the positions of the cells that a list needs. A missing one is -1.
+// columns holds the position in a row of each column that the import reads. The position of a missing column is -1.
 type columns struct {
 	namespace, table, file, kind, catalog int
 	// Only the cells in the range [first, count) may have a value.
@@ -33,7 +33,7 @@ type columns struct {
 // listHeadBytes is the size of the first part of a list, which is checked before the rest is read.
 const listHeadBytes, maxListBytes = 1 << 20, 128 << 20
 
-// ReadList is ParseList for a stream. It refuses a wrong file before it has read all of it.
+// ReadList is ParseList for a stream. It checks the first listHeadBytes before it reads the rest, so that a wrong file fails early.
 func ReadList(r io.Reader, catalog string) ([]Row, error) {
 	buffered := bufio.NewReaderSize(r, listHeadBytes)
 	head, err := buffered.Peek(listHeadBytes)
@@ -53,7 +53,8 @@ func ReadList(r io.Reader, catalog string) ([]Row, error) {
 	return ParseList(raw, catalog)
 }
 
-// checkHead returns an error unless the complete lines of a text have the columns of a list.
+// checkHead returns an error unless head, the beginning of a file, has the columns of a list of tables. It ignores an
+// incomplete last line.
 func checkHead(head []byte) error {
 	if end := bytes.LastIndexAny(head, "\r\n"); end > 0 {
 		if bytes.IndexByte(head, 0) >= 0 {
@@ -130,7 +131,7 @@ func findColumns(records []record) (columns, []record, error) {
 	return columns{}, nil, fmt.Errorf("line %d: expected namespace, table and metadata file, separated by commas, semicolons, tabs or bars", records[0].line)
 }
 
-// headerColumns returns the columns that a header names. It reports false if the cells are no header.
+// headerColumns returns the columns that a header names. It reports false if the cells are not a header.
 func headerColumns(cells []string) (columns, bool) {
 	names := make([]string, len(cells))
 	for n, cell := range cells {

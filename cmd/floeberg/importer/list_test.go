@@ -30,7 +30,7 @@ func inUTF16(text string, bigEndian bool) string {
 	return string(raw)
 }
 
-// savedLists have the same two rows.
+// savedLists holds the same two rows in the formats of various tools.
 var savedLists = map[string]string{
 	"no header":       "sales,orders,$1\nsales.eu,öl.v2,$2",
 	"psql --csv":      "table_namespace,table_name,metadata_location\nsales,orders,$1\nsales.eu,öl.v2,$2\n",
@@ -119,7 +119,7 @@ func TestFaultyListsNameTheLine(t *testing.T) {
 	}
 }
 
-// A list that a correct writer has saved is read with exactly its rows.
+// ParseList returns exactly the rows that a correct CSV writer has saved.
 func TestListsComeBack(t *testing.T) {
 	t.Parallel()
 	name := rapid.StringMatching(`[aé"',;|#=+(-]([a "',;|]{0,3}[a"',;|)])?`)

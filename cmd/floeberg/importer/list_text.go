@@ -33,10 +33,10 @@ var (
 	fileLocation = regexp.MustCompile(`^(?:[a-zA-Z][a-zA-Z0-9+.-]*:)?/`)
 )
 
-// separators are those of SQL clients and spreadsheets. The last one is a line of a drawn box.
+// separators are the cell separators that SQL clients and spreadsheets use. The last one is a box-drawing character.
 var separators = []rune{'\t', '|', ';', ',', '│'}
 
-// linesToGuess is the number of lines that decide the separator.
+// linesToGuess is the number of lines that guessSeparator examines.
 const linesToGuess = 100
 
 // readRecords splits the text of a list. It leaves out empty rows, rulers and footers.
@@ -92,11 +92,12 @@ func decodeList(raw []byte) (text []byte, err error) {
 	if err != nil || bytes.IndexByte(raw, 0) >= 0 {
 		return nil, errors.New("it is not a text in UTF-8 or UTF-16: save the list as CSV")
 	}
-	// Files that were joined have a byte-order mark each. Old tools of Windows end a file with Ctrl-Z.
+	// Concatenated files each have a byte-order mark. Old Windows tools end a file with Ctrl-Z.
 	return usertext.Decode(bytes.TrimSuffix(bytes.ReplaceAll(raw, []byte("\n\ufeff"), []byte("\n")), []byte("\x1a")))
 }
 
-// guessSeparator tries each separator, and returns the one that splits the most lines into either a header, or names and a location.
+// guessSeparator returns the separator that gives the most plausible rows. A row is plausible if it is a header, or if it has
+// names and a location.
 func guessSeparator(lines []string) rune {
 	lines = filled(lines)
 	best, most := ',', 0
@@ -108,7 +109,7 @@ func guessSeparator(lines []string) rune {
 			if _, isHeader := headerColumns(cells); isHeader || len(cells) > 2 && slices.ContainsFunc(cells, fileLocation.MatchString) {
 				score++
 			}
-			// A wrong separator can cut a URL, whose end then looks like a path.
+			// Score a whole URL higher, because a wrong separator can cut a URL, whose end then looks like a path.
 			if len(cells) > 2 && slices.ContainsFunc(cells, isURL) {
 				score++
 			}

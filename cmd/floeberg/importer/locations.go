@@ -65,7 +65,8 @@ func (i *Import) warnOfFolderRoot() {
 	}
 }
 
-// warnOfSourceLocation warns if a namespace in the warehouse uses the source's location, which an older import has copied to it.
+// warnOfSourceLocation warns if a namespace in the warehouse uses the source's location. Older versions of the import copied
+// that location to the namespace.
 func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, location string) {
 	if location == storepath.Join(i.Warehouse.Root, name...) {
 		return
@@ -77,7 +78,8 @@ func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, loc
 	}
 }
 
-// refusedLocation matches a node's refusal of a location that only the metadata file names.
+// refusedLocation matches the error with which a node refuses a location. The import learns from it the locations that appear
+// only in the metadata file.
 var refusedLocation = regexp.MustCompile(`Invalid location "([^"]+)": it is not below`)
 
 // need records that the warehouse must allow a location. The location is either a table's directory, or a file in its "metadata" subdirectory.

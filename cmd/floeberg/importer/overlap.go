@@ -119,12 +119,12 @@ func (i *Item) hasAdded(folder string) bool {
 	return slices.ContainsFunc(i.fileLocations.folders, func(f management.Folder) bool { return f.Added && f.Location == folder })
 }
 
-// meet records in c's item that its directory overlaps with the claim of another table.
+// meet handles an overlap between c's directory and the claim of another table. It records the consequence in c.item.
 func (c claim) meet(other claim) {
 	it := c.item
 	switch {
 	case c.use == asLeftOut && it.Status == Skipped && it.here == "" && other.use == asLocation && other.item.here != "":
-		// The node's refusal does not name the other table.
+		// Replace the node's error message, which does not name the other table.
 		it.Reason = fmt.Sprintf("it shares the directory %s with %s, which is here already: leave it out with --exclude %s",
 			c.folder, other.item.Name, usertext.ShellWord(it.Name.String()))
 	case c.use == asLeftOut, c.use == asBorrowed, other.use == asOutside && c.use != asOutside:

@@ -72,7 +72,8 @@ func TestImportOfATableThatWasUnregisteredAfterACommit(t *testing.T) {
 	f.want(importResults{"orders": "returned"}, "--unfence")
 }
 
-// The table's metadata files are marked as written by the cluster that made the backup, not by the restored cluster.
+// The import must recognize the metadata files of the cluster that made the backup, although they are not marked as written by
+// the restored cluster.
 func TestImportAfterARestoreFindsTheCommitsOfTheOldCluster(t *testing.T) {
 	t.Parallel()
 	f, store, root := newFixture(t), "file://"+t.TempDir(), "file://"+t.TempDir()

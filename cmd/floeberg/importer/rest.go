@@ -77,7 +77,7 @@ func (s restSource) hasNoViews(ctx context.Context, err error) bool {
 	if !client.IsUnsupported(err) || !errors.As(err, &refusal) {
 		return false
 	}
-	// These two statuses can have other causes too.
+	// 400 and 404 can also have other causes. They mean "no views" only if the source does not announce the endpoint.
 	ambiguous := refusal.Status == http.StatusBadRequest || refusal.Status == http.StatusNotFound
 	return !ambiguous || !s.Announces(ctx, "GET /v1/{prefix}/namespaces/{namespace}/views")
 }

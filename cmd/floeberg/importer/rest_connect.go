@@ -36,7 +36,7 @@ func (s REST) Connect(ctx context.Context) (Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Other catalogs ask for longer pauses than a node does.
+	// Raise MaxPause, because other catalogs ask for longer pauses between retries than a floeberg node does.
 	o := client.Options{Addresses: []string{s.URL}, Key: s.Token, Header: header, Warehouse: s.Warehouse, Timeout: s.Timeout, MaxPause: time.Minute}
 	switch {
 	case s.Token != "" && s.Credential+s.SigV4 != "", s.Credential != "" && s.SigV4 != "",

@@ -50,7 +50,7 @@ func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 func (i *Import) locateStaying(ctx context.Context, all []*Item) error {
 	var staying, unchecked []*Item
 	for _, it := range all {
-		// A table that has moved here has all of its files in its own folders.
+		// Skip a table that has moved to this warehouse, because all of its files are in its own directories.
 		if i.Fence && it.Kind == client.KindTable && it.listed != nil && (it.Status == Omitted || it.Status == "") &&
 			(!it.Fenced || i.checkMovedHere(it.listed) != nil) {
 			staying = append(staying, it)

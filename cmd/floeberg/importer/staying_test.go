@@ -38,7 +38,8 @@ func TestFenceOfOneDatabaseSeesTheTablesOfOthers(t *testing.T) {
 	migrated.wantAdopted(true)
 }
 
-// Snapshot expiry would delete files that a table in the metastore still uses, because it has added them with add_files.
+// A table that stays in the metastore uses another table's files, through add_files. If floeberg adopted that other table,
+// snapshot expiry could delete these files.
 func TestFenceAdoptsNoTableWhoseFilesAnotherOneUses(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

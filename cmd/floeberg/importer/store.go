@@ -33,8 +33,8 @@ func (i *Import) carryOut(ctx context.Context, it *Item) error {
 	return i.store(ctx, it, e)
 }
 
-// markImported marks a table that a client has registered as imported, so that purging it from the warehouse does not
-// delete the source's files.
+// markImported sets the "imported" flag on a table that a client has registered without it. With the flag, purging the table
+// from the warehouse does not delete the source's files.
 func (i *Import) markImported(ctx context.Context, it *Item) error {
 	if it.Status != Present || it.Kind != client.KindTable {
 		return nil
@@ -86,7 +86,7 @@ func (i *Import) checkStored(ctx context.Context, it *Item, e *entry, failed err
 	return i.addFolders(ctx, it)
 }
 
-// create registers an item, or creates a view of which the source has no metadata file.
+// create registers an item, or creates a view if the source has no metadata file for it.
 func (i *Import) create(ctx context.Context, it *Item, e *entry) error {
 	if it.Kind == client.KindView && it.here != "" {
 		// Remove the old view first. If it has changed meanwhile, it is not removed, and the next request fails with a

@@ -131,8 +131,8 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 	return i.checkBorrowed(ctx, verified.OutsideFolders)
 }
 
-// checkBorrowed returns an error if a table has files in the directory of another one. Those files are protected from
-// maintenance and purges only while the table is in this catalog.
+// checkBorrowed returns an error if a table has files in the directory of another table. Those files are protected from
+// maintenance and purges only while the table that uses them is in this catalog.
 func (i *Import) checkBorrowed(ctx context.Context, outside []management.OutsideFolder) error {
 	if len(outside) == 0 {
 		return nil

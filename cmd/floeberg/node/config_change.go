@@ -121,7 +121,7 @@ func configUnsetCommand() *cobra.Command {
 	return cmd
 }
 
-// reportChange waits until a change is in effect, and prints that.
+// reportChange waits until a change is in effect, and then prints the changed settings and the nodes that have applied them.
 func reportChange(ctx context.Context, r *cli.Remote, changed *management.ConfigChanged, err error) error {
 	if err != nil {
 		return err
@@ -131,7 +131,8 @@ func reportChange(ctx context.Context, r *cli.Remote, changed *management.Config
 	if err != nil {
 		return err
 	}
-	// Don't warn about the credentials, because init --restore has flags to replace them. Don't warn about backup-store, because the nodes do.
+	// Warn that a recovery file is outdated if a setting for reaching the backups has changed. The credentials are exempt,
+	// because init --restore has flags to replace them. backup-store is exempt, because the nodes already warn about it.
 	if slices.ContainsFunc(changed.Changed, func(name string) bool {
 		return bundle.ReachesBackups(name) && name != "backup-store" && !slices.Contains(credentialSettings, name)
 	}) {
@@ -150,8 +151,8 @@ func reportChange(ctx context.Context, r *cli.Remote, changed *management.Config
 	})
 }
 
-// awaitSettings waits until the members that respond run with the newest cluster settings, and returns their ids.
-// It fails if the version was taken back.
+// awaitSettings waits until all responding members run with the newest cluster settings, and returns their ids. It fails if the
+// cluster has rolled back the given version.
 func awaitSettings(ctx context.Context, c *client.Client, version uint64) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, rolloutTimeout)
 	defer cancel()

@@ -95,7 +95,7 @@ func sourcesToCheck(given map[string]string) (from config.Sources, files []strin
 	return from, files, nil
 }
 
-// listProblems prints several problems one per line, and returns the command's error.
+// listProblems prints one problem per line if err contains more than one. It returns the error with which the command should fail.
 func listProblems(w io.Writer, files []string, err error) error {
 	if problems, ok := errors.AsType[config.Problems](err); ok && len(problems) > 1 {
 		for _, problem := range problems {

@@ -53,7 +53,7 @@ func TestAllSettingsTakeDays(t *testing.T) {
 			continue
 		}
 		found++
-		// Many settings must be shorter than a day.
+		// Test the day unit with "0d" plus the default, because many settings must be shorter than a day.
 		if code, _, stderr := clitest.Command(t, "config", "check", "--"+s.Name, "0d"+s.Default); code != clitest.ExitDone {
 			t.Errorf("--%s: %s", s.Name, stderr)
 		}

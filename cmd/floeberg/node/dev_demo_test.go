@@ -31,7 +31,7 @@ func keptDevCluster(t *testing.T) func(flag string, use func(as func(role string
 	}
 }
 
-// TestReadme in test/conformance reads the demo's rows with PyIceberg and DuckDB.
+// This test checks the demo with floeberg's commands. TestReadme in test/conformance reads the demo's rows with PyIceberg and DuckDB.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	start := keptDevCluster(t)

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/app/dev"
 )
 
-// Each node of a cluster takes its ports from a different block of one hundred.
+// Each node of a dev cluster uses its own block of 100 ports. The second cluster in the help text must start above all blocks
+// of the first.
 func TestSecondDevClusterOfTheHelpHasItsOwnPorts(t *testing.T) {
 	t.Parallel()
 	cmd := DevCommand()

@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// deletionFields returns three lines about a warehouse's deletions and their delays. A restored warehouse can have any settings.
+// deletionFields returns three lines that say when a warehouse's files are deleted. It can't assume the defaults, because a
+// restored warehouse can have any settings.
 func deletionFields(wh *management.Warehouse, deleteDelaySeconds int64) []cli.Field {
 	after := func(n int64, unit time.Duration) string {
 		return " after " + timetext.FormatDuration(time.Duration(n)*unit)

@@ -108,7 +108,8 @@ func (f clusterFlag) ask(cmd *cobra.Command, c install.Cluster) error {
 	}
 }
 
-// prompt reads a line from the terminal, which delivers one line for each read.
+// prompt prints label and reads a line from the terminal. A new bufio.Reader for each call loses no input, because a terminal
+// delivers one line per read.
 func prompt(cmd *cobra.Command, label string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), label+": ")
 	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')

@@ -15,11 +15,12 @@ import (
 	"github.com/floeberg/floeberg/internal/install"
 )
 
-// problemTimeout is how long init lets the node retry, because the end of a restore causes transient errors.
+// problemTimeout is how long init ignores a node's errors in applying the cluster settings. The end of a restore causes such
+// errors briefly.
 const problemTimeout = 15 * time.Second
 
-// awaitFirstSettings waits until the node has stored its copy of the cluster settings, on top of the restored ones, and
-// runs with the result.
+// awaitFirstSettings waits until the node has stored its copy of the cluster settings, on top of any restored settings, and
+// runs with the combined settings.
 func awaitFirstSettings(ctx context.Context, r *cli.Remote, in *install.Installation) error {
 	for began := time.Now(); time.Since(began) < rolloutTimeout && backoff.Sleep(ctx, rolloutPoll); {
 		state, err := client.Call(ctx, r.Client, management.OpShowConfig)

@@ -45,7 +45,7 @@ func ServeCommand() *cobra.Command {
 			Terminal:   cli.IsTerminal(cmd.OutOrStdout()),
 			WorkerArgs: warehouses.WorkerArgs,
 			Started:    func() { notifySystemd("READY=1") },
-			// Reads the same sources again; a running node applies only some settings.
+			// Reload reads the same flags, environment and file again. A running node applies only the settings that need no restart.
 			Reload: func() (*config.Config, error) { return load() },
 		}, signals)
 	}

@@ -5,8 +5,8 @@ import (
 	"os"
 )
 
-// notifySystemd sends a line such as READY=1, if systemd has started this process; see sd_notify(3). systemd reports
-// a missing line itself.
+// notifySystemd sends a line such as READY=1, if systemd has started this process; see sd_notify(3). It ignores errors, because
+// systemd itself reports a missing notification.
 func notifySystemd(line string) {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {

@@ -44,8 +44,8 @@ type backupStore struct {
 	*cli.Printer
 }
 
-// backupStoreFlags adds --from and the settings of the store. The returned function opens
-// that store, or without --from the one of the running cluster.
+// backupStoreFlags adds --from and the settings of the store. The returned function opens the store that --from names. Without
+// --from, it uses the running cluster's store.
 func backupStoreFlags(cmd *cobra.Command, connect cli.Connect) func(cmd *cobra.Command) (*backupStore, error) {
 	from := cmd.Flags().String("from", "", "read this store directly, such as s3://BUCKET/PATH or /DIR, and call no cluster")
 	id := cmd.Flags().String("cluster-id", "", "with --from, use only the backups of this cluster; "+

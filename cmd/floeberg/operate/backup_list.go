@@ -16,11 +16,12 @@ type listedBackup struct {
 	*management.Backup
 	// ID is set even if the manifest can't be read.
 	ID string `json:"id"`
-	// Problem is the reason why it can't be restored, if one is known.
+	// Problem is the reason why the backup can't be restored, or nil if no problem is known.
 	Problem *string `json:"problem"`
 }
 
-// abandonedText returns a note for a backup whose line of history was abandoned by a revert. It returns "" for any other backup.
+// abandonedText returns a note for a backup that a revert has abandoned, because the revert started a new series of backups. It
+// returns "" for any other backup.
 func abandonedText(m *management.Backup) string {
 	if !m.Abandoned {
 		return ""

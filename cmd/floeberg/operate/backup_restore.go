@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// latest selects everything that is archived.
+	// latest selects the newest archived point as the point to restore.
 	latest = "latest"
 	// restoreTimeout is how long the cluster may be unreachable. It is long because each
 	// node first builds its new state.
@@ -141,8 +141,7 @@ func restoreText(body *management.RestoreRequest) string {
 	return text
 }
 
-// RunRestore starts a restore and waits for its end. It survives broken connections and the
-// loss of the node that works on it.
+// RunRestore starts a restore and waits for its end. It survives broken connections and the loss of the node that runs the restore.
 func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequest, bar *cli.Progress) (*management.Restore, error) {
 	now, err := startRestore(ctx, r, body)
 	if err != nil {

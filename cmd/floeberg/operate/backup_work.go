@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// RunBackupWork starts an operation on the backup store and waits for its end. It survives
-// broken connections, and returns the operation's own error.
+// RunBackupWork starts an operation on the backup store and waits for its end. It keeps polling after a broken connection. If
+// the operation fails, RunBackupWork returns the operation's error.
 func RunBackupWork(ctx context.Context, r *cli.Remote, start management.Operation[management.None, management.BackupOperation], progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
 	op, err := client.Call(ctx, r.Client, start)
 	if err != nil {

@@ -56,7 +56,8 @@ func TestRecoverySaysWhatIsLeft(t *testing.T) {
 	cli("cluster", "activate")
 	wantActivation(t, cli("cluster", "status")+cli("maintenance", "status"), false)
 
-	// "maintenance resume" and "history set --release-purges" each release one of the two holds that "cluster activate" releases.
+	// A recovery stops both maintenance and purges, and "cluster activate" resumes both. "maintenance resume" and "history set
+	// --release-purges" each resume only one of the two.
 	recoverNode()
 	cli("maintenance", "resume")
 	wantActivation(t, cli("cluster", "status"), true)

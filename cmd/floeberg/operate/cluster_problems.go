@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// writeWorstProblem prints nothing if no problem needs an operator.
+// writeWorstProblem prints the cluster's most severe problem and what to do about it. It prints nothing if no problem needs an
+// operator.
 func writeWorstProblem(w io.Writer, s *management.ClusterStatus) {
 	worst := s.WorstProblem()
 	if worst == nil {

@@ -60,7 +60,7 @@ func nodeURL(ctx context.Context, address string) string {
 		return address
 	}
 	address = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "8181"))
-	// This connection only finds the scheme. The request verifies the certificate.
+	// This connection only detects whether the node uses TLS, so it need not verify the certificate. The actual request verifies it.
 	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: 2 * time.Second}, Config: &tls.Config{InsecureSkipVerify: true}}
 	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {

@@ -59,7 +59,8 @@ func listJoinTokens(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 	})
 }
 
-// revokeJoinToken also accepts a whole token. It sends only an id, because proxies log paths.
+// revokeJoinToken revokes a join token, given either its id or the whole token. It sends only the id, because proxies log
+// request paths.
 func revokeJoinToken(cmd *cobra.Command, r *cli.Remote, args []string) error {
 	id := strings.TrimSpace(args[0])
 	if token, err := join.Parse(id); err == nil {

@@ -104,7 +104,7 @@ func writeBundle(info *BundleInfo, bundle *management.SupportBundle) error {
 	var missing strings.Builder
 	for _, n := range bundle.Nodes {
 		for _, f := range n.Files {
-			// The names come from a node: they must not lead out of the folder.
+			// The names come from a node, so strip any path elements that could escape from the archive's directory.
 			add(path.Join(path.Base(path.Clean("/"+n.Node)), path.Base(path.Clean("/"+f.Name))), f.Data)
 		}
 		for _, m := range n.Missing {

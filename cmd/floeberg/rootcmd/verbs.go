@@ -88,8 +88,8 @@ func rightCommand(group *cobra.Command, words []string, tried int) string {
 	return right
 }
 
-// meantCommand returns the usage of the command that a noun and a verb stand for, in either order, or "". It leaves
-// out the arguments: they may be secret, and without their flags they may name an object of another warehouse.
+// meantCommand returns the usage of the command that a noun and a verb stand for, in either order, or "". It leaves out the
+// arguments: they may be secret, and without the user's flags they could name an object in another warehouse.
 func meantCommand(root *cobra.Command, words []string) string {
 	words = append(strings.FieldsFunc(strings.ToLower(strings.Join(words, " ")), func(r rune) bool { return strings.ContainsRune(" -_", r) }), "list")
 	if len(words) < 2 {

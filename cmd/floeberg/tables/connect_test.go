@@ -58,7 +58,8 @@ func TestConnectPrintsTheManualsStatementForFlink(t *testing.T) {
 	}
 }
 
-// Trino sends unregister_table as a drop without a purge.
+// Trino sends unregister_table as a drop without a purge. So floeberg.purge-on-drop must not apply to Trino's keys, or
+// unregistering a table would delete its files.
 func TestPurgeOnDropSparesTrinosKeys(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// undoFirst follows the first undo on a page of the console, and confirms its preview.
+// undoFirst follows the first undo link on a page of the console, and confirms the preview that the link opens.
 func undoFirst(t *testing.T, n *clitest.Node, page string, texts ...string) {
 	t.Helper()
 	link := regexp.MustCompile(`href="([^"]*/undo\?[^"]*)"`).FindStringSubmatch(page)[1]

@@ -113,7 +113,8 @@ type undropping struct {
 
 func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	_, err := client.Send(ctx, u.Client, management.OpUndrop, req)
-	// A node returns the same error for a purged object as for one that others have dropped, so that it reveals neither.
+	// Name both possible causes. A node returns the same error for a purged object as for an object that another user has
+	// dropped, so that it reveals neither.
 	if client.IsForbidden(err) {
 		return fmt.Errorf("can't undrop the %s %s: if it was purged or has expired, it is gone; otherwise ask an owner to undrop it (%w)",
 			req.Kind, client.Name(req.Path), err)
@@ -130,7 +131,7 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	return err
 }
 
-// newlyDropped returns the dropped object that has the given name and is not in the list before. It returns the zero
+// newlyDropped returns the dropped object that has the given name and is not in before, an earlier listing. It returns the zero
 // value if there is none.
 func newlyDropped(ctx context.Context, r *cli.Remote, kind client.Kind, name client.Name, before []management.Dropped) management.Dropped {
 	after, _ := r.Dropped(ctx, kind, name) // ignore the error, because the drop itself has succeeded

@@ -98,7 +98,8 @@ func OldestPointInTime(h *management.History) string {
 	return pointInTimeText(h.OldestAt, h.OldestRevision)
 }
 
-// pointInTimeText formats a time and its revision. It rounds the time up, so that the result is a valid point in time.
+// pointInTimeText formats a time and its revision. It rounds the time up to a whole second, so that the printed time is not
+// before the revision.
 func pointInTimeText(at time.Time, revision uint64) string {
 	return fmt.Sprintf("%s (r%d)", cli.TimeText(at.Add(time.Second-1)), revision)
 }

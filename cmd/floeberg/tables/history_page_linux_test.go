@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// The test types the first example of docs/history.md at a terminal. It uses the same key that has deleted the rows.
+// The test types the first example of docs/history.md at a terminal. The undo runs with the same API key that deleted the rows.
 func TestTranscriptOfHistoryPage(t *testing.T) {
 	t.Parallel()
 	admin := clitest.StartNode(t)

@@ -45,7 +45,8 @@ accents are ignored. The path of a file finds the table that it belongs to.
 		}
 		query := url.Values{"q": {strings.Join(args, " ")}}
 		if warehouse := cmd.Flag("warehouse").Value.String(); warehouse != "" {
-			// The search returns the same result for a misspelled warehouse as for an empty one.
+			// Check that the warehouse exists, because the search returns the same result for a misspelled warehouse as for an
+			// empty one.
 			if _, err := r.Warehouse(cmd.Context()); client.IsNotFound(err) {
 				return err
 			}

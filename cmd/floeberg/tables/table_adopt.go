@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
-// adoptionsAtOnce lets several adoptions share a log entry.
+// adoptionsAtOnce is the number of concurrent adoption requests. Concurrent requests can share a Raft log entry.
 const adoptionsAtOnce = 8
 
 // Adoptions is the result of --adopt for many tables, in the form of --output json.
@@ -33,8 +33,8 @@ type Adoption struct {
 	needed bool
 }
 
-// adoptionScope reports whether the arguments select many tables. They do if they are empty, which selects the warehouse, or if they
-// name a namespace and no table has the same name.
+// adoptionScope reports whether the arguments select many tables. An empty args selects the whole warehouse. A name selects a
+// namespace, unless a table has the same name.
 func adoptionScope(ctx context.Context, r *cli.Remote, args []string) (top client.Name, many bool, err error) {
 	if len(args) == 0 {
 		return nil, true, nil

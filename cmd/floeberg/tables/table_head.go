@@ -65,7 +65,8 @@ func writeHead(w io.Writer, head *management.TableRows) error {
 	return cli.WriteTable(w, header, rows)
 }
 
-// cellText quotes a value that would look like another one, or would control the terminal.
+// cellText formats a value for a table cell. It quotes a value that could be mistaken for a different value, such as the string
+// "NULL", or that could control the terminal.
 func cellText(value *string) string {
 	if value == nil {
 		return "NULL"

@@ -47,7 +47,7 @@ func writeFitted(w io.Writer, rows [][]string, lineWidth int) error {
 	return err
 }
 
-// fittedWidths returns the widths of the first columns that fit into a line. Spare room goes to those with long values.
+// fittedWidths returns the widths of the first columns that fit into a line. Spare room goes to the columns with long values.
 func fittedWidths(rows [][]string, lineWidth int) (widths []int) {
 	var wanted []int
 	spare := lineWidth + columnGap

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// effectiveProperties returns nothing for other catalogs, older nodes and past points in time.
+// effectiveProperties asks the node for the properties that are in effect for a table. The result is empty for other catalogs,
+// older nodes and past points in time.
 func effectiveProperties(ctx context.Context, c *client.Client, name client.Name) (management.EffectiveProperties, error) {
 	found, err := client.Call(ctx, c, management.OpShowEffectiveProperties.Of(name))
 	switch {

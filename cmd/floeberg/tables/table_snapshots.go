@@ -69,14 +69,15 @@ func tableSnapshotsCommand(connect cli.Connect) *cobra.Command {
 	return cmd
 }
 
-// newestSnapshots returns at most limit snapshots, or all for 0, and the number of all.
+// newestSnapshots returns a table's newest snapshots, and the total number of its snapshots. It returns at most limit
+// snapshots, or all if limit is 0.
 func newestSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, err error) {
 	if limit > 0 && limit <= management.MaxSnapshots {
 		if newest, total, err = r.NewestSnapshots(ctx, name, int(limit)); err == nil {
 			return newest, total, nil
 		}
 	}
-	// A load also works with an older node, and at an earlier point in time.
+	// Fall back to loading the table, which also works with an older node and for an earlier point in time.
 	newest, err = r.History(ctx, name, 0)
 	if total = len(newest); limit > 0 {
 		newest = newest[:min(limit, uint(total))]

@@ -17,7 +17,7 @@ import (
 // overviewsAtOnce is the number of namespaces whose totals are requested at the same time.
 const overviewsAtOnce = 4
 
-// totals are the rows and the size of a snapshot, as its writer has counted them. Unknown ones are null.
+// totals are the row count and the size of a snapshot, as reported by the snapshot's writer. An unknown value is null.
 type totals struct {
 	// Rows is also null if delete files hide some of the MaxRows rows.
 	Rows      *uint64 `json:"rows"`

@@ -31,7 +31,7 @@ type undoOffer struct {
 
 // listUndoOffers prints the last changes at and below a name.
 func listUndoOffers(cmd *cobra.Command, r *cli.Remote, name client.Name) (err error) {
-	// A script that omits the point in time by accident must fail.
+	// Reject flags that only make sense for a real undo, so that a script fails if it omits the point in time by accident.
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Changed && f.Name != "dry-run" {
 			err = cli.Usagef("--%s needs --to or --before; to list the last changes, run: %s", f.Name, cli.CommandOn(cmd, "undo", name))

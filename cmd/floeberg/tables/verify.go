@@ -176,8 +176,8 @@ func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
 	return reportVerifications(cmd, r, found, stopped)
 }
 
-// reportVerifications prints the results, and returns their problems. stopped is the error that ended the verification
-// early, if any.
+// reportVerifications prints the results, and returns an error that counts the tables with problems, if there are any. stopped
+// is the error that ended the verification early, if any.
 func reportVerifications(cmd *cobra.Command, r verifier, found []*Verification, stopped error) error {
 	damaged, wrong, outside := 0, 0, 0
 	for _, v := range found {

@@ -85,7 +85,7 @@ func warehouseNames(ctx context.Context, r *cli.Remote) ([]string, error) {
 	return me.Warehouses, nil
 }
 
-// writeResults prints one row for each table, with its warehouse after --all-warehouses.
+// writeResults prints one row for each table. With --all-warehouses, the first column is the table's warehouse.
 func writeResults(w io.Writer, found []*Verification) error {
 	firstColumn := 1
 	if len(found) > 0 && found[0].Warehouse != "" {
@@ -108,7 +108,8 @@ func (v *Verification) fullName() string {
 	return fmt.Sprintf("%s in warehouse %s", v.name(), v.Warehouse)
 }
 
-// command returns a command line for the table. Another warehouse may have a table of the same name.
+// command returns a command line for the table. With --all-warehouses it adds --warehouse, because another warehouse may have a
+// table of the same name.
 func (v *Verification) command(cmd *cobra.Command, words string) string {
 	line := cli.CommandOn(cmd, words, v.name())
 	if v.Warehouse != "" {

@@ -127,7 +127,8 @@ func TestEngineSkips(t *testing.T) {
 	n.Expect(t, clitest.ExitDone, "table maintain a.orders --only compact", "skipped", "upgrade Trino", "too new a format")
 }
 
-// TestHandOver in test/conformance runs the real engines, without TLS.
+// The node sends --maintenance-engine-secret to a stub of Trino over TLS. TestHandOver in test/conformance runs the real
+// engines, but without TLS.
 func TestEngineSecret(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SSL_CERT_FILE has no effect here")

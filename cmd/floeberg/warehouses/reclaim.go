@@ -96,7 +96,7 @@ type reclaim struct {
 
 type reclaimed struct {
 	management.Reclaimable
-	// Command purges an exempt table.
+	// Command is the command line with which the user can purge an exempt table.
 	Command string `json:"command,omitempty"`
 	Purged  bool   `json:"purged"`
 	Error   string `json:"error,omitempty"`

@@ -16,7 +16,7 @@ import (
 
 var errTemporaryKey = errors.New("this key has a session token, so it expires soon: use an access key of an IAM user")
 
-// parseCredentials parses the contents of a credentials file. Its errors don't quote them.
+// parseCredentials parses the contents of a credentials file. Its errors don't quote the contents, which are secret.
 func parseCredentials(raw []byte) (*management.WarehouseCredentials, error) {
 	parse := credentialsOfCSV
 	if bytes.HasPrefix(bytes.TrimSpace(raw), []byte("{")) {

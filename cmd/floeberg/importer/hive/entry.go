@@ -30,7 +30,7 @@ const (
 	purgeKey   = "external.table.purge"
 
 	movedToKey = "floeberg.moved_to"
-	// savedPrefix begins the parameters that have the values from before the fence.
+	// savedPrefix is the prefix of the parameters in which the fence saves the entry's original values.
 	savedPrefix      = "floeberg.before."
 	savedLocationKey = savedPrefix + "location"
 	savedTypeKey     = savedPrefix + "type"
@@ -39,8 +39,8 @@ const (
 	movedText = "moved to floeberg"
 )
 
-// replacedKeys are the parameters that the fence removes or replaces. With a storage handler, Hive
-// would run Iceberg's code in DROP TABLE.
+// replacedKeys are the parameters that the fence removes or replaces. They include the storage handler, because it would make
+// Hive run Iceberg's code in DROP TABLE.
 var replacedKeys = []string{pointerKey, formatKey, purgeKey, "storage_handler"}
 
 // summaryKeys are the parameters that describe one metadata file. They are optional, and Java's next commit writes them again.
@@ -81,7 +81,8 @@ func (e *entry) isSealed() bool {
 	return e.isFenced() && (hasLocation || e.parameters[savedTypeKey] != "")
 }
 
-// withMetadata returns the entry with another metadata file. Its columns stay: Iceberg's clients read the schema from the file.
+// withMetadata returns a copy of the entry with another metadata file and location. It does not update the columns, because
+// Iceberg's clients read the schema from the file.
 func (e *entry) withMetadata(file, location string) *entry {
 	f := e.clone()
 	for _, key := range summaryKeys {
@@ -93,10 +94,10 @@ func (e *entry) withMetadata(file, location string) *entry {
 
 // withFence returns a copy of the entry in which a notice replaces the metadata pointer and the table format, and the location is removed.
 //
-// The pointer must change, because Java's and Trino's commits compare only the pointer, and then overwrite the format. The pointer
-// must not be missing, or CREATE TABLE would take over the entry. The notice is also in the format, because clients print that when
-// they refuse the table. Without a location, the metastore deletes no directory, and no engine can treat the entry as a plain Hive
-// table and overwrite its directory.
+// The pointer must change, because Java's and Trino's commits compare only the pointer, and then overwrite the format. The
+// pointer must not be missing, or CREATE TABLE would take over the entry. The notice also replaces the format, because clients
+// print the format when they refuse the table. Without a location, the metastore deletes no directory, and no engine can treat
+// the entry as a plain Hive table and overwrite its directory.
 func (e *entry) withFence(movedTo string) *entry {
 	f := e.withoutFence()
 	maps.DeleteFunc(f.parameters, isFenceKey)

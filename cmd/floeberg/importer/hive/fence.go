@@ -31,12 +31,13 @@ func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Ta
 	})
 }
 
-// probeDirectory is appended to a location to test whether the metastore accepts it. That subdirectory contains no
-// files, so it is harmless for an entry to point to it.
+// probeDirectory is appended to a location to test whether the metastore accepts that location. The subdirectory contains no
+// files, so an entry can safely point to it.
 const probeDirectory = "/floeberg-probe"
 
 // SetReturn stores in a fenced entry the metadata file and the location that Unfence will restore. The entry remains fenced. If
-// the location has changed, SetReturn first tests it, because the metastore rejects a location in a store that it can't access.
+// the location has changed, SetReturn first tests the new location, because the metastore rejects a location in a store that it
+// can't access.
 func (c *Client) SetReturn(ctx context.Context, database, name, file, location string) error {
 	_, err := c.change(ctx, database, name, func(e *entry) (*entry, error) {
 		switch t := e.table(); {

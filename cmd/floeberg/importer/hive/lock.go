@@ -38,8 +38,8 @@ func (c *Client) lock(ctx context.Context, database, name string) (*lock, error)
 	// Ignore cancellation, because the id in the response is needed to release the lock.
 	response, err := c.call(context.WithoutCancel(ctx), request{method: "lock", args: thrift.Struct{1: fields.Value()}, result: thrift.TypeStruct, once: true})
 	if IsRefusal(err) {
-		// The refusal does not name its cause. If the metastore's database lacks the tables for locks,
-		// the listing fails too, and no writer can be using locks.
+		// The refusal does not name its cause, so try to list the locks. If that is refused too, the metastore's database lacks
+		// the tables for locks. No writer can be using locks then, so continue without a lock.
 		if _, err := c.locks(ctx, database, name); IsRefusal(err) {
 			return &lock{}, nil
 		}
@@ -57,7 +57,7 @@ func (c *Client) lock(ctx context.Context, database, name string) (*lock, error)
 	return l, nil
 }
 
-// wait waits for the locks that were requested earlier, and removes those of killed imports.
+// wait waits until the locks that were requested earlier are released. It removes the locks that killed imports have left behind.
 func (l *lock) wait(ctx context.Context, database, name string) error {
 	limit := time.Now().Add(l.client.timeout)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
@@ -109,7 +109,7 @@ func (l *lock) renew(ctx context.Context) error {
 	return err
 }
 
-// release releases the lock, also after an interruption. If that fails, the next import removes it.
+// release releases the lock, even if ctx is cancelled. If the release fails, the next import removes the lock.
 func (l *lock) release(ctx context.Context) {
 	if l != nil && l.id != 0 {
 		_, _ = l.client.call(context.WithoutCancel(ctx), request{method: "unlock", args: l.args()})

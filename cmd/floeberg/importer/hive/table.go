@@ -15,19 +15,20 @@ const (
 	OtherTable            Kind = "table of another format"
 )
 
-// Table is a table or a view. A fenced one has the values from before the fence.
+// Table is a table or a view. If it is fenced, the fields have the values from before the fence.
 type Table struct {
 	Database, Name, Owner string
 	Kind                  Kind
-	// MetadataLocation is the current metadata file. An IcebergTable has none if it belongs to
-	// another catalog, and the metastore only refers to it.
+	// MetadataLocation is the current metadata file. It is empty for an IcebergTable whose entry is only a reference to a table
+	// in another catalog.
 	MetadataLocation string
 	// Location is the table's folder.
 	Location string
 	Fenced   bool
-	// Sealed is true for a fence that breaks listings. Fence repairs it.
+	// Sealed is true for a fence from release 0.4, which breaks listings of the database (see isSealed). Client.Fence repairs
+	// such a fence.
 	Sealed bool
-	// MovedTo is the text that Fence got.
+	// MovedTo is the movedTo argument with which Client.Fence was called.
 	MovedTo string
 	// ViewText is the original text of a view.
 	ViewText   string

@@ -42,7 +42,7 @@ func (m Message) Encode() []byte {
 // Begins reports whether a message can begin with these bytes.
 func Begins(b []byte) bool { return len(b) >= 2 && binary.BigEndian.Uint16(b) == version }
 
-// Read reads one message, and no byte after it. It makes many small reads.
+// Read reads one message, and no byte after it. It makes many small reads, so r should be buffered.
 func Read(r io.Reader) (Message, error) {
 	s := scanner{from: r}
 	head := s.number(4)

@@ -1,9 +1,9 @@
 // Package thrift reads and writes Thrift's strict binary protocol.
 //
-// It is used instead of Apache's library for two reasons. A Value keeps the bytes that it was read
-// from, so a table goes back to the metastore with all fields of any version of Hive. The library's
-// generated structs drop unknown fields, and without them it only reads single numbers and strings.
-// And this reader's memory grows with the bytes that arrive, not with the lengths that they announce.
+// It is used instead of Apache's library for two reasons. A Value keeps the bytes that it was read from, so a table goes back
+// to the metastore with all fields of any version of Hive. The library's generated structs drop unknown fields, and without
+// these structs the library reads only single numbers and strings. Also, this package allocates memory for the bytes that
+// arrive, not for the lengths that a message announces.
 package thrift
 
 import (
