@@ -22,7 +22,7 @@ const (
 	RebaseByTable Rebase = iota
 	// RebaseAlways is for a client whose appends depend on nothing that it has read.
 	RebaseAlways
-	// RebaseNever is for a client that needs the conflict.
+	// RebaseNever is for a client that must get a conflict if another commit came first.
 	RebaseNever
 )
 
@@ -32,9 +32,9 @@ func (r Rebase) allows(t *iceberg.Table) bool {
 	return t.FormatVersion() > 1 && (r == RebaseAlways || r == RebaseByTable && t.RebasesAppends())
 }
 
-// Appends combines the appends that wait for the same table into one change. Each gets its own snapshot, but they share
-// the metadata file and the log entry. Any node can combine appends. Normally the leader does it for all nodes, so that
-// they don't write files for changes that conflict with each other.
+// Appends combines the appends that wait for the same table into one change. Each gets its own snapshot, but they
+// share the metadata file and the log entry. Any node can combine appends. Normally the leader combines them for
+// all nodes, so that the nodes don't write files for changes that conflict with each other.
 type Appends struct {
 	*core
 	lists *newest.Cache[*manifest.List] // manifest lists of the last appended snapshots, by table and sequence number
@@ -94,8 +94,8 @@ func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identi
 	return rebasable{files, v.CommandVersion}, err == nil
 }
 
-// commit applies a commit in a batch with others if it is an append that may be rebased, and returns a log index that
-// includes it. It returns 0 if the commit needs a separate change, which then accepts or refuses it.
+// commit applies req in a batch with other appends, if req is an append that may be rebased. It returns a log index that
+// includes the commit. It returns 0 if the commit needs a separate change, which then accepts or refuses the commit.
 func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) (index uint64, err error) {
 	a, ok := iceberg.NewAppend(req.Requirements, req.Updates)
 	if !ok || req.Body == nil {

@@ -18,8 +18,8 @@ import (
 const (
 	// maxListBytes limits a manifest list or a manifest that is read.
 	maxListBytes = 64 << 20
-	// maxReplayed limits the snapshots that are read from the store for one late append, and replayedAtOnce those that
-	// are read at the same time. The other appends to the table wait meanwhile.
+	// maxReplayed limits the snapshots that are read from the store for one late append. replayedAtOnce limits the
+	// concurrent reads. The other appends to the table wait meanwhile.
 	maxReplayed, replayedAtOnce = 100, 8
 )
 
@@ -71,8 +71,8 @@ func (f snapshotFiles) appended(ctx context.Context, s iceberg.Snapshot) (*manif
 // because that determines the format of the list.
 func (f snapshotFiles) listName() string { return string(f.tableID) + strconv.Itoa(f.version) }
 
-// listOf returns the manifest list of a branch's snapshot, head, with its history since the snapshot parent. It reads the
-// snapshots in between from the store unless this node has appended them itself.
+// listOf returns the manifest list of the snapshot head, including the list's history since the snapshot parent.
+// It reads the snapshots in between from the store unless this node has appended them itself.
 func (a *appendPlan) listOf(ctx context.Context, head, parent int64) (*manifest.List, error) {
 	if list := a.lists[head]; list != nil && list.Follows(parent) {
 		return list, nil

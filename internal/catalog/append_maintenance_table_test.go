@@ -22,7 +22,7 @@ type maintainedTable struct {
 	*site
 	c  *Catalog
 	id Identifier
-	// partition is that of the next append.
+	// partition is the partition of the next append.
 	partition []manifest.PartitionValue
 }
 

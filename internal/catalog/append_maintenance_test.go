@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// An append that has missed only maintenance succeeds once, also on a node that has not heard of the maintenance yet.
+// An append that has missed only maintenance commits succeeds exactly once, even on a node that has not applied those commits yet.
 func TestAppendFollowsMaintenance(t *testing.T) {
 	t.Parallel()
 	for _, version := range []int{2, 3} {
@@ -48,7 +48,8 @@ func TestAppendFollowsMaintenance(t *testing.T) {
 	}
 }
 
-// Clients order UUIDs differently, so the writer would not find its rows by the catalog's summaries.
+// A rebased append keeps the partition summaries that its writer computed. Clients order UUIDs differently, so
+// summaries computed by the catalog could hide the rows from the writer.
 func TestAppendKeepsItsSummariesOfUUIDs(t *testing.T) {
 	t.Parallel()
 	uuidOf := func(each string) manifest.PartitionValue {
@@ -70,7 +71,7 @@ func TestAppendKeepsItsSummariesOfUUIDs(t *testing.T) {
 	}
 }
 
-// A transaction with several inserts follows maintenance too, and succeeds once.
+// A transaction with several inserts is also rebased over maintenance commits, and succeeds exactly once.
 func TestSeveralAppendsFollowMaintenance(t *testing.T) {
 	t.Parallel()
 	for _, version := range []int{2, 3} {
@@ -177,7 +178,8 @@ func TestMaintenanceHidesNoConflict(t *testing.T) {
 	}
 }
 
-// Maintenance follows the appends that came while it wrote its manifests, and an append follows it in turn.
+// A maintenance commit is rebased over the appends that arrived while maintenance wrote its manifests. A late
+// append is then rebased over the maintenance commit.
 func TestMaintenanceFollowsAppends(t *testing.T) {
 	t.Parallel()
 	for _, version := range []int{2, 3} {

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A client that merges manifests or compacts files needs no retry because of the appends meanwhile, and
-// causes none. So a constant stream of appends can't keep it out.
+// A client that merges manifests or compacts files does not conflict with concurrent appends, and neither side has
+// to retry. So a constant stream of appends can't starve that client.
 func TestLateRewritesAreRebased(t *testing.T) {
 	t.Parallel()
 	for version := 2; version <= 3; version++ {

@@ -9,13 +9,14 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// marked returns a commit with more members in the summary of its snapshot.
+// marked returns a copy of req with additional members in the summary of its snapshot.
 func marked(t testing.TB, req CommitTable, members string) CommitTable {
 	t.Helper()
 	return rewritten(t, req, `"engine":"x"`, `"engine":"x",`+members)
 }
 
-// A late append gets its conflict if a snapshot that its writer has not seen has the same mark.
+// A mark is a summary entry by which a writer recognizes its own commits. A late append gets a conflict if it has
+// the same mark as a snapshot that its writer has not seen.
 func TestMarkedAppendsHappenOnce(t *testing.T) {
 	t.Parallel()
 	flink := func(job, operator string, checkpoint int) string {
@@ -47,7 +48,7 @@ func TestMarkedAppendsHappenOnce(t *testing.T) {
 		{`"app-id":"a","partitions.batch=1":"added-records=10"`, `"app-id":"a","partitions.batch=1":"added-records=10"`, true},
 	} {
 		a := s.appendable(c, 2, fmt.Sprint("t", i))
-		// The writer has seen its mark in the first snapshot, so that one does not count.
+		// The writer has seen its mark in the first snapshot, so that snapshot causes no conflict.
 		if _, err := c.CommitTable(t.Context(), ledger.Change{}, "", marked(t, a.onto(a.seen(c), 1), test.late)); err != nil {
 			t.Fatal(err)
 		}
@@ -86,8 +87,8 @@ func TestMarkOfRemovedSnapshot(t *testing.T) {
 	a.append(c, empty, 4)
 }
 
-// A late append gets its conflict if another one has added its data file meanwhile: also after a compaction, in another
-// spelling, and on a node that has not made the other append.
+// A late append gets a conflict if another append has added the same data file meanwhile. This also holds after a
+// compaction, if the path is spelled differently, and on a node that did not commit the other append.
 func TestDataFileIsAddedOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -110,7 +111,7 @@ func TestDataFileIsAddedOnce(t *testing.T) {
 	}
 }
 
-// Of two appends with the same file or the same mark that wait for the same change, one gets a conflict.
+// If two appends in one batch have the same file or the same mark, one of them gets a conflict.
 func TestRepeatsInOneBatch(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// errNotCombined is returned for an append that needs a change of its own. It is a conflict, so that the ledger repeats
-// the attempt if the node's state may be old.
+// errNotCombined is returned for an append that needs a change of its own. Its kind is that of a conflict, so that
+// the ledger retries if the node's state may be stale.
 var errNotCombined = ledger.Refuse(ledger.KindCommitFailed, "The append can't be combined with others")
 
 // appendPlan is a change that combines appends.
@@ -30,7 +30,7 @@ type appendPlan struct {
 	writing errgroup.Group                // new manifest lists
 }
 
-// planAll plans the table's next generation with every append of the batch that can be applied. It returns those appends.
+// planAll plans the table's next version with every append of the batch that can be applied. It returns those appends.
 func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch iter.Seq[*pendingAppend]) ([]*pendingAppend, error) {
 	e, err := tables.find(p.View, p.wh.Name, id)
 	if err != nil {
@@ -100,10 +100,10 @@ func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch ite
 	return combined, nil
 }
 
-// append appends a snapshot to the table. If others have come since the client read it, the
-// snapshot follows the branch's current one, with a new manifest list.
+// append appends a snapshot to the table. If other snapshots were committed since the client loaded the table, it
+// rebases the snapshot onto the branch's current one, with a new manifest list.
 func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAppend) (none iceberg.Changes, err error) {
-	// An expiry removes the specs that no snapshot uses. No client could read a manifest with one of them.
+	// Snapshot expiry removes unused partition specs. No client could read a manifest whose spec was removed.
 	for _, id := range one.added.SpecIDs() {
 		if !slices.ContainsFunc(a.table.PartitionSpecs(), func(s *types.PartitionSpec) bool { return s.ID == id }) {
 			return none, errNotCombined
@@ -135,7 +135,7 @@ func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAp
 	a.table, a.lists[one.ID] = t, next
 	if location != "" {
 		a.OnAbandoned(func() { a.plan.core.files.Discard(a.wh.Name, location) })
-		// Not all clients delete a manifest list that they wrote for nothing.
+		// The rebase leaves the client's manifest list unused, and not all clients delete it.
 		a.OnApplied(func(ledger.Result) { a.plan.core.files.Discard(a.wh.Name, one.ManifestList) })
 		a.writing.Go(func() error {
 			path, err := a.files.path(location)

@@ -22,7 +22,7 @@ const (
 	gatherFactor, maxGather = 2, 50 * time.Millisecond
 )
 
-// enqueue adds an append to its table's queue. It returns false if too many others wait for the table.
+// enqueue adds an append to its table's queue. It returns false if the queue is full.
 func (q *Appends) enqueue(one *pendingAppend) bool {
 	key := string(state.TableKey(one.warehouse, one.table.Namespace, one.table.Name))
 	q.mu.Lock()

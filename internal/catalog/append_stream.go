@@ -20,7 +20,7 @@ const maxStreamManifests = 2 * maxReplayed
 // streamFiles describes the files that stream commits have added.
 type streamFiles struct {
 	data []string
-	// deletedFrom has the data file of each position delete file or deletion vector.
+	// deletedFrom lists the data file to which each position delete file or deletion vector applies.
 	deletedFrom []string
 }
 
@@ -86,7 +86,7 @@ func (a *lateAppend) readStreamFiles(ctx context.Context, l *manifest.Listed, is
 	return files, nil
 }
 
-// isDropped reports whether the current schema lacks a column. The files of a compaction lack it too, so deletes must not depend on it.
+// isDropped reports whether the current schema lacks a column. Compacted files lack such a column too, so deletes must not depend on it.
 func (a *lateAppend) isDropped(id int64) bool {
 	found, _ := a.table.Schema(nil).HasField(int(id)) // a damaged schema has no columns
 	return !found

@@ -35,7 +35,7 @@ type streamedTable struct {
 	lastID int64
 }
 
-// newStreamedTable returns a table with three checkpoints.
+// newStreamedTable returns a table with the commits of three Flink checkpoints.
 func newStreamedTable(t *testing.T, version int) *streamedTable {
 	t.Helper()
 	s := &streamedTable{maintainedTable: &maintainedTable{site: newSite(t), id: ident("ns", "t")}, rows: map[string][]streamRow{}, model: map[int]int{}}
@@ -80,7 +80,7 @@ func (s *streamedTable) file(content int64, rows ...streamRow) *manifest.Record 
 	return r
 }
 
-// upsert returns a checkpoint. A key that occurs twice gets a position delete.
+// upsert returns the commit of a Flink checkpoint. A key that occurs twice gets a position delete.
 func (s *streamedTable) upsert(keys ...int) *streamChange {
 	c := &streamChange{summary: map[string]string{"operation": "overwrite", "flink.job-id": "job"}, upserted: map[int]int{}}
 	var rows, repeated []streamRow
@@ -104,7 +104,7 @@ func (s *streamedTable) deletion(key int) *streamChange {
 	return &streamChange{summary: map[string]string{"operation": "delete"}, upserted: map[int]int{key: -1}, added: []*manifest.Record{s.file(equalityDeletes, streamRow{key: key})}}
 }
 
-// scan returns the rows of main with their places, as the specification applies deletes.
+// scan returns the live and the deleted rows of main, with their files and positions. It applies deletes as the specification requires.
 func (s *streamedTable) scan() (live, deleted []streamRow) {
 	t := s.load()
 	main, _ := t.CurrentSnapshotID()
@@ -209,7 +209,7 @@ func (s *streamedTable) write(c *streamChange) *streamChange {
 	return c
 }
 
-// try commits a change, which it writes first if need be. It then compares the table with the model.
+// try commits a change, after writing its manifests if they don't exist yet. It then compares the table with the model.
 func (s *streamedTable) try(c *streamChange) error {
 	s.t.Helper()
 	if c.req.Body == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Maintenance and a stream overtake each other, and neither gets a conflict.
+// Maintenance commits and stream commits are rebased over each other, and neither gets a conflict.
 func TestStreamAndMaintenanceFollowEachOther(t *testing.T) {
 	t.Parallel()
 	for _, version := range []int{2, 3} {
@@ -39,7 +39,7 @@ func TestStreamAndMaintenanceFollowEachOther(t *testing.T) {
 	}
 }
 
-// deleteByPosition returns a commit that deletes the row with a key where it is.
+// deleteByPosition returns a commit that removes the row with the given key by a position delete.
 func (s *streamedTable) deleteByPosition(key int) *streamChange {
 	c := s.deletion(key)
 	live, _ := s.scan()
@@ -60,7 +60,7 @@ func TestMaintenanceFollowsPositionDeletesOfMissedFiles(t *testing.T) {
 	s.send(compaction)
 }
 
-// otherCommits are no stream commits. Each conflicts with maintenance, whichever comes first.
+// otherCommits are commits that don't qualify as stream commits. Each conflicts with a maintenance commit, regardless of their order.
 var otherCommits = map[string]func(*streamedTable) *streamChange{
 	"position deletes for an old file": func(s *streamedTable) *streamChange { return s.deleteByPosition(3) },
 	"position deletes for several files": func(s *streamedTable) *streamChange {

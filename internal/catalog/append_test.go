@@ -335,7 +335,7 @@ func TestRebasedAppendIsRepeated(t *testing.T) {
 	a.check(c, 1, 2, 10, 20)
 }
 
-// An append may remove old snapshots, unless they are in use again.
+// A rebased append may remove old snapshots, unless a branch or tag has since been set to one of them.
 func TestRebasedAppendRemovesSnapshots(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

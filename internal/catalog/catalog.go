@@ -54,7 +54,7 @@ type Options struct {
 	Leads func() bool
 	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
 	OldestBackup func(context.Context) (time.Time, error)
-	// BackupSpan is how long a backup lasts while new ones are written on schedule, or 0 if it lasts forever.
+	// BackupSpan is how long a backup is kept while new ones are written on schedule, or 0 if backups never expire.
 	BackupSpan time.Duration
 	// AskLeader sends a request to Appends.Handle on the leader. cluster.ErrUnavailable means that the request has not
 	// arrived.

@@ -22,7 +22,7 @@ func allFolders(rec *state.Table) []*state.Folder {
 	return append([]*state.Folder{{Location: rec.Location}}, rec.Folders...)
 }
 
-// describe returns a table's name, labels and columns, for permission checks. A damaged table has no columns.
+// describe returns a table's name, labels and columns, for permission checks. It omits the columns if the table's metadata is damaged.
 func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	id := o.path.Identifier()
 	c := &state.Claim{Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name, Labels: o.labels}
@@ -34,8 +34,8 @@ func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	return c
 }
 
-// claim plans the claims on folders that a table no longer owns. A common folder gets no claim, because it contains
-// whole namespaces.
+// claim plans the claims on folders that a table no longer owns. It skips a folder with the Common flag, because
+// such a folder contains whole namespaces.
 func (p *plan) claim(o *object, left []*state.Folder) error {
 	c := p.describe(p.wh.Name, o)
 	if len(c.Columns) > maxClaimColumns {
@@ -52,8 +52,8 @@ func (p *plan) claim(o *object, left []*state.Folder) error {
 	return nil
 }
 
-// claimant returns the name, labels and columns of the table that holds a claim. If the table no longer exists, they
-// are its last ones. It returns nil if the claim no longer applies.
+// claimant returns the name, labels and columns of the table that holds a claim. If the table no longer exists, it
+// returns the last known values. It returns nil if the claim no longer applies.
 func (p *plan) claimant(c claims.Claim) (*state.Claim, error) {
 	switch o, err := locate(p.View, c.Warehouse, TableObject, c.TableID, Identifier{c.Namespace, c.Name}.Path()); {
 	case err != nil:
@@ -192,7 +192,7 @@ func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
 }
 
 // findOwner scans the tables of a warehouse for an id, because the location index does not store the name of a
-// location's owner. Only a deletion in the directory of another table gets here.
+// location's owner. It is needed only when files are deleted in the directory of another table.
 func findOwner(v *state.View, warehouse string, id []byte) (found *Claimant, failed error) {
 	err := v.Scan(state.TablesIn(warehouse), func(_ []byte, value state.Value) bool {
 		if !bytes.Contains(value.Data, id) {

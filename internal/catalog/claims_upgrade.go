@@ -118,8 +118,8 @@ func (p *plan) converted(o *object) (*state.Tombstone, error) {
 	return tombstone, nil
 }
 
-// convertEvery is how often the leader looks for drops to convert. A drop may have been in flight when the upgrade
-// became final.
+// convertEvery is how often the leader runs convertDrops. One run is not enough, because a drop may have been in
+// flight when the upgrade became final.
 const convertEvery = time.Minute
 
 // conversion is the leader's last search for drops to convert.

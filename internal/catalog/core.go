@@ -18,7 +18,7 @@ import (
 // It leaves a quarter of a store's concurrent calls to other requests.
 const maxHelpers = 48
 
-// core is the access to the state and the stores that Catalog, History and Appends share.
+// core gives access to the state and the stores. Catalog, History and Appends share one core.
 type core struct {
 	opts   Options
 	ledger *ledger.Ledger
@@ -59,7 +59,7 @@ type WarehouseInfo struct {
 	PurgeDelayMs uint64
 	// Properties are inherited by the warehouse's tables.
 	Properties map[string]string
-	// Maintenance lists the maintenance parts that are scheduled for tables without their own setting, or is "off".
+	// Maintenance lists the kinds of maintenance that are scheduled for tables without their own setting, or is "off".
 	// MaintenanceEngine is a URL for package engine, or "".
 	Maintenance, MaintenanceEngine string
 	Revision                       uint64

@@ -14,8 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// draft is a table's next generation before its metadata file is written. Its plan already
-// has the preconditions.
+// draft is a table's next version before its metadata file is written. Its plan already has the preconditions.
 type draft struct {
 	id      Identifier
 	event   string // kind of the event to record
@@ -34,7 +33,7 @@ type draft struct {
 	doc        [][]byte      // set by write
 }
 
-// nextRecord returns the record of a table's next generation. plan.write fills in the remaining fields.
+// nextRecord returns the record of a table's next version. plan.write fills in the remaining fields.
 func nextRecord(e *tableEntry, t *iceberg.Table) *state.Table {
 	rec := proto.CloneOf(e.record)
 	rec.Uuid = t.UUID()
@@ -74,7 +73,7 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 	return err
 }
 
-// add adds a draft to the plan as the table's next generation. The draft's metadata file must already be written.
+// add adds a draft to the plan as the table's next version. The draft's metadata file must already be written.
 func (p *plan) add(d *draft) error {
 	p.OnAbandoned(func() { p.core.files.Discard(p.wh.Name, d.record.MetadataLocation) })
 	metadata.WriteParts(p.Plan, d.record.Id, d.table, d.changes)
@@ -128,7 +127,7 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 	return t, p.addLabels(t, d.id, d.table)
 }
 
-// putTable adds the record and the event of a table's new generation.
+// putTable adds the record and the event of a table's new version.
 func (p *plan) putTable(d *draft) error {
 	rec := d.record
 	if now := p.nowMs(); ledger.InFuture(rec.CreatedMs, now) { // Maintenance compares CreatedMs with file times.

@@ -43,9 +43,8 @@ func (p *plan) release(o *object) {
 	p.OnApplied(func(ledger.Result) { p.core.cache.Remove(id) })
 }
 
-// erase deletes the records that are keyed by the id of a permanently removed object. It stores the object's last name
-// and labels, which still determine its visibility in the history. If keepsUnused is true, it leaves the records of a
-// table's unused files, which the purge needs.
+// erase deletes the records that are keyed by the id of a permanently removed object. It stores the object's last name and labels, which still
+// determine the object's visibility in the history. If keepsUnused is true, it leaves the records of a table's unused files, which the purge needs.
 func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == NamespaceObject {
 		return nil

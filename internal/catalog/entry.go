@@ -27,7 +27,7 @@ type record interface {
 	GetMetadataLocation() string
 }
 
-// entry is a table or a view in one state.
+// entry is a table or a view as it is stored in one version of the replicated state.
 type entry[R record] struct {
 	key      []byte
 	record   R
@@ -42,7 +42,7 @@ type (
 	viewEntry  = entry[*state.ViewEntry]
 )
 
-// generation returns the entry's generation without its document and labels.
+// generation returns this version of the table or view as a Table, without its metadata document and labels.
 func (e *entry[R]) generation(wh *WarehouseInfo, index uint64) *Table {
 	return &Table{
 		MetadataLocation: e.record.GetMetadataLocation(), ID: e.record.GetId(), Revision: e.revision,
@@ -51,7 +51,7 @@ func (e *entry[R]) generation(wh *WarehouseInfo, index uint64) *Table {
 	}
 }
 
-// labelledGeneration returns the entry's generation with its labels. The entry must have been read from v.
+// labelledGeneration is like generation, but includes the labels. The entry must have been read from v.
 func (e *entry[R]) labelledGeneration(c *core, v *state.View, wh *WarehouseInfo) (_ *Table, err error) {
 	t := e.generation(wh, v.Index)
 	if e.labelsRevision != 0 {
@@ -182,8 +182,8 @@ func (k *kind[R]) change(
 	return c.transact(ctx, ch.On(append(name, queue...)), warehouse, attempt)
 }
 
-// RenameTable renames a table within its warehouse and returns the log index of the change. Its identity, files and
-// location don't change. A commit under the old name that is still running finds no table.
+// RenameTable renames a table within its warehouse and returns the log index of the change. The table's identity,
+// files and location don't change. A commit that is still running under the old name fails because it finds no table.
 func (c *Catalog) RenameTable(ctx context.Context, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
 	return tables.rename(ctx, c.core, ch, warehouse, from, to)
 }

@@ -148,8 +148,8 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	return err
 }
 
-// recordOutside records a directory that maintenance no longer lists. This blocks the verification of erasure, because
-// deleted rows may remain there.
+// recordOutside records a directory that maintenance no longer searches for the table's files. The record blocks
+// the verification of erasure, because deleted rows may remain there.
 func (p *plan) recordOutside(tableID []byte, directory string) error {
 	rec, revision, err := p.View.TableMaintenance(tableID)
 	if err != nil {

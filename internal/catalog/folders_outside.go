@@ -16,8 +16,8 @@ import (
 // searchTime limits the search for the outside files of one table, so that a request gets its response in time.
 const searchTime = 20 * time.Second
 
-// WalkOutside calls visit for each file of the snapshots that lies outside the given folders. It reads a manifest list
-// or manifest outside those folders only if follow returns true. unreadable describes the first one that can't be read.
+// WalkOutside calls visit for each file of the snapshots that lies outside the given folders. It reads a manifest list or manifest
+// outside those folders only if follow returns true. unreadable describes the first manifest list or manifest that can't be read.
 type WalkOutside func(
 	ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot, follow func(file string) bool, visit func(file string),
 ) (unreadable string, err error)

@@ -239,7 +239,7 @@ func TestStagedTableHasItsFolders(t *testing.T) {
 	f.wantOwn("a", "a", "data")
 }
 
-// The stored response has a location that may belong to another table by now.
+// The response that is stored for an Idempotency-Key has a location that may belong to another table by now.
 func TestRepeatedCreateGetsNoAccessToItsSuccessor(t *testing.T) {
 	f := newFoldersTest(t)
 	_, err := f.c.CreateTable(t.Context(), keyed("k", "a"), "", f.request("a", "place", ""))
@@ -352,7 +352,7 @@ func (f *foldersTest) addSnapshot(name, folder string) error {
 		"timestamp-ms":%d,"manifest-list":"%s/%s/snap.avro","summary":{"operation":"append"}}}]`, f.log.NowMs(), f.root, folder)))
 }
 
-// Another catalog has made further commits to the table.
+// Another catalog has made further commits to the table. A registration with overwrite must find the folders that those commits used.
 func TestOverwriteFindsTheFoldersInBetween(t *testing.T) {
 	f := newFoldersTest(t)
 	f.must(f.create("a", "a", ""), f.commit(setProperty(t, ident("ns", "a"), "write.metadata.previous-versions-max", "1")))

@@ -28,7 +28,7 @@ type Change struct {
 	// Path is the name after the change, and From the one before a rename.
 	Path, From Path
 	Revision   uint64
-	// Transaction is a random number that identifies the revision, and Number the position of the change in it.
+	// Transaction is a random number that identifies the revision. Number is the position of the change within the revision.
 	Transaction              uint64
 	Number                   int
 	Time                     time.Time
@@ -206,7 +206,7 @@ func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
 	return true, nil
 }
 
-// describe derives the content of a change from the object before and after it.
+// describe sets the details of a change by comparing the object before and after the change.
 func (c *Change) describe(v *state.View) error {
 	before, after := v.At(c.Revision-1), v.At(c.Revision)
 	if c.Kind == TableObject && (c.arrives() || c.Verb == "rebuild") {

@@ -96,8 +96,8 @@ func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer)
 	return d, err
 }
 
-// ListDropped returns one page of the dropped objects of a kind whose paths begin with the prefix below, in the order
-// of their names.
+// ListDropped returns one page of the dropped objects of the given kind, sorted by name. It includes only objects
+// whose path starts with the argument below.
 func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
@@ -127,8 +127,8 @@ func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 	return list, next, err
 }
 
-// FindDropped returns the newest dropped object of a name that the caller may see, or nil. If id is not empty, it must
-// match the object's ID or UUID.
+// FindDropped returns the most recently dropped object that has the given path and is visible to the caller, or
+// nil. If id is not empty, it must match the object's ID or UUID.
 func (h *History) FindDropped(ctx context.Context, warehouse string, kind ObjectKind, path Path, id string, may Permissions) (*Dropped, error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {

@@ -30,7 +30,7 @@ type FeedQuery struct {
 	Size  int
 	// Names selects the changes at or below these paths, unless it is empty.
 	Names []Path
-	// Wants selects changes before they are checked and described. UUIDs selects tables and views, unless it is empty.
+	// Wants filters changes before they are authorized and described. UUIDs, if not empty, limits the feed to these tables and views.
 	Wants       func(*Change) bool
 	UUIDs       []string
 	Permissions Permissions
@@ -39,7 +39,7 @@ type FeedQuery struct {
 // FeedPage has changes in the order of the log.
 type FeedPage struct {
 	Changes []*Change
-	// InRevision has the number of selected changes of each revision, on all pages.
+	// InRevision maps each revision to the number of its selected changes, including those on other pages.
 	InRevision map[uint64]int
 	Next       Position
 	// AtEnd is true if no further change is known.

@@ -59,8 +59,7 @@ type historyIndex struct {
 
 func newHistoryIndex() *historyIndex { return &historyIndex{lock: make(chan struct{}, 1)} }
 
-// lists returns for each key its revisions in the range (after, end]. It omits empty lists. Callers must not change
-// them.
+// lists returns for each key its revisions in the range (after, end]. It omits empty lists. Callers must not modify the lists.
 func (x *historyIndex) lists(ctx context.Context, v *state.View, after, end uint64, keys ...indexKey) (lists [][]uint64, _ error) {
 	select {
 	case x.lock <- struct{}{}:

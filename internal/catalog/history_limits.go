@@ -15,7 +15,7 @@ import (
 const (
 	// protectedAge protects recent changes: a younger change is deleted only if the history of its own warehouse is too large.
 	protectedAge = timetext.Day
-	// Shortening the history of warehouses reads the whole timeline. So that this is rare, it frees an extra 1/spareShare of the size limit.
+	// Shortening the history of warehouses reads the whole timeline. To make such scans rare, each one frees an extra 1/spareShare of the size limit.
 	spareShare = 16
 )
 
@@ -90,7 +90,7 @@ func (t *trimming) markCut(tx *command.Transaction, changeMs uint64) error {
 	return err
 }
 
-// largest deletes the oldest changes of the owners with the most history, until these have equal amounts.
+// largest deletes the oldest changes of the owners with the most history, until each of these owners has the same amount.
 func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) {
 	sizes := map[historyOwner]uint64{}
 	if err := t.eachEntry(ctx, func(owner historyOwner, e *state.TimelineEntry) bool { sizes[owner] += e.Bytes(); return true }); err != nil {

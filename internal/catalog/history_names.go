@@ -19,7 +19,7 @@ type ListChanges struct {
 	Path Path
 	// OnlyTables selects the tables with exactly that name. It is an error if there has been none.
 	OnlyTables bool
-	// Before is a revision, or 0 for all changes. A page has whole revisions, so it may exceed Size.
+	// Before limits the page to changes before this revision; 0 means no limit. A page never splits a revision, so it may exceed Size.
 	Before      uint64
 	Size        int
 	Permissions Permissions
@@ -110,8 +110,8 @@ func (w *nameWalk) takeNewest() (newest uint64) {
 	return newest
 }
 
-// endsEarly reports whether the page has reached its work limit, and if so sets w.next. unread is the newest revision that is left.
-// If the request has a Path, the page ends only at a visible change. Any other token would reveal that the name has hidden changes.
+// endsEarly reports whether the page has reached its work limit, and if so sets w.next. unread is the newest revision that is left. If
+// the request has a Path, the page ends only at a visible change. Ending anywhere else would reveal that the name has hidden changes.
 func (w *nameWalk) endsEarly(unread uint64) bool {
 	switch {
 	case len(w.Path) == 0 && (w.hidden >= maxPageHidden || w.entries >= maxPageEntries):
@@ -132,7 +132,7 @@ func (w *nameWalk) matters(c *Change) bool {
 	return w.isNamed(c.Kind, c.Path) || w.isNamed(c.Kind, c.From) || w.arrived[c.subject()]
 }
 
-// isArrival reports whether a change brings a further table or view to Path.
+// isArrival reports whether a change brings a table or view to Path that is not in w.arrived yet.
 func (w *nameWalk) isArrival(c *Change) bool {
 	entersPath := len(w.Path) > 0 && w.isNamed(c.Kind, c.Path) && !w.isNamed(c.Kind, c.From)
 	return entersPath && c.arrives() && c.Kind != NamespaceObject && !w.arrived[c.subject()]

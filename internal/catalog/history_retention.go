@@ -70,8 +70,8 @@ func (h *History) forgetEnded(ctx context.Context) error {
 	}
 }
 
-// endDue removes one page of expired dropped objects. A purge needs the store, so after one fails, the other purges of
-// that warehouse wait for the next call and leave room in the page for other objects.
+// endDue removes one page of expired dropped objects. A purge needs the store. So after a purge fails, the other
+// purges of that warehouse wait for the next call, which leaves room in the page for other objects.
 func (h *History) endDue(ctx context.Context) (failed error) {
 	now := binary.BigEndian.AppendUint64([]byte{byte(state.SpaceDroppedDue)}, h.ledger.NowMs())
 	failing, purgeIn := map[string]bool{}, map[string]string{}
@@ -171,7 +171,7 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 	return err
 }
 
-// purgeIfDue begins a waiting purge, or records the hold on it. It returns a refusal if the files will never be purged.
+// purgeIfDue begins a waiting purge, or records why it is blocked (a deletion.Hold). It returns a refusal if the files will never be purged.
 func (h *History) purgeIfDue(ctx context.Context, lp *ledger.Plan, o *object) error {
 	rec := o.dropped
 	switch hold, over, err := h.isOver(lp.View, o); {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// recentSnapshots is the number of the newest snapshots among which the current one is looked for first.
+// recentSnapshots is how many of the newest snapshots are searched first for the current snapshot.
 const recentSnapshots = 8
 
 // arrives reports whether the change gives a name to a table or view that previously had a different name, or no name.

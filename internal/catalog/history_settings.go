@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The default limits of history. Each snapshot and backup reads the whole history, so the limits must suit a small node.
+// The default limits of history. Each Raft snapshot and backup reads the whole history, so the limits must suit a small node.
 const (
 	defaultHistoryAge   = inherit.DefaultHistoryAge
 	defaultHistoryBytes = 256 << 20

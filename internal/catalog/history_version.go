@@ -84,7 +84,7 @@ func (s *ObjectVersion) addLaterLabels(today *state.View) error {
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	// Omit the labels by field id: those ids belong to another table.
+	// Omit the labels that are keyed by field id, because those ids belong to another table.
 	labels := state.MergeLabels(last.Labels, &state.Labels{Object: ofName.Object, Columns: ofName.Columns})
 	if !proto.Equal(labels, last.Labels) {
 		s.Names = append(s.Names, LabelledName{last.Path, labels})

@@ -138,7 +138,7 @@ func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, w
 		if err != nil {
 			return err
 		}
-		// The table may have been dropped and created again, or have lost the column.
+		// Require that the table is unchanged, because it could be dropped and created again, or lose the column, before the plan applies.
 		p.Require(command.KeyUnchanged(e.key, e.revision))
 		err = p.changeLabels(id, change, func() (*types.SchemaHistory, error) { return c.schemasOf(p.View, e.asObject(id)) })
 		if err != nil || p.Nothing {

@@ -39,7 +39,7 @@ func withColumnNames(rec *state.Labels, before, after *types.SchemaHistory) *sta
 	out := state.MergeLabels(rec)
 	clear(out.Fields)
 	fields := labelsByField(rec, before)
-	// If a dropped column had the same name, the values of the newer one win.
+	// If a dropped column had the same name, the labels of the newer column win.
 	for _, id := range slices.Backward(slices.Sorted(maps.Keys(fields))) {
 		for _, name := range []string{columnName(before, int(id)), columnName(after, int(id))} {
 			if name != "" {
@@ -67,8 +67,8 @@ func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error
 	return rec, nil
 }
 
-// recordColumnNames stores the labels and masks of a table or view by column name. They then also cover the next object
-// of that name, which lacks the field ids and old schemas.
+// recordColumnNames stores the labels and masks of a table or view by column name. They then also cover the next
+// table or view with the same name, which lacks the field ids and old schemas.
 func (p *plan) recordColumnNames(o *object) error {
 	if !p.labelsStayWithNames() {
 		return nil

@@ -60,9 +60,8 @@ func (p *plan) putLabels(labels *plannedLabels, rec *state.Labels) error {
 	return p.Put(labels.key, rec)
 }
 
-// leaveName updates the labels of a name whose table or view is dropped or renamed. The name keeps its labels and
-// masks, stored by column name. The labels are deleted if it is a temporary name of dbt, or if the upgrade is not
-// final.
+// leaveName updates the labels of a name whose table or view is dropped or renamed. The name keeps its labels and masks,
+// stored by column name. The labels are deleted if the name is one of dbt's temporary names, or if the upgrade is not final.
 func (p *plan) leaveName(o *object) error {
 	id := o.path.Identifier()
 	if p.labelsStayWithNames() && state.DbtModel(id.Name) == "" {
@@ -139,9 +138,9 @@ func (p *plan) bringLabels(o *object, to Identifier) error {
 	return p.putLabels(present, merged)
 }
 
-// arrivingLabels returns the labels that a table or view takes to a new name. If it moves from a temporary name of a
-// dbt model to an unrelated name, they include the model's labels. If it is undropped under an unrelated name, they
-// include the labels added to its old name since the drop.
+// arrivingLabels returns the labels that a table or view takes to a new name. If the object moves from a temporary
+// name of a dbt model to an unrelated name, the result includes the model's labels. If the object is undropped
+// under an unrelated name, the result includes the labels added to its old name since the drop.
 func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
 	if !p.labelsStayWithNames() {
 		return o.labels, nil
@@ -155,7 +154,7 @@ func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Omit the labels by field id: the model's ids don't match this object's columns.
+		// Omit the labels that are keyed by field id, because the model's ids don't match this object's columns.
 		labels = state.MergeLabels(&state.Labels{Object: ofModel.record.Object, Columns: ofModel.record.Columns}, labels)
 	}
 	return p.byColumnNames(labels, o)

@@ -12,7 +12,7 @@ func set(key, value string) LabelsChange {
 	return LabelsChange{Object: map[string]*string{key: &value}}
 }
 
-// A node of the last release would lose the labels of a table that it renames.
+// A node of the previous release would lose the labels of a table that it renames.
 func TestLabelsWaitForTheUpgrade(t *testing.T) {
 	t.Parallel()
 	s := newSiteAt(t, command.LabelsVersion-1)

@@ -40,7 +40,7 @@ func (c *Catalog) ListViews(ctx context.Context, read ledger.Read, warehouse str
 // entryName reads the key of a table or a view.
 type entryName func(key []byte) (warehouse string, namespace []string, name string, err error)
 
-// identifiedBy reads an entry's key.
+// identifiedBy returns a function that converts an entry's key to an Identifier.
 func identifiedBy(read entryName) func(*state.View, []byte) (Identifier, error) {
 	return func(_ *state.View, key []byte) (Identifier, error) {
 		_, namespace, name, err := read(key)

@@ -24,7 +24,7 @@ func TestContainerRefusesFilesOnTheClientsDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// A rebase deletes the client's list. A refused retry would make the client delete the committed files.
+	// Delete the client's manifest list, as a rebase does. A retry must still succeed, or the client would delete the committed files.
 	if err := os.Remove(list); err != nil {
 		t.Fatal(err)
 	}

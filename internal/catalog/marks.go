@@ -13,7 +13,7 @@ import (
 
 // This file has the writes that a change makes for package maintenance: markChanged, markStored, sweepIfChanged and forgetMaintenance.
 
-// PropMaintenance names the scheduled parts of a table, or of the tables below a namespace.
+// PropMaintenance is the property that lists the kinds of maintenance to schedule for a table, or for the tables below a namespace.
 const PropMaintenance = inherit.Maintenance
 
 // MaintenancePrincipal is the author of scheduled runs and of their commits.
@@ -76,7 +76,7 @@ func (p *plan) forgetMaintenance(tableID []byte, keepsUnused bool) error {
 	if erasure.GetWithinMs() == 0 {
 		return nil
 	}
-	// Keep the erasure deadline as long as the files exist. Deletes from before SinceMs are not waiting for erasure, so advance ThroughMs to it.
+	// Keep the erasure deadline as long as the files exist. Deletes from before SinceMs are not waiting for erasure, so advance ThroughMs to SinceMs.
 	deadline := &state.Erasure{WithinMs: erasure.WithinMs, ThroughMs: max(erasure.SinceMs, erasure.ThroughMs)}
 	return p.Put(state.MaintenanceKey(tableID), &state.TableMaintenance{Erasure: deadline})
 }

@@ -67,7 +67,7 @@ func TestOldSchemasOnlyLimitChangesOfTheSchema(t *testing.T) {
 	}
 }
 
-// The manual has these sizes for --memory-mb 256.
+// The manual promises that files of these sizes fit with --memory-mb 256.
 func TestFilesThatFitInto64MB(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -132,7 +132,7 @@ func commitBesideAGreedyClient(t *testing.T) {
 	request := func() (context.Context, context.CancelFunc) {
 		return context.WithCancel(context.WithValue(t.Context(), budget.ContextKey{}, memory.Open(budget.Owner{})))
 	}
-	// The end of a request returns what it has borrowed.
+	// When a request ends, it releases the memory that it has borrowed.
 	for _, id := range []Identifier{a, b} {
 		ctx, end := request()
 		_, err := c.CommitTable(ctx, ledger.Change{}, "", setProperty(t, id, "k", "1"))

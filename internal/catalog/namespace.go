@@ -336,8 +336,8 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	return done, p.Put(key, rec)
 }
 
-// requireMayRelocate refuses a new location for a namespace unless the caller may read the namespace's future tables.
-// The caller may hold vended credentials for that location, from a table that it has staged or dropped there.
+// requireMayRelocate refuses a new location for a namespace unless the caller may read the namespace's future tables. The reason
+// is that the caller may still hold vended credentials for that location, from a table that it has staged or dropped there.
 func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	if before.Location == after.Location {
 		return nil
@@ -360,8 +360,8 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	return nil
 }
 
-// protectedNames returns the names in a namespace that have their own rules or labels. These also apply to a rebuilt
-// table, which gets a new directory.
+// protectedNames returns the names in a namespace that have their own rules or labels. Those rules and labels also
+// apply to a rebuilt table, which gets a new directory.
 func (p *plan) protectedNames(namespace Namespace) (map[string]*state.Labels, error) {
 	names := map[string]*state.Labels{}
 	for e, err := range state.All[state.Rules](p.View, state.RuleScope{Warehouse: p.wh.Name, Namespace: namespace}.Tree()) {

@@ -130,8 +130,8 @@ func (k *kind[R]) findObject(v *state.View, warehouse string, id Identifier) (*o
 	}
 }
 
-// locate returns the table or view with an id, which may be dropped, or nil if it is gone for good. once is a name that
-// the object has had.
+// locate returns the table or view with the given id, even if it is dropped. It returns nil if the object was
+// permanently removed. The argument once is a name that the object has had.
 func locate(v *state.View, warehouse string, kind ObjectKind, id []byte, once Path) (*object, error) {
 	last, moved, err := v.LastName(id)
 	if err != nil {

@@ -9,12 +9,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Overview is a table or a view in a list for people.
+// Overview summarizes a table or a view for a human-readable list.
 type Overview struct {
 	Name      string
 	UpdatedMs int64
 	Labels    map[string]string
-	// Counts are from the summary of a table's current snapshot. They are nil if it has none.
+	// Counts are from the summary of a table's current snapshot. They are nil if the table has no current snapshot.
 	Counts map[string]string
 	// ManifestList belongs to that snapshot.
 	ManifestList string

@@ -29,8 +29,8 @@ type plan struct {
 	core *core
 }
 
-// plan begins an attempt at a change in a warehouse. It applies only if the warehouse
-// is unchanged: another node may change its roots or its store meanwhile.
+// plan begins an attempt at a change in a warehouse. The plan applies only if the warehouse is unchanged, because
+// another node may change the warehouse's roots or store meanwhile.
 func (c *core) plan(p *ledger.Plan, warehouse string) (*plan, error) {
 	wh, err := c.warehouse(p.View, warehouse)
 	if err != nil {

@@ -45,14 +45,14 @@ func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDe
 	return byDefault, err
 }
 
-// commitEnv is env for a commit to an existing table.
+// commitEnv is like plan.env, for a commit to an existing table.
 func (p *plan) commitEnv(id Identifier, rec *state.Table) (env iceberg.Env, err error) {
 	env = p.env(rec.MetadataLocation)
 	env.MetadataLogSize, err = p.nearestProperty(id.Namespace, nil, inherit.MetadataLogSize, "")
 	return env, err
 }
 
-// resolveProperties sets the chain of a draft, and refuses the invalid values that a client sets. An undo may bring back any value.
+// resolveProperties sets the inherit.Chain of a draft, and refuses invalid property values from a client. An undo may bring back any value.
 func (p *plan) resolveProperties(d *draft) (err error) {
 	if err := p.checkRetention(d); err != nil {
 		return err
@@ -63,7 +63,7 @@ func (p *plan) resolveProperties(d *draft) (err error) {
 	return d.properties.Check(p.View, inherit.SetIn(d.base, d.table))
 }
 
-// passDown validates the properties that a request has set in the record of a namespace, and lets its tables inherit them.
+// passDown validates the properties that a request has set in the record of a namespace, and lets the namespace's tables inherit those properties.
 func (p *plan) passDown(rec *state.Namespace, updates map[string]string) error {
 	set := slices.Sorted(maps.Keys(updates))
 	rec.Inherited = slices.DeleteFunc(rec.Inherited, func(name string) bool { _, stays := rec.Properties[name]; return !stays })
@@ -111,8 +111,8 @@ func (p *plan) checkStaysProtected(o *object, to Namespace) error {
 		"First set it on that namespace, or set false or true on the table: floeberg table update --property gc.enabled=false", o.path)
 }
 
-// EffectiveProperties returns the values of a table's inherited properties, and the log index that they reflect. It leaves out
-// those that are not set and have no default.
+// EffectiveProperties returns the values of a table's inherited properties, and the log index that they reflect.
+// It leaves out properties that are not set and have no default.
 func (c *Catalog) EffectiveProperties(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (settings []inherit.Setting, index uint64, _ error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, 0, err

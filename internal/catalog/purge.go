@@ -226,7 +226,8 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	return p.Put(state.TombstoneKey(task.Warehouse, work.TableId), tombstone)
 }
 
-// inheritsKeptData reports whether a table inherits gc.enabled=false. The task of a purge sees only the table's own properties.
+// inheritsKeptData reports whether a table inherits gc.enabled=false. This is checked here because the purge task
+// sees only the table's own properties.
 func (p *plan) inheritsKeptData(o *object) (bool, error) {
 	c, err := p.chain(o.path.Identifier().Namespace, nil)
 	if err != nil || c.Get(inherit.GCEnabled).IsTrue() {

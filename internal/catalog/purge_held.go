@@ -122,7 +122,8 @@ var (
 	})
 )
 
-// PausedPurges is a health.Check for a restored cluster that nobody has activated. A drill is never activated.
+// PausedPurges is a health.Check for a restored cluster that nobody has activated. It does not report a cluster
+// that was restored as a drill, because such a cluster is never activated.
 func (h *History) PausedPurges(context.Context) ([]health.Problem, error) {
 	v, err := h.ledger.Local()
 	if err != nil {
@@ -141,7 +142,7 @@ func (h *History) PausedPurges(context.Context) ([]health.Problem, error) {
 		"if this cluster is production and not a copy, run floeberg cluster activate"), nil
 }
 
-// HeldPurges is a health.Check for purges that are on hold, overdue or failing. Only the leader knows why one is overdue.
+// HeldPurges is a health.Check for purges that are on hold, overdue or failing. Only the leader knows why a purge is overdue.
 func (h *History) HeldPurges(context.Context) ([]health.Problem, error) {
 	v, err := h.ledger.Local()
 	if err != nil {

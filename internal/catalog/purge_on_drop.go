@@ -32,7 +32,7 @@ func (p *plan) purgeOnDrop(o *object) (_ purgeOptions, delayMs uint64) {
 	if cmp.Or(err, errHistory, errSettings) != nil {
 		return purgeOptions{}, 0
 	}
-	// Delay the purge at least as long as the deletion of the files of expired snapshots.
+	// Keep the files at least as long as the files of expired snapshots are kept.
 	expiredMs := *cmp.Or(settings.DeleteDelayMs, &history.MaxAgeMs)
 	return purgeOptions{purged: own, implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
 }

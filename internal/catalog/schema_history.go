@@ -79,8 +79,8 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	return rules, nil
 }
 
-// requireUsable refuses a new schema if a mask or filter on its columns would lock the caller out, so that it could
-// neither write to nor drop the table or view.
+// requireUsable refuses a new schema if a mask or filter on its columns would lock the caller out, so that the
+// caller could neither write to nor drop the table or view.
 func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasSchemaHistory) error {
 	return p.may.RequireUsable(id.Path(), kind == ViewObject, columnsOf(next))
 }

@@ -27,7 +27,7 @@ func (c *Catalog) TableExists(ctx context.Context, read ledger.Read, warehouse s
 	return tables.exists(ctx, c.core, read, warehouse, id)
 }
 
-// LoadTable returns a table's current generation.
+// LoadTable returns a table's current version.
 func (c *Catalog) LoadTable(ctx context.Context, warehouse string, id Identifier, opts LoadOptions) (*Table, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, err
@@ -156,9 +156,8 @@ func (c *Catalog) dropTable(ctx context.Context, ch ledger.Change, warehouse str
 	return res.Index, WithoutConflict(id, err)
 }
 
-// UnregisterTable removes a table from the catalog and returns its last generation,
-// which contains every acknowledged commit. All files stay, so that another catalog can
-// register the table.
+// UnregisterTable removes a table from the catalog and returns its last version, which contains every acknowledged
+// commit. All files stay, so that another catalog can register the table.
 func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (*Table, error) {
 	last, err := c.changeTable(ctx, ch, warehouse, id, "drop", func(_ context.Context, p *plan) (*Table, error) {
 		e, err := tables.findExpected(p, ch, id)
@@ -232,14 +231,14 @@ func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error
 	return p.erase(o, p.keepsTombstones())
 }
 
-// tableIdempotencyRecord returns the idempotency record for a response with this generation of a table.
+// tableIdempotencyRecord returns the idempotency record for a response with this version of a table.
 func tableIdempotencyRecord(rec *state.Table) *state.IdempotencyRecord {
 	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Table{Table: &state.TableResponse{
 		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location,
 	}}}
 }
 
-// repeatTable handles a repeated request. It returns the generation from the first response, or the table's current one.
+// repeatTable handles a repeated request. It returns the version of the table from the first response, or else the current version.
 func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifier, response *state.TableResponse) (*Table, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {
@@ -269,8 +268,7 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 	return t, err
 }
 
-// requireSnapshot refuses a past generation of a table whose files may have been deleted. History does not protect
-// files from deletion.
+// requireSnapshot refuses a past version of a table if that version's files may have been deleted. History does not protect files from deletion.
 func (c *Catalog) requireSnapshot(then *state.View, id Identifier, e *tableEntry, today *object) error {
 	switch {
 	case today == nil:

@@ -39,8 +39,8 @@ func (p *plan) commitTable(ctx context.Context, req CommitTable) (*Table, error)
 // request.
 var errAlreadyCommitted = errors.New("the table already contains the commit")
 
-// draft evaluates a commit. It returns no draft if there is nothing to change. In both cases, the plan requires that
-// the current generation, e, is unchanged.
+// draft evaluates a commit. It returns no draft if there is nothing to change. In both cases, the plan requires
+// that the table's current entry, e, is unchanged.
 func (p *plan) draft(ctx context.Context, req CommitTable) (d *draft, e *tableEntry, err error) {
 	if err := p.wh.ConfineAll(iceberg.Locations(req.Updates)); err != nil {
 		return nil, nil, err
@@ -128,7 +128,7 @@ func (p *plan) protectColumns(id Identifier, base, next *iceberg.Table, ups []ic
 	return p.followColumns(id, base, next)
 }
 
-// keepTable returns the existing generation as the response to a commit that changes nothing.
+// keepTable returns the table's current version as the response to a commit that changes nothing.
 func (p *plan) keepTable(e *tableEntry) (*Table, error) {
 	t, err := e.labelledGeneration(p.core, p.View, p.wh)
 	if err != nil {

@@ -55,9 +55,8 @@ func (p *plan) createTable(ctx context.Context, req CreateTable, suffix string) 
 	return p.storeOne(ctx, d)
 }
 
-// newLocation returns the location of a new table or view: the requested one, or one
-// below the namespace's location. The suffix keeps it apart from the files of a dropped
-// table of the same name.
+// newLocation returns the location of a new table or view: the requested one, or one below the namespace's
+// location. The suffix keeps the location apart from the files of a dropped table of the same name.
 func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested string) (string, error) {
 	if requested != "" {
 		if _, err := wh.Confine(requested); err != nil {
@@ -118,7 +117,7 @@ func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
 	return p.core.files.EnsureFolder(ctx, p.wh.Name, folder)
 }
 
-// draftCreate makes the first generation of a table and claims its folders.
+// draftCreate makes the first version of a table and claims its folders.
 func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 	if err := p.requireUsable(id, TableObject, t); err != nil {
 		return nil, err
@@ -139,7 +138,8 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 
 // env returns the environment of a metadata change: time, UUIDs, file location and the format of the head.
 func (p *plan) env(metadataLocation string) iceberg.Env {
-	// After a large clock jump, it is unknown whether the nodes' clocks or the replicated time are correct.
+	// After a large clock jump, it is unknown whether the nodes' clocks or the replicated time are correct. So pass
+	// the earlier time as NowMs, and the later one as LatestMs.
 	now := p.nowMs()
 	clocks := p.core.ledger.ClocksMs(now)
 	return iceberg.Env{
@@ -147,5 +147,5 @@ func (p *plan) env(metadataLocation string) iceberg.Env {
 	}
 }
 
-// smallHeads reports whether all members of the cluster can read small heads.
+// smallHeads reports whether all members of the cluster can read the format that iceberg.Table.WithSmallHead produces.
 func (p *plan) smallHeads() bool { return p.View.CommandVersion >= command.SmallHeadsVersion }

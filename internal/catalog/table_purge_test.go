@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// While a table is being purged, its metadata file can't be registered under any name. After the task has ended it can, if the file still exists.
+// While a table is being purged, its metadata file can't be registered under any name. After the purge task has
+// ended, the file can be registered if it still exists.
 func TestRegisterWhilePurging(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -73,7 +73,7 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	}
 }
 
-// keep handles a table that already has the requested metadata file. An import marks it as imported.
+// keep handles a table that already has the requested metadata file. If the request is an import, keep marks the table as imported.
 func (r *registration) keep(p *plan, e *tableEntry) (*Table, error) {
 	t, err := p.keepTable(e)
 	if err != nil || !r.req.Imported || !isRegisteredByClient(e.record) {

@@ -79,8 +79,8 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 	return p.Put(state.MaintenanceKey(rec.Id), maintained)
 }
 
-// requireNotPurged refuses to register a table whose purge was requested or has begun: a loader that finds its metadata files would bring
-// the dropped rows back. An import may replace an earlier import, whose rows belong to the source.
+// requireNotPurged refuses to register a table whose purge was requested or has begun. Otherwise a tool that finds and registers the
+// table's metadata files would bring the dropped rows back. An import may replace an earlier import, whose rows belong to the source.
 func (r *registration) requireNotPurged(p *plan, earlier *state.Tombstone) error {
 	left := earlier.Dropped
 	switch purging, err := isPurging(p.View, earlier); {

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// RegisterPreview describes the table that a register would create.
+// RegisterPreview describes the table that a registration would create.
 type RegisterPreview struct {
 	// Metadata is the document in pieces.
 	Metadata [][]byte
@@ -19,7 +19,7 @@ type RegisterPreview struct {
 	Index       uint64
 }
 
-// PreviewRegister is a request to check a register.
+// PreviewRegister is a request to check a registration without making it.
 type PreviewRegister struct {
 	RegisterTable
 	Permissions Permissions

@@ -31,7 +31,7 @@ func (s *site) write(t testing.TB, path string, body []byte) string {
 	return s.root + "/" + path
 }
 
-// document is a table's metadata at a place of the warehouse.
+// document returns the metadata of a table whose location is the given path in the warehouse.
 func (s *site) document(place, more string) []byte {
 	return fmt.Appendf(nil, `{"format-version":2,"table-uuid":"6e2f2cd3-7c1f-4bb7-a3c0-5b1d2d9a4c11","location":"%s/%s","last-sequence-number":0,"last-updated-ms":%d,
 		"last-column-id":2,"current-schema-id":0,"schemas":[%s],"default-spec-id":0,"partition-specs":[{"spec-id":0,"fields":[]}],"last-partition-id":999,
@@ -42,7 +42,7 @@ func register(id Identifier, location string) RegisterTable {
 	return RegisterTable{Identifier: id, MetadataLocation: location}
 }
 
-// Files of version 1 may have no table-uuid, but clients name it in each commit.
+// Files of version 1 may have no table-uuid, but clients assert the table's UUID in each commit.
 func TestRegisterWithoutUUID(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -254,7 +254,7 @@ func TestRegisterOverATable(t *testing.T) {
 	if _, err := a.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(id, 1, 0, 1)); err != nil {
 		t.Fatal(err)
 	}
-	// Overwrite the table with an older generation at the same location.
+	// Overwrite the table with an older version at the same location.
 	over := RegisterTable{Identifier: id, MetadataLocation: first.MetadataLocation, Overwrite: true}
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := b.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(id, 2, 1, 2)); err != nil {

@@ -58,7 +58,7 @@ func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse 
 		return err
 	})
 	if before != nil && ledger.KindOf(err) == ledger.KindTooLarge {
-		// Advise a copy, because registering the table's current file would change nothing.
+		// Advise the user to register a copy of the file, because registering the table's current file would change nothing.
 		return nil, ledger.RefuseBecause(ledger.KindTooLarge, err, "The table can't be rebuilt at once: copy %s within its directory, and register the copy with overwrite instead. %s",
 			before.MetadataLocation, ledger.MessageOf(err))
 	}

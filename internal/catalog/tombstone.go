@@ -106,9 +106,8 @@ var sharingReasons = map[state.Sharing]string{
 	state.Sharing_SHARING_OLDER_DROP:   "the table was dropped before the upgrade to 0.6, so it may have been unregistered",
 }
 
-// cancelPurge cancels the pending purge of a dropped object whose record expires, and reports whether the object has a
-// tombstone. If a hold on the table has blocked the purge, it marks the table as external, because another catalog may
-// be using it.
+// cancelPurge cancels the pending purge of a dropped object whose record expires, and reports whether the object has a tombstone. If
+// a hold on the table has blocked the purge, cancelPurge marks the table as external, because another catalog may be using the table.
 func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 	tombstone, err := p.requireTombstone(o.dropped.Warehouse, o.dropped.Id)
 	if len(tombstone.GetDropped().GetPurgeFolders()) == 0 {
@@ -133,8 +132,8 @@ func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
 	return err
 }
 
-// ForgetTombstone deletes the tombstone of a table that can no longer be undropped, and its last maintenance records.
-// Its claims stay.
+// ForgetTombstone deletes the tombstone of a table that can no longer be undropped. It also deletes the table's
+// remaining maintenance records, but keeps the table's claims.
 func (tx *Tx) ForgetTombstone(tableID []byte) {
 	unused := state.UnusedFilesOf(tableID)
 	tx.Write(command.DeleteKey(state.TombstoneKey(tx.Warehouse.Name, tableID)), command.DeleteKeys(unused.Start, unused.End))

@@ -69,7 +69,7 @@ func New[T any](files Files, parse func(Files) (*T, error), reloaded func(*T, er
 // Current returns the latest valid content.
 func (r *Reloader[T]) Current() *T { return r.current.Load() }
 
-// Reload reads the files now. They may have other names than before.
+// Reload reads the files now. Their paths may differ from the previous ones.
 func (r *Reloader[T]) Reload(files Files) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 const (
 	// sendTimeout limits a call to the collector. It also limits how long a stopping node waits for its last call.
 	sendTimeout = 3 * time.Second
-	// The pause before a retry doubles from firstPause to lastPause. Up to half of it is added at random.
+	// The pause before a retry doubles from firstPause to lastPause. Random jitter makes each pause up to 50 % longer.
 	firstPause = 250 * time.Millisecond
 	lastPause  = 4 * time.Second
 )

@@ -79,7 +79,7 @@ func inShare(traceID string, ratio float64) bool {
 	return err == nil && random >= uint64((1-ratio)*(1<<56))
 }
 
-// begin begins a part of the span.
+// begin starts a child span.
 func (s *Span) begin(name string, start time.Time) *Span {
 	return &Span{
 		TraceID: s.TraceID, SpanID: newID(), ParentSpanID: s.SpanID, Name: name, Kind: kindInternal,
@@ -87,14 +87,14 @@ func (s *Span) begin(name string, start time.Time) *Span {
 	}
 }
 
-// Add adds a part of the span that began at start and ends now.
+// Add adds a child span that began at start and ends now.
 func (s *Span) Add(name string, start time.Time) {
 	if s != nil {
 		s.begin(name, start).End()
 	}
 }
 
-// End ends the span. The end of a request's span sends its trace: parts that end later are lost.
+// End ends the span. Ending a request's root span sends its trace, so child spans that end later are lost.
 func (s *Span) End() {
 	if s == nil {
 		return
@@ -140,7 +140,7 @@ func parseParent(header string) (traceID, spanID string, sampled, ok bool) {
 // newID returns 16 random hexadecimal digits.
 func newID() string { return fmt.Sprintf("%016x", rand.Uint64()) }
 
-// attributes leaves out those that are empty.
+// attributes converts log attributes to OpenTelemetry attributes. It omits attributes with an empty value.
 func attributes(attrs []slog.Attr) (out []map[string]any) {
 	for _, a := range attrs {
 		kind := "stringValue"

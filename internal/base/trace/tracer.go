@@ -21,11 +21,11 @@ const (
 type Options struct {
 	// Collector is the base URL of a collector that accepts the OpenTelemetry protocol over HTTP.
 	Collector string
-	// Headers are sent with each call to it.
+	// Headers are sent with each call to the collector.
 	Headers map[string]string
 	// Ratio is the share of requests that are traced if the caller does not decide it.
 	Ratio float64
-	// IgnoreCaller applies Ratio also to requests whose caller has decided.
+	// IgnoreCaller applies Ratio also to requests whose caller has already made a sampling decision.
 	IgnoreCaller bool
 	// RetryFor limits how long a batch is sent again after temporary failures. Default: 30 seconds, in which a collector can restart.
 	RetryFor time.Duration
@@ -64,7 +64,7 @@ func (t *Tracer) send(spans []*Span) {
 	}
 }
 
-// Run sends the spans of finished requests until the context ends. Then it tries once to send those that are left.
+// Run sends the spans of finished requests until the context ends. Then it tries once to send the remaining spans.
 func (t *Tracer) Run(ctx context.Context) {
 	var batch []*Span
 	var due <-chan time.Time

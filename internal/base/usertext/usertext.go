@@ -38,7 +38,7 @@ func ReadFile(path string) ([]byte, error) {
 	return text, err
 }
 
-// Excerpt returns the beginning of a text that a message quotes.
+// Excerpt shortens a text so that a message can quote it.
 func Excerpt(text string) string {
 	const most = 256
 	if len(text) > most {

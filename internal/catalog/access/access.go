@@ -21,7 +21,7 @@ type Stores interface {
 	Of(ctx context.Context, name string) (*warehouse.Store, error)
 }
 
-// Access gives clients access. It is safe for concurrent use.
+// Access gives clients access to the files of tables, through vended credentials or remote signing. It is safe for concurrent use.
 type Access struct {
 	// Logger may be replaced before the first use.
 	Logger *slog.Logger
@@ -29,12 +29,12 @@ type Access struct {
 	stores           Stores
 	defaultWarehouse func() string
 
-	// issued has the credentials of the current periods.
+	// issued caches the credentials for each table's current period. See Offer.Period.
 	issued  bounded.Cache[string, cached]
 	issuing singleflight.Group
 }
 
-// New returns the access to the files in the warehouses' stores.
+// New returns an Access for the files in the warehouses' stores.
 func New(stores Stores, defaultWarehouse func() string) (*Access, error) {
 	issued, err := otter.New(&otter.Options[string, cached]{MaximumSize: maxCredentials})
 	if err != nil {
@@ -53,8 +53,8 @@ type Offer struct {
 	access *Access
 }
 
-// Choose returns the way in which a client gets access to the files of a warehouse; "" is the
-// default one. See [warehouse.Store.Choose].
+// Choose returns the way in which a client gets access to the files of a warehouse. The name "" selects the
+// default warehouse. See [warehouse.Store.Choose].
 func (a *Access) Choose(ctx context.Context, name string, asked []warehouse.Delegation) (*Offer, error) {
 	store, err := a.stores.Of(ctx, cmp.Or(name, a.defaultWarehouse()))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// oneStore is the store of every warehouse. It makes credentials that last for its lifetime.
+// oneStore is the store of every warehouse. It issues credentials that expire after the duration in its lifetime field.
 type oneStore struct {
 	warehouse.Store
 	lifetime time.Duration
@@ -58,7 +58,7 @@ func TestChoose(t *testing.T) {
 		{"s3://lake", true, none, ways{vended}, vended},
 		{"s3://lake", true, signing, nil, signing},
 		{"s3://lake", true, signing, ways{vended}, vended},
-		// Without credentials, clients sign only if they or the warehouse say so.
+		// If the store can't vend credentials, remote signing is used only if the client or the warehouse asks for it.
 		{"s3://lake", false, "", nil, none},
 		{"s3://lake", false, "", ways{vended}, none},
 		{"s3://lake", false, "", ways{signing, vended}, signing},
@@ -77,7 +77,7 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-// A client that loads its table again whenever its credentials end must always get a useful time.
+// A client reloads its table whenever its credentials expire. The new credentials must have at least half of their lifetime left.
 func TestCredentialsLastForHalfOfTheirLife(t *testing.T) {
 	t.Parallel()
 	for _, lifetime := range []time.Duration{time.Minute, 20 * time.Minute, time.Hour} {

@@ -29,20 +29,19 @@ type Credentials struct {
 type cached struct {
 	Credentials
 	period int64
-	// renew is when half of their life is over. A store may issue some that end sooner than usual.
+	// renew is when half of the credentials' lifetime has passed. A store may issue credentials that expire sooner than usual.
 	renew time.Time
 }
 
-// Period returns the number of the period in which the credentials for a table are handed out.
-// It lasts for at most half of their life, so clients always get at least the other half. All
-// nodes agree on it. Tables change their periods at different times, to spread the calls to the
-// store.
+// Period returns the number of the current period for a table's credentials, which are reused within a period. A
+// period lasts at most half of the credentials' lifetime, so clients always get at least the other half. All nodes
+// compute the same number. Tables change their periods at different times, to spread the calls to the store.
 func (o *Offer) Period(location string) int64 {
 	half := o.Store.Issuer.Lifetime() / 2 / time.Second
 	if half == 0 {
 		return 0
 	}
-	// A power of two, because the measured life varies a little.
+	// Round down to a power of two, so that small variations of the measured lifetime don't change the length.
 	length := int64(1) << (bits.Len64(uint64(half)) - 1)
 	return (time.Now().Unix() + int64(crc32.ChecksumIEEE([]byte(location)))) / length
 }

@@ -34,8 +34,8 @@ type Signed struct {
 	Headers http.Header `json:"headers"`
 }
 
-// Sign signs a request with the credentials of the warehouse's store if the request concerns
-// only files below the locations of a table, which are canonical. It refuses every other one.
+// Sign signs a request with the credentials of the warehouse's store. It refuses the request unless it concerns
+// only files below the given locations of a table. The locations must be canonical.
 //
 // It signs and returns a canonical form, so that the store can't interpret the request differently from this check.
 func (a *Access) Sign(ctx context.Context, warehouse string, locations []string, r *SignRequest) (*Signed, error) {

@@ -204,8 +204,7 @@ func (f *tableFiles) has(file string) bool {
 	if _, err := storepath.CanonicalFile("s3://" + strings.TrimRight(file, "/")); err != nil {
 		return false
 	}
-	// Names of partitions contain encoded characters. The store keeps them as they are, but a
-	// proxy on the way to it may decode them again.
+	// Names of partitions contain encoded characters. The store does not decode them, but a proxy in front of the store may decode the path again.
 	for again := decodePath.Replace(file); again != file; again = decodePath.Replace(file) {
 		file = again
 	}

@@ -143,7 +143,7 @@ func TestRefusedRequests(t *testing.T) {
 		header, body string
 		why          string
 	}{
-		// Files of others.
+		// Files that don't belong to the table.
 		{uri: bucket + "wh/sales/orders", why: "not below"},
 		{uri: bucket + "wh/sales/orders2/a", why: "not below"},
 		{uri: bucket + "wh/sales/", why: "not below"},
@@ -195,7 +195,7 @@ func TestRefusedRequests(t *testing.T) {
 		{uri: bucket + "?uploads", why: "not an operation"},
 		{uri: bucket + "?versions&prefix=wh/sales/orders/", why: "not an operation"},
 		{uri: bucket, why: "not an operation"},
-		// Listings of others.
+		// Listings that reach beyond the table's files.
 		{uri: bucket + "?prefix=", why: "not below"},
 		{uri: bucket + "?prefix=wh/sales/orders", why: "not below"},
 		{uri: bucket + "?prefix=wh/sales/orders2/", why: "not below"},
@@ -252,8 +252,7 @@ func TestRefusedRequests(t *testing.T) {
 	}
 }
 
-// stays fails the test if a store, or a proxy that decodes and cleans paths again, could find
-// something else than the table's files in a signed request.
+// stays fails the test if a signed request could reach anything but the table's files. It also considers a proxy that decodes and cleans paths again.
 func stays(t interface {
 	Helper()
 	Fatalf(format string, args ...any)

@@ -11,8 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// Add adds folders to the table that are not among the paths in its metadata. It skips locations that the table's
-// folders already cover.
+// Add gives the table additional folders, which its metadata does not name. It skips locations that the table's folders already cover.
 func (s *Set) Add(locations []string) error {
 	for _, location := range locations {
 		folder, err := s.index.wh.ConfineFile(location)
@@ -36,8 +35,8 @@ func (s *Set) Add(locations []string) error {
 	return nil
 }
 
-// checkAddable refuses a canonical folder that the table would not own exclusively. A shared folder would be useless,
-// because clients get access to it through none of its tables.
+// checkAddable refuses a canonical folder that the table would not own exclusively. A shared folder would be
+// useless, because clients get no access to a folder that tables share.
 func (s *Set) checkAddable(folder string) error {
 	x := s.index
 	if _, err := x.wh.ConfineFile(folder); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// SetPermissions sets the permissions of the caller. Without them it gets no directory.
+// SetPermissions sets the permissions of the caller. Without permissions, the caller may not use any directory.
 func (x *Index) SetPermissions(may ledger.Permissions) { x.may = may }
 
 // AllowAnyArea disables RequireInArea. Use it for an object that only gets its former directories back.
@@ -62,7 +62,7 @@ func reservedForNamespace(folder string) error {
 		"choose a directory for this table alone, or change the location of that namespace", usertext.Excerpt(folder))
 }
 
-// area is the location of a namespace, as the index spells it.
+// area is the location of a namespace, in the form that the index uses.
 type area struct {
 	namespace []string
 	location  string

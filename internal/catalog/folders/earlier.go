@@ -15,7 +15,7 @@ import (
 const (
 	// maxEarlierFiles and maxEarlierBytes bound all metadata files that are read.
 	maxEarlierFiles, maxEarlierBytes = 1000, 160 << 20
-	// maxFilesOfLog and maxBytesOfLog bound the files that are read from one metadata log. Of a larger log, only a sample is read.
+	// maxFilesOfLog and maxBytesOfLog bound the files that are read from one metadata log. If a log is larger, only a sample of its files is read.
 	maxFilesOfLog, maxBytesOfLog = 100, 16 << 20
 	// earlierAtOnce is how many files are read at the same time.
 	earlierAtOnce = 8
@@ -77,7 +77,7 @@ func EarlierPaths(ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceb
 // earlierPath is a path of an older version of a table.
 type earlierPath struct {
 	iceberg.NamedLocation
-	// released is true if the table has released it after that version.
+	// released is true if the table has released the path after that version.
 	released bool
 }
 

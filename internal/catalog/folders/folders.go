@@ -13,7 +13,7 @@ import (
 type Folder struct {
 	// Location is canonical. Spelling is the location as written in the metadata. It is set only for the table's location.
 	Location, Spelling string
-	// Current is true if the table names the folder for new files.
+	// Current is true if the table is configured to write new files to the folder.
 	Current bool
 	// Shared is true if files of other tables are, or will be, in the folder.
 	Shared bool
@@ -52,7 +52,7 @@ func (all Folders) Locations() []string {
 	return locations
 }
 
-// Location returns the folder of a table's location. paths are the table's current ones.
+// Location returns the folder of a table's location. paths are the table's current paths.
 func Location(canonical string, paths []iceberg.NamedLocation) Folder {
 	return Folder{Location: canonical, Spelling: strings.TrimSuffix(paths[0].Location, "/"), Current: true}
 }

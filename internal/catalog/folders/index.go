@@ -56,10 +56,9 @@ func tableName(namespace []string, name string) string {
 	return strings.Join(namespace, ".") + "." + name
 }
 
-// eachNeighbour calls visit for each entry above, at and below a canonical folder, except those of
-// the table or view own, until visit returns an error. The plan applies only if no such entry is
-// added meanwhile. The cost grows with the folder's depth and its neighbours, not with the number
-// of tables.
+// eachNeighbour calls visit for each index entry above, at and below a canonical folder, until visit returns an
+// error. It skips the entries of the table or view with the id own. The plan applies only if no such entry is
+// added meanwhile. The cost grows with the folder's depth and its neighbours, not with the number of tables.
 func (x *Index) eachNeighbour(folder string, own []byte, visit func(neighbour) error) error {
 	folder = claims.Indexed(folder)
 	root, _ := x.wh.rootOf(folder)
@@ -129,13 +128,13 @@ func (x *Index) firstNeighbour(folder string, own []byte) (first *neighbour, err
 	return nil, err
 }
 
-// IsShared reports whether another entry than own has a folder at, above or below a canonical one.
+// IsShared reports whether a table or view has a folder at, above or below the given canonical folder. It ignores the owner with the id own.
 func (x *Index) IsShared(folder string, own []byte) (bool, error) {
 	first, err := x.firstNeighbour(folder, own)
 	return first != nil, err
 }
 
-// Owners returns the tables and views with a folder at, above or below a canonical one.
+// Owners returns the tables and views with a folder at, above or below the given canonical folder.
 func (x *Index) Owners(folder string) (owners []*state.LocationOwner, _ error) {
 	err := x.eachNeighbour(folder, nil, func(n neighbour) error {
 		owners = append(owners, n.LocationOwner)
@@ -144,7 +143,7 @@ func (x *Index) Owners(folder string) (owners []*state.LocationOwner, _ error) {
 	return owners, err
 }
 
-// ownersAbove returns the ids of the tables and views, in any warehouse, that have a canonical file in one of their folders.
+// ownersAbove returns the ids of the tables and views, in any warehouse, whose folders contain the given canonical file.
 func (x *Index) ownersAbove(file string) (ids [][]byte, err error) {
 	file = claims.Indexed(file)
 	for end := strings.Index(file, "://") + len("://") + 1; end < len(file) && err == nil; end++ {
@@ -169,8 +168,8 @@ func occupied(location string, n neighbour) error {
 		"Invalid location %q: another table has files at it, below it or around it; choose another one, or let that table release its directory (floeberg table folders)", usertext.Excerpt(location))
 }
 
-// Claim assigns a canonical location to the entry id. It may have no neighbours, now or when the plan applies, and may
-// contain no namespace.
+// Claim assigns a canonical location to the table or view with the given id. The location must have no neighbours,
+// now or when the plan applies, and must contain no namespace.
 func (x *Index) Claim(canonical string, id []byte) error { return x.claim(canonical, id, id) }
 
 // claim is Claim for an entry that replaces the entry old.
@@ -187,7 +186,8 @@ func (x *Index) claim(canonical string, id, old []byte) error {
 	if err := x.RequireTakeable(canonical, id); err != nil {
 		return err
 	}
-	// Vended credentials outlast a staged or dropped table, and would reach the namespace's next tables.
+	// Vended credentials outlast a staged or dropped table. If the location contained a namespace, they would give
+	// access to the namespace's future tables.
 	if common, err := x.ContainsNamespace(canonical); err != nil || common {
 		return cmp.Or(err, reservedForNamespace(canonical))
 	}

@@ -127,8 +127,8 @@ func fitCredential(folders []string) bool {
 	return len(folders) <= credentialFolders
 }
 
-// merge replaces folders by a common ancestor, the deepest first, until fewEnough returns true. A folder that lies in
-// another is always merged into that one.
+// merge replaces folders by a common ancestor, the deepest first, until fewEnough returns true. A folder that lies
+// in another is always merged into the outer folder.
 func (t *Tally) merge(allowed func(folder string) bool, fewEnough func() bool) {
 	deepest := 0
 	for _, folder := range slices.Sorted(maps.Keys(t.files)) {

@@ -64,7 +64,7 @@ func (x *Index) requireNoPurge(purges state.KeyRange, location string) error {
 	}
 	x.plan.Require(command.RangeEmpty(purges.Start, purges.End))
 	if version := x.plan.View.CommandVersion; version >= command.HistoryVersion && version < command.ClaimsVersion {
-		// An older leader would delete the table's files, so the purges that wait there are called off.
+		// An older leader would delete the table's files, so cancel the purges that are waiting at this location.
 		waiting := state.WaitingPurges(purges)
 		x.plan.Write(command.DeleteKeys(waiting.Start, waiting.End))
 	}
@@ -77,7 +77,7 @@ func (x *Index) RequireNoPurgeEnds() (ended uint64, err error) {
 	return x.plan.RequireUnchanged(state.PurgesEndedKey())
 }
 
-// PurgesAbove returns the folders at or above a canonical one in which a purge runs, or may begin.
+// PurgesAbove returns the folders in which a purge is running or may begin, among the given canonical folder and its ancestors.
 func (x *Index) PurgesAbove(folder string) (purged []string, _ error) {
 	root, _ := x.wh.rootOf(folder)
 	for _, above := range append(storepath.Ancestors(root, folder), folder) {
@@ -95,7 +95,7 @@ func (x *Index) PurgesAbove(folder string) (purged []string, _ error) {
 	return purged, nil
 }
 
-// HasOwner reports whether a table or a view of any warehouse has a folder at, above or below a canonical one.
+// HasOwner reports whether a table or a view of any warehouse has a folder at, above or below the given canonical folder.
 func HasOwner(v *state.View, folder string) (bool, error) {
 	if empty, err := v.Empty(state.LocationsBelow(claims.Indexed(folder))); err != nil || !empty {
 		return true, err

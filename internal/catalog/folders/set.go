@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// maxFolders bounds the folders of a table beside its location. Each commit writes their list.
+// maxFolders bounds the folders of a table besides its location, because each commit rewrites the list of folders.
 const maxFolders = 100
 
 // PropReleased is the prefix of the table properties that record released folders, so that a later registration does
@@ -31,7 +31,7 @@ type Set struct {
 	registered bool
 }
 
-// SetOf returns the folders of a table with a name.
+// SetOf returns the Set for the table with the given name and record.
 func (x *Index) SetOf(namespace []string, name string, rec *state.Table) *Set {
 	return &Set{index: x, namespace: namespace, name: name, record: rec, own: rec.Id}
 }
@@ -138,7 +138,7 @@ func (s *Set) claimLocation(t *iceberg.Table) (err error) {
 	}
 	s.record.FoldersComplete = x.keepsFolders()
 	if !s.record.FoldersComplete {
-		// Require that the folder upgrade has not begun, because it could miss a table that is created afterwards.
+		// Require that the folder upgrade has not begun, because the upgrade could miss a table that is created afterwards.
 		x.plan.Require(command.KeyAbsent(state.FolderUpgradeKey()))
 	}
 	return nil
@@ -184,7 +184,7 @@ func (s *Set) Change(before []iceberg.NamedLocation, t *iceberg.Table) (err erro
 	return nil
 }
 
-// outermost returns a table's paths without those that lie in its location, which is the first.
+// outermost returns a table's paths, omitting those that lie inside the table's location. paths[0] must be the location.
 func outermost(paths []iceberg.NamedLocation) []iceberg.NamedLocation {
 	location, _ := storepath.Canonical(paths[0].Location)
 	return slices.DeleteFunc(slices.Clone(paths), func(n iceberg.NamedLocation) bool {
@@ -206,7 +206,7 @@ func hasFolder(folders []*state.Folder, location string) bool {
 	return slices.ContainsFunc(folders, func(f *state.Folder) bool { return f.Location == location })
 }
 
-// claim adds paths that are new to the table. It refuses those that check refuses.
+// claim adds paths that are new to the table. Each path must pass Set.check.
 func (s *Set) claim(paths []iceberg.NamedLocation) error {
 	for _, n := range paths {
 		f := s.missing(n.Location)
@@ -230,10 +230,9 @@ func (s *Set) claim(paths []iceberg.NamedLocation) error {
 	return nil
 }
 
-// check refuses a folder that overlaps the location of another table or view. If it overlaps other
-// folders, the caller must be allowed to write their tables, because their clients lose their access
-// to these folders. Only a registered table may have a folder that contains a namespace: check
-// marks that as common.
+// check refuses a folder that overlaps the location of another table or view. If the folder overlaps other folders, the
+// caller must be allowed to write the tables that own them, because the clients of those tables lose access to the overlapped
+// folders. Only a registered table may have a folder that contains a namespace. check sets Common on such a folder.
 func (s *Set) check(f *state.Folder) (err error) {
 	if f.Common, err = s.index.ContainsNamespace(f.Location); err != nil {
 		return err
@@ -254,7 +253,7 @@ func (s *Set) check(f *state.Folder) (err error) {
 	})
 }
 
-// adopt adds paths that the table had already, whatever they overlap.
+// adopt adds paths that the table had already, without checking for overlaps.
 func (s *Set) adopt(paths []iceberg.NamedLocation) (err error) {
 	for _, n := range paths {
 		f := s.missing(n.Location)
@@ -271,7 +270,7 @@ func (s *Set) adopt(paths []iceberg.NamedLocation) (err error) {
 	return nil
 }
 
-// inherit adds the location and the folders of a record that this one replaces.
+// inherit adds the location and the folders of old, the record that this table replaces.
 func (s *Set) inherit(old *state.Table) error {
 	if err := s.requireAddedApart(old.Folders); err != nil {
 		return err

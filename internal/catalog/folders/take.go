@@ -15,7 +15,7 @@ import (
 func (x *Index) OnClaim(mayTake func(claims.Claim) (bool, error)) { x.mayTake = mayTake }
 
 // MayTake reports whether the caller may take over a canonical directory or file. It checks each claim that
-// overlaps the location, except the claims of the table own.
+// overlaps the location, except the claims of the table with the id own.
 func (x *Index) MayTake(location string, own []byte) (bool, error) {
 	root, _ := x.wh.rootOf(location)
 	found, err := claims.Around(x.plan.View, claims.Indexed(root), location)

@@ -159,7 +159,7 @@ type olderTable struct {
 	namespace       []string
 }
 
-// upgradeTable records the folders of one table, also in a warehouse that is read only. Its metadata and its files stay as they are.
+// upgradeTable records the folders of one table, even in a read-only warehouse. It does not change the table's metadata or files.
 func (u *Upgrade) upgradeTable(ctx context.Context, key []byte) (err error) {
 	t := &olderTable{key: key}
 	if t.warehouse, t.namespace, t.name, err = state.TableName(key); err != nil {

@@ -54,8 +54,8 @@ func (wh *Warehouse) confined(location, canonical string, err error) (string, er
 	return canonical, nil
 }
 
-// ConfineAll refuses a request that names a location outside of the warehouse: clients
-// would go there later with the warehouse's credentials.
+// ConfineAll refuses a request that names a location outside of the warehouse. Otherwise clients would later
+// access that location with the warehouse's credentials.
 func (wh *Warehouse) ConfineAll(named []iceberg.NamedLocation) error {
 	for _, n := range named {
 		if _, err := wh.ConfineFile(n.Location); err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Cache reads tables' metadata from the state and caches the newest generations:
-// documents for loads, decoded metadata for commits, and their paths.
+// Cache reads tables' metadata from the state and caches the newest version of each table: the document for loads,
+// the decoded metadata for commits, and the table's paths.
 type Cache struct {
 	documents *newest.Cache[[][]byte]
 	tables    *newest.Cache[*iceberg.Table]
@@ -31,11 +31,11 @@ type Cache struct {
 	decoding sync.Mutex
 	// joining limits the documents that are read from the state at once.
 	joining chan struct{}
-	// lent limits the text of tables that commits hold outside of their accounts; see ReserveText.
+	// lent limits the memory that commits borrow for the text of tables when their own memory accounts are full; see ReserveText.
 	lent *semaphore.Weighted
 }
 
-// joinsAtOnce is enough to keep a disk busy.
+// joinsAtOnce limits the documents that are read from the state at once. This many reads keep a disk busy.
 const joinsAtOnce = 16
 
 // NewCache returns a cache whose total size is 2.125 times bytes. If lookup is not nil, it is called for each lookup of a document.
@@ -68,7 +68,7 @@ func documentName(id []byte, refsOnly bool) string {
 	return string(id)
 }
 
-// cachedAs returns the cache key of a generation. Each past generation gets its own key, so that it does not compete with the newest one.
+// cachedAs returns the cache key of a table version. Each past version gets its own key, so that it does not compete with the newest one.
 func cachedAs(v *state.View, id []byte, revision uint64) []byte {
 	if v.IsPast() {
 		return binary.BigEndian.AppendUint64(slices.Clip(id), revision)
@@ -76,7 +76,7 @@ func cachedAs(v *state.View, id []byte, revision uint64) []byte {
 	return id
 }
 
-// Document returns the metadata document of a generation.
+// Document returns the metadata document of a table version.
 func (c *Cache) Document(v *state.View, id []byte, revision uint64, refsOnly bool) ([][]byte, error) {
 	cached := cachedAs(v, id, revision)
 	doc, hit := c.documents.Get(documentName(cached, refsOnly), revision)
@@ -125,7 +125,7 @@ func (c *Cache) joinStored(v *state.View, id []byte) (joined []byte, size int, e
 // maxCachedDocument limits the size of a cached document. A larger document is quickly assembled from the decoded table, and shares its memory.
 const maxCachedDocument = 1 << 20
 
-// PutDocument caches the whole document of a new generation.
+// PutDocument caches the whole document of a new table version.
 func (c *Cache) PutDocument(id []byte, revision uint64, doc [][]byte) {
 	c.keepDocument(documentName(id, false), revision, doc)
 }
@@ -136,7 +136,7 @@ func (c *Cache) keepDocument(name string, revision uint64, doc [][]byte) {
 	}
 }
 
-// Table returns the decoded metadata of a generation.
+// Table returns the decoded metadata of a table version.
 func (c *Cache) Table(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
 	cached := string(cachedAs(v, id, revision))
 	if t, _ := c.tables.Get(cached, revision); t != nil {
@@ -149,7 +149,7 @@ func (c *Cache) Table(v *state.View, id []byte, revision uint64) (*iceberg.Table
 	return t, err
 }
 
-// Outline returns a generation from the cache, or else the result of ReadOutline without snapshots.
+// Outline returns a table version from the cache, or else the result of ReadOutline without snapshots.
 func (c *Cache) Outline(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
 	if t, _ := c.tables.Get(string(cachedAs(v, id, revision)), revision); t != nil {
 		return t, nil
@@ -164,7 +164,7 @@ func (c *Cache) Carry(id []byte, from, to uint64) {
 	}
 }
 
-// decode reads a generation from the state and caches it.
+// decode reads a table version from the state and caches it.
 func (c *Cache) decode(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
 	large := false
 	t, n, err := readStored(v, id, math.MaxInt, func(head []byte, parts iter.Seq[iceberg.Part]) (*iceberg.Table, error) {
@@ -193,8 +193,8 @@ func (c *Cache) decode(v *state.View, id []byte, revision uint64) (*iceberg.Tabl
 	return t, nil
 }
 
-// PutTable caches decoded metadata; bytes is the size of its document. Decoded metadata
-// takes an eighth more memory, a fixed amount for each table, and its properties and parsed schemas.
+// PutTable caches decoded metadata; bytes is the size of its document. The memory is estimated as that size plus
+// an eighth, a fixed amount, and the table's properties and parsed schemas.
 func (c *Cache) PutTable(id []byte, revision uint64, t *iceberg.Table, bytes int) {
 	const fixed = 2 << 10
 	c.tables.Keep(string(id), revision, t, fixed+bytes+bytes/8+int(t.DecodedBytes()))
@@ -217,7 +217,7 @@ func (c *Cache) Remove(id []byte) {
 	c.named.Remove(string(id))
 }
 
-// Paths returns the current paths in the document of a generation, as iceberg.Table.Paths does.
+// Paths returns the current paths in the document of a table version, as iceberg.Table.Paths does.
 func (c *Cache) Paths(id []byte, revision uint64, doc [][]byte) ([]iceberg.NamedLocation, error) {
 	if kept, ok := c.named.Get(string(id), revision); ok && revision != 0 {
 		return kept, nil

@@ -47,8 +47,8 @@ type Difference struct {
 	File    string `json:"file"`
 }
 
-// Compare records in found how a table in the state differs from its metadata file. It reads the stored parts and
-// bypasses the cache, because the stored parts may be damaged while the cached copy is intact.
+// Compare compares a table in the state with its metadata file, and records the differences in the argument found. It
+// reads the stored parts and bypasses the cache, because the stored parts may be damaged while the cached copy is intact.
 func Compare(v *state.View, id []byte, file *iceberg.Table, found *Verification) error {
 	head, err := ReadHead(v, id)
 	var parts []iceberg.Part

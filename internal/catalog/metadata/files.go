@@ -99,9 +99,8 @@ func (f *Files) deleteNow(ctx context.Context, warehouse, location string) error
 	return store.Delete(ctx, location)
 }
 
-// WriteTable writes the metadata file of a table's generation and returns its location and its document. before is the
-// version of the previous file, or -1 if there is none. With an unknown codec, which a registered table can have, the
-// file is not compressed.
+// WriteTable writes the metadata file of a table version, and returns the file's location and document. before is the version of
+// the previous file, or -1 if there is none. With an unknown codec, which a registered table can have, the file is not compressed.
 func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder, codec string, before int, mark provenance.Mark) (location string, doc [][]byte, err error) {
 	doc = t.Pieces(false)
 	if n := Size(doc); int64(n) > f.opts.MaxBytes {

@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// CheckComplete refuses a dropped table with KindUnprocessable if files of it are missing, or if it has a newer
-// metadata file. Engines may delete the files of a table themselves, or keep using the table in another catalog. The
-// check uses the current snapshot of wanted.
+// CheckComplete refuses a dropped table with KindUnprocessable if its metadata file or its manifest list is
+// missing, or if it has a newer metadata file. Engines may delete the files of a table themselves, or keep using
+// the table in another catalog. The manifest list is that of the snapshot that is current in the argument wanted.
 func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse string, rec *state.Table, t, wanted *iceberg.Table) error {
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
@@ -150,8 +150,8 @@ func (f *Files) listNewer(ctx context.Context, v *state.View, warehouse string, 
 	return own, slices.DeleteFunc(listed, func(o storage.Object) bool { return current < 0 || iceberg.MetadataVersion(o.Location) <= current }), err
 }
 
-// firstMatch returns the first of some metadata files that matches, or "". For a large or damaged file, matches is
-// called with a nil table. Of a long list, it reads only the first files and the last one.
+// firstMatch returns the first of the given metadata files for which matches returns true, or "". For a large or damaged
+// file, matches is called with a nil table. If the list is long, firstMatch reads only the first files and the last one.
 func (f *Files) firstMatch(ctx context.Context, warehouse string, files []storage.Object, matches func(storage.Object, *iceberg.Table) bool) (string, error) {
 	if len(files) > comparedFiles {
 		files = append(files[:comparedFiles-1], files[len(files)-1])

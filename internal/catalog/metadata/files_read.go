@@ -75,7 +75,7 @@ func (f *Files) readInSteps(ctx context.Context, warehouse string, location stri
 	return nil, nil, err
 }
 
-// ReadOld reads the metadata file that an earlier response named and that may have been deleted since.
+// ReadOld reads the metadata file that an earlier response named. The file may have been deleted since.
 func (f *Files) ReadOld(ctx context.Context, warehouse string, location string, maxBytes int64) ([]byte, error) {
 	doc, leave, err := f.readInSteps(ctx, warehouse, location, maxBytes)
 	if err == nil {

@@ -20,12 +20,12 @@ const (
 	// maxOrphans bounds the queue of files to delete. Files that don't fit are not deleted. They only waste space,
 	// whereas waiting for a slow store would delay clients.
 	maxOrphans = 4096
-	// deletionsAtOnce keeps up with a distant store if commits delete old metadata files.
+	// deletionsAtOnce limits concurrent deletions. It is high enough to keep up with commits that delete old metadata files in a slow store.
 	deletionsAtOnce = 8
 )
 
-// janitor deletes metadata files in the background that no table points to or ever
-// will: their change was not applied, or they left their table's metadata log.
+// janitor deletes unreferenced metadata files in the background. No table will ever point to these files, because
+// their change was not applied, or because they have left their table's metadata log.
 type janitor struct {
 	deleteFile func(ctx context.Context, warehouse, location string) error
 	logger     *slog.Logger
@@ -89,7 +89,7 @@ func (j *janitor) enqueue(job func(context.Context)) error {
 	}
 }
 
-// enqueueAfter queues a job after a delay. If the job can't be queued then, it calls refused from another goroutine.
+// enqueueAfter queues a job after a delay. If the job can't be queued then, it calls the function refused from another goroutine.
 func (j *janitor) enqueueAfter(delay time.Duration, job func(context.Context), refused func()) {
 	j.waiting.Add(1)
 	time.AfterFunc(delay, func() {

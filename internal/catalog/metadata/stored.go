@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// readStored passes a table's head and parts to read. It returns the result, and the number of bytes read. It
-// stops reading parts once that number exceeds limit.
+// readStored passes a table's head and parts (see iceberg.Table.Head) to the function read. It returns the result,
+// and the number of bytes read. It stops reading parts once that number exceeds limit.
 func readStored[T any](
 	v *state.View, id []byte, limit int, read func(head []byte, parts iter.Seq[iceberg.Part]) (T, error),
 ) (value T, size int, err error) {
@@ -39,7 +39,7 @@ func readStored[T any](
 
 var errHeadMissing = errors.New("the table's metadata has no head")
 
-// ReadHead returns a copy of a table's head.
+// ReadHead returns a copy of a table's head: its metadata without the lists that are stored as parts. See iceberg.Table.Head.
 func ReadHead(v *state.View, id []byte) ([]byte, error) {
 	value, ok, err := v.Get(state.HeadKey(id))
 	if err != nil {
@@ -87,8 +87,7 @@ func NewestSnapshots(v *state.View, id []byte, next, ordinals uint64) iter.Seq2[
 	}
 }
 
-// eachPart calls fn for each part of a table in order, until it returns false. The bytes
-// are valid only during the call.
+// eachPart calls fn for each part of a table in order, until fn returns false. The bytes are valid only during the call.
 func eachPart(v *state.View, id []byte, fn func(iceberg.Part) bool) error {
 	return eachPartIn(v, state.PartsOf(id), fn)
 }

@@ -22,13 +22,13 @@ type backlogs struct {
 
 type backlog struct {
 	files []string
-	// fresh counts the files since the last check, and queued is true until the next one begins.
+	// fresh counts the files added since the Filter last ran. queued is true while a run of the Filter is scheduled but has not begun.
 	fresh  int
 	queued bool
 }
 
-// DiscardSuperseded deletes old metadata files of a table in the background, once at least a batch has gathered, a delay has
-// passed, and a filter allows it.
+// DiscardSuperseded deletes old metadata files of a table in the background. It waits until at least batch files
+// have accumulated and the delay has passed, and then deletes the files that filter allows.
 func (f *Files) DiscardSuperseded(warehouse string, tableID []byte, files []string, batch int, delay time.Duration, filter Filter) {
 	id := string(tableID)
 	check := func(ctx context.Context) {

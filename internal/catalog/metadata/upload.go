@@ -13,22 +13,19 @@ import (
 )
 
 const (
-	// maxPartsAtOnce bounds the parts of a new table in one transaction; those of a larger
-	// table are uploaded first. Every node holds several copies of a log entry in memory,
-	// and the log waits while it is sent.
+	// maxPartsAtOnce bounds the bytes of a new table's parts in one transaction. A larger table uploads its parts first. The
+	// limit is needed because every node holds several copies of a log entry in memory, and the log waits while an entry is sent.
 	maxPartsAtOnce = 4 << 20
 	// uploadChunk is the size of one transaction of an upload.
 	uploadChunk = 1 << 20
 	// uploadsAtOnce is how many chunks of an upload are proposed at once.
 	uploadsAtOnce = 4
-	// uploadLease is how long an upload may take. After that, the next upload on any node
-	// deletes it.
+	// uploadLease is how long an upload may take. After that, the next upload on any node deletes the expired upload.
 	uploadLease = 30 * time.Minute
 )
 
-// Upload writes the parts of a large table into the state before the transaction that
-// creates the table. Until then nothing refers to them: one key marks that they exist,
-// and another one, which expires, that the upload is still running.
+// Upload writes the parts of a large table into the state before the transaction that creates the table. Until then nothing
+// refers to the parts. One key records that they exist. A second key, which expires, shows that the upload is still running.
 type Upload struct {
 	ledger *ledger.Ledger
 	logger *slog.Logger
@@ -46,7 +43,7 @@ func NewUpload(l *ledger.Ledger, logger *slog.Logger, guards []ledger.Guard) *Up
 // ID returns the identity under which parts were uploaded, or nil. Each later attempt must use it.
 func (u *Upload) ID() []byte { return u.id }
 
-// WriteParts plans the metadata of a new table. It uploads the parts of a large one first, once for all attempts.
+// WriteParts plans the metadata of a new table. It uploads the parts of a large table first, once for all attempts.
 func (u *Upload) WriteParts(ctx context.Context, p *ledger.Plan, id []byte, t *iceberg.Table, parts []iceberg.Part) error {
 	if partsSize(parts) > maxPartsAtOnce {
 		if u.id == nil {
@@ -168,7 +165,7 @@ func (u *Upload) findAbandoned(ctx context.Context) (abandoned [][]byte, err err
 	return abandoned, nil
 }
 
-// delete deletes an upload. If that fails, the next upload does it.
+// delete deletes an upload. If that fails, the next upload deletes it.
 func (u *Upload) delete(ctx context.Context, id []byte, conditions ...*command.Precondition) {
 	parts := state.PartsOf(id)
 	_, err := u.ledger.Propose(ctx, &command.Transaction{

@@ -42,7 +42,7 @@ func lacksRoom(err error) bool {
 	return kind == ledger.KindBusy || kind == ledger.KindTooLarge
 }
 
-// get returns the value of a key. If the cache lacks it, get calls read, whose context must be ctx.
+// get returns the value of a key. On a cache miss it calls read, which must use ctx as its context.
 func (c *cache) get(ctx context.Context, key string, read func() (value any, bytes int, err error)) (any, error) {
 	if e, ok := c.entries.GetIfPresent(key); ok {
 		c.hits.Add(1)

@@ -24,7 +24,7 @@ const (
 	// maxReads limits the concurrent file reads of one plan. maxRunning limits the concurrent plans of one warehouse.
 	// Together they use at most half of a store's concurrent calls, and leave the rest for commits.
 	maxReads, maxRunning = 8, 4
-	// maxWaiting limits the plans that wait for others of their warehouse.
+	// maxWaiting limits the plans of one warehouse that wait for a free slot.
 	maxWaiting = 200
 	// quick limits the time that one request spends on reading data manifests. The remaining manifests are left to
 	// later requests.
@@ -32,8 +32,7 @@ const (
 	// stepFiles is the approximate number of data files that one request plans. stepManifests limits the manifests in
 	// the part for one follow-up request.
 	stepFiles, stepManifests = 5000, 64
-	// maxParts limits the follow-up requests among which a plan divides its remaining manifests. Each of them can
-	// divide its share again.
+	// maxParts limits the follow-up requests among which a plan divides its remaining manifests. Each follow-up request can divide its share again.
 	maxParts = 256
 )
 
@@ -50,7 +49,7 @@ type Planner struct {
 	// gates limit the concurrent plans of each warehouse, so that a slow store does not delay the plans of other
 	// warehouses.
 	gates sync.Map // of *gate, by the name of the warehouse
-	// cpu leaves half of the processors to other work.
+	// cpu limits planning to half of the CPUs, and leaves the rest to other work.
 	cpu *semaphore.Weighted
 }
 

@@ -11,7 +11,7 @@ import (
 
 // content is the index of one state. It is never changed: searches may read it while the next one is made.
 type content struct {
-	// index and revision are those of the state. They are 0 if the content is not complete.
+	// index and revision identify the state that was indexed. They are 0 if the content is not complete.
 	index, revision uint64
 	entries         []entry // sorted by key
 	texts           []text
@@ -58,7 +58,7 @@ func (k *known) add(m Match) uint32 {
 }
 
 // update returns the content of another state. It reads only changed entries. After an error, the result still has
-// the entries that were read, so that the next call goes on there.
+// the entries that were read, so that the next call resumes where this one stopped.
 func (c content) update(ctx context.Context, v *state.View, limit int64) (content, error) {
 	u := updater{View: v, limit: limit, old: c.entries, next: content{index: v.Index, revision: v.Revision, onlyNames: c.onlyNames, known: c.known}}
 	u.next.entries = make([]entry, 0, len(c.entries))
@@ -125,7 +125,7 @@ func (u *updater) readLabels() error {
 	})
 }
 
-// add takes an entry over from the old content, or reads it.
+// add copies an unchanged entry from the old content, or else reads the entry from the state.
 func (u *updater) add(key []byte, value state.Value) error {
 	for len(u.old) > 0 && u.old[0].key < string(key) {
 		u.old = u.old[1:]

@@ -106,7 +106,7 @@ func pairs(in Place, column string, of map[string]string) (out []Match) {
 	return out
 }
 
-// cut returns at most limit bytes of a text. The result does not keep a longer text in memory.
+// cut returns at most limit bytes of a text. A shortened result is a copy, so that the long text can be garbage collected.
 func cut(text string, limit int) string {
 	if len(text) <= limit {
 		return text

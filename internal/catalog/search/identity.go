@@ -8,8 +8,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// identity is the UUID and the location of an entry. Both are unique, so as texts they would triple the memory of the
-// index. But most locations have the form FOLDER/NAME-RANDOM, and many entries share the folder.
+// identity is the UUID and the location of an entry. Both are unique, so storing them as ordinary texts would triple
+// the memory of the index. But most locations have the form FOLDER/NAME-RANDOM, and many entries share the folder.
 type identity struct {
 	uuid   uuid.UUID // zero for a namespace
 	folder uint32    // the number of the text with which the location begins
@@ -45,8 +45,8 @@ func (id *identity) appendRandom(dst []byte) []byte {
 	return hex.AppendEncode(append(dst, '-'), id.random[:])
 }
 
-// identifies reports whether a word is long enough to be searched in locations and UUIDs. A shorter one would be
-// found in most of them by chance.
+// identifies reports whether a word is long enough to be searched in locations and UUIDs. A shorter word would
+// match most locations and UUIDs by chance.
 func identifies(word string) bool {
 	const shortestWord, shortestHex = 3, 8
 	return len(word) >= shortestHex || len(word) >= shortestWord && !isHex(word)

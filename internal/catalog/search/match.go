@@ -61,8 +61,8 @@ func (c content) rank(e *entry, words []string, in []uint8) byte {
 	return worst
 }
 
-// addMatches gives a hit the texts that have a word. It adds the location or the UUID only for a word that is
-// nowhere else, because a location usually repeats the name.
+// addMatches adds the texts that contain a word of the query to a hit. It adds the location or the UUID only for a
+// word that is nowhere else, because a location usually repeats the name.
 func (c content) addMatches(hit *Hit, e *entry, words []string) {
 	missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(e.path, word) })
 	var first, more []Match // first has a match for each word, so that the limit cuts the others
@@ -96,7 +96,7 @@ func hasWord(text string) func(word string) bool {
 	return func(word string) bool { return strings.Contains(folded, word) }
 }
 
-// excerpt cuts a long comment to the part around the first word of the query in it.
+// excerpt cuts a long comment to the part around its first match with a word of the query.
 func excerpt(comment string, words []string) string {
 	const before, length = 4, 16 // words
 	all := strings.Fields(comment)
