@@ -16,8 +16,8 @@ import (
 // low enough that one request does not block a node.
 const maxTransactionTables = 1000
 
-// CommitTransaction changes several tables atomically and returns the log index of the change. It creates staged tables
-// if their requirements say so.
+// CommitTransaction changes several tables atomically and returns the log index of the change. A commit with the
+// requirement assert-create creates its staged table.
 func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, warehouse string, reqs []CommitTable) (uint64, error) {
 	if len(reqs) > maxTransactionTables {
 		return 0, ledger.Refuse(ledger.KindTooLarge, "Too many tables in one transaction: %d, at most %d are possible", len(reqs), maxTransactionTables)
@@ -53,7 +53,7 @@ func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, wareh
 	return res.Index, err
 }
 
-// storeAll writes the drafts' metadata files concurrently, and plans each draft as its table's next generation.
+// storeAll writes the drafts' metadata files concurrently, and plans each draft as its table's next version.
 func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
 	for _, d := range drafts {
 		if err := p.check(d); err != nil {
@@ -114,7 +114,7 @@ func (p *plan) draftAll(ctx context.Context, reqs []CommitTable) ([]*draft, erro
 	return drafts, nil
 }
 
-// inTable adds the table's name to a refusal that does not contain it.
+// inTable adds the table's name to a refusal, unless the message already names the table.
 func inTable(id Identifier, err error) error {
 	var e *ledger.Error
 	if !errors.As(err, &e) {

@@ -38,7 +38,7 @@ func (c *Catalog) ChangeTable(ctx context.Context, ch ledger.Change, warehouse s
 	return tables.change(ctx, c.core, ch, warehouse, id, queue, func(ctx context.Context, p *plan) error { return attempt(ctx, p.tx()) })
 }
 
-// StoredTable is a table in one state.
+// StoredTable is a table as it is stored in one version of the replicated state.
 type StoredTable struct {
 	Name   Identifier
 	Record *state.Table
@@ -48,7 +48,7 @@ type StoredTable struct {
 	Dropped  bool
 }
 
-// LocateTable returns the table with an id, or nil if it is gone for good. once is a name that the table has had.
+// LocateTable returns the table with the given id, or nil if it was permanently removed. The argument once is a name that the table has had.
 func LocateTable(v *state.View, warehouse string, id []byte, once Path) (*StoredTable, error) {
 	o, err := locate(v, warehouse, TableObject, id, once)
 	if err != nil || o == nil {
@@ -89,8 +89,8 @@ func (tx *Tx) EffectiveMetadata(t *StoredTable) (*iceberg.Table, error) {
 	return c.Effective(), err
 }
 
-// Commit writes the metadata file of a commit of maintenance, and plans it as the table's next generation. It returns the new
-// metadata, or nil if the commit changes nothing.
+// Commit writes the metadata file of a maintenance commit, and plans the result as the table's next version. It
+// returns the new metadata, or nil if the commit changes nothing.
 func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, error) {
 	d, _, err := tx.plan.draft(ctx, req)
 	if d == nil {

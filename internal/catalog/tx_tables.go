@@ -50,8 +50,8 @@ func EachTableIn(v *state.View, keys state.KeyRange, visit func(*StoredTable) er
 	return nil
 }
 
-// EachDroppedTable visits the dropped tables below a namespace whose location no later table has taken. It sets only
-// the fields ObjectVersion and Purge of each Dropped.
+// EachDroppedTable visits the dropped tables below a namespace, except those whose location a later table has
+// taken. It sets only the fields ObjectVersion and Purge of each Dropped.
 func (tx *Tx) EachDroppedTable(below Namespace, visit func(*StoredTable, *Dropped) error) error {
 	created, err := createdAt(tx.View, tx.Warehouse.Name)
 	if err != nil {

@@ -24,9 +24,8 @@ type Unsearched struct {
 	Unreadable  bool
 }
 
-// UnsearchedTables returns the revision of the warehouse's last search for claims, and the tables that have changed
-// since. With retry, it adds those that could not be read. It skips unchanged records without decoding them, unless a
-// table needs a full search.
+// UnsearchedTables returns the revision of the warehouse's last search for claims, and the tables that have changed since. If retry is set, it
+// adds the tables that an earlier search failed to read. It skips unchanged records without decoding them, unless a table needs a full search.
 func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, failed error) {
 	v, warehouse := tx.View, tx.Warehouse.Name
 	search, whole, prefix := &state.ClaimSearch{}, map[string]bool{}, state.ClaimSearchKey(warehouse)

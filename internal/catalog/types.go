@@ -40,7 +40,7 @@ type PropertiesChange struct {
 	Index                     uint64
 }
 
-// Table is one generation of a table or a view as clients see it.
+// Table is one version of a table or a view as clients see it.
 type Table struct {
 	// MetadataLocation is "" for a staged create.
 	MetadataLocation string
@@ -48,10 +48,10 @@ type Table struct {
 	Metadata [][]byte
 	// Decoded is the decoded Metadata, if LoadOptions.Decode is set.
 	Decoded *iceberg.Table
-	// ID and Revision together identify this generation of the table. They are the same on all nodes.
+	// ID and Revision together identify this version of the table. They are the same on all nodes.
 	ID       []byte
 	Revision uint64
-	// PastRevision is the revision of an earlier state from which the generation was read, or 0.
+	// PastRevision is the revision of an earlier state from which this version was read, or 0.
 	PastRevision uint64
 	// Today and TodayRevision are the current document and revision of a table that was read from an earlier state.
 	// They are set only with LoadOptions.WithToday, and only if the table has changed since.
@@ -80,8 +80,7 @@ type LoadOptions struct {
 	RefsOnly bool
 	// Decode also returns the decoded metadata.
 	Decode bool
-	// Unless is an optional callback that returns true if the caller already has this generation's document. The load
-	// then skips building the document.
+	// Unless is an optional callback that returns true if the caller already has this version's document. The load then skips building the document.
 	Unless func(*Table) bool
 	// WithToday asks for Table.Today.
 	WithToday bool
@@ -121,7 +120,7 @@ type RegisterTable struct {
 	AddFolders []string
 }
 
-// View is one generation of a view as clients see it.
+// View is one version of a view as clients see it.
 type View = Table
 
 // CreateView is a request for a new view.

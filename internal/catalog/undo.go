@@ -44,7 +44,7 @@ func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, un
 	})
 }
 
-// checkWhole refuses an undo that does less than was asked.
+// checkWhole refuses an undo that would leave out any of the requested objects.
 func (p *UndoPlan) checkWhole() error {
 	const fix = "With --partial the undo leaves such objects out"
 	if p.HiddenDrops {
@@ -91,7 +91,7 @@ type undoing struct {
 	*plan
 	// isTrial is true if the plan is never proposed.
 	isTrial bool
-	// tables and views are the new generations, whose metadata files are still to be written.
+	// tables and views are the new versions, whose metadata files are still to be written.
 	tables []*draft
 	views  []revertedView
 }
@@ -106,7 +106,7 @@ type revertedView struct {
 	base, view *iceberg.View
 }
 
-// planSteps plans steps without writing files. It calls problem for each step that is impossible, and goes on if that returns nil.
+// planSteps plans steps without writing files. It calls problem for each step that is impossible, and continues if problem returns nil.
 func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) error {
 	u.vacated = map[string]bool{}
 	u.folders.AllowAnyArea()
@@ -297,7 +297,7 @@ func (u *undoing) revertedView(s *UndoStep) (base, view *iceberg.View, err error
 	return base, view, nil
 }
 
-// store writes the metadata files of an undo, and plans them as the next generations.
+// store writes the metadata files of an undo, and plans the new versions of the tables and views.
 func (u *undoing) store(ctx context.Context) error {
 	for _, v := range u.views {
 		if err := u.writeView(ctx, v.record, v.base, v.view, iceberg.MetadataVersion(v.record.MetadataLocation)); err != nil {

@@ -132,8 +132,8 @@ func (f *finder) coverNamesFor(s *UndoStep) error {
 	return err
 }
 
-// stepOf returns the step for a changed object, or nil if it is wholly hidden, outside of the undo, or was both created
-// and dropped after the point in time.
+// stepOf returns the step for a changed object. It returns nil if the object is wholly hidden, is outside of the
+// undo, or was both created and dropped after the point in time.
 func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	s := &UndoStep{last: t.last}
 	if s.then, err = findObject(f.then, f.wh.Name, t.kind, t.first); err != nil {
@@ -187,7 +187,7 @@ func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 			}, err
 		}
 	}
-	// A drop and a move to a hidden name get the same response.
+	// A drop and a move to a hidden name get the same response, so that the response does not reveal which of them happened.
 	if (s.Undrops() || s.Renames()) && !f.hiddenDrops {
 		f.hiddenDrops, err = f.Permissions.Loads(ObjectVersion{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
 	}

@@ -52,8 +52,8 @@ func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 	return found, nil
 }
 
-// withUndrops returns the steps in next, plus each undrop in later that restores a name that next frees. Both then
-// happen in the same transaction.
+// withUndrops returns the steps of the argument next, extended by undrops from the argument later. It adds each
+// undrop that restores a name which those steps free, so that both happen in the same transaction.
 func withUndrops(next, later []*UndoStep) []*UndoStep {
 	vacated := vacatedBy(next)
 	for _, s := range later {

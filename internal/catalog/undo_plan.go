@@ -23,8 +23,7 @@ type UndoPlan struct {
 	To, Revision uint64
 	// Steps are in the order in which they are applied.
 	Steps []*UndoStep
-	// Changes lists the changes in history that the steps revert or would revert, the oldest first. MoreChanges is true
-	// if some are left out.
+	// Changes lists the changes in history that the steps revert or would revert, the oldest first. MoreChanges is true if the list is truncated.
 	Changes     []*Change
 	MoreChanges bool
 	// HiddenDrops is true if some objects are not restored, because other principals have dropped them or renamed them
@@ -88,7 +87,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	return plan, f.listChanges(ctx, plan)
 }
 
-// The phases of an undo. Each frees or creates what later ones need.
+// The phases of an undo. Each phase frees the names, or creates the objects, that later phases need.
 const (
 	restoringNamespaces = iota
 	dropping

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// describe adds what only a preview needs to the steps.
+// describe adds to each step the details that only a preview needs.
 func (f *finder) describe(steps []*UndoStep) error {
 	vacated := vacatedBy(steps)
 	for _, s := range steps {

@@ -13,8 +13,8 @@ import (
 
 // UndoStep is the part of an undo that concerns one object.
 type UndoStep struct {
-	// Then and Today are the object's past and current names. Then is nil if it was created after the target point in
-	// time, and Today is nil if it is not in the catalog.
+	// Then and Today are the object's past and current names. Then is nil if the object was created after the target
+	// point in time. Today is nil if the object is not in the catalog.
 	Then, Today Path
 	// ObjectVersion has the object's kind and labels.
 	ObjectVersion
@@ -55,7 +55,7 @@ func (s *UndoStep) Renames() bool {
 	return !s.Drops() && !s.Undrops() && !slices.Equal(s.Then, s.Today)
 }
 
-// Path returns the object's past name, or its current name if it had none.
+// Path returns the object's past name, or its current name if the object did not exist then.
 func (s *UndoStep) Path() Path {
 	if s.Then != nil {
 		return s.Then

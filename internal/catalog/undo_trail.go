@@ -88,8 +88,8 @@ func (f *finder) addTrails(ctx context.Context, all map[string]*trail, subjects 
 	})
 }
 
-// addAuthor records the author of a change in the trail. It ignores the catalog's maintenance unless that has removed
-// expired rows. Maintenance never sets t.others, because reverting its commits loses no rows.
+// addAuthor records the author of a change in the trail. It ignores the catalog's maintenance unless the maintenance
+// has removed expired rows. Maintenance never sets t.others, because reverting its commits loses no rows.
 func (t *trail) addAuthor(v *state.View, c *Change, asked bool) error {
 	if c.event.Maintenance {
 		return nil

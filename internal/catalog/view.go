@@ -17,7 +17,7 @@ func (c *Catalog) ViewExists(ctx context.Context, read ledger.Read, warehouse st
 	return views.exists(ctx, c.core, read, warehouse, id)
 }
 
-// LoadView returns a view's current generation.
+// LoadView returns a view's current version.
 func (c *Catalog) LoadView(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (*View, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, err
@@ -79,8 +79,7 @@ func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse st
 	return made, nil
 }
 
-// writeView writes the metadata file of a view's next generation and updates rec. before is the version of the previous
-// file, or -1 if there is none.
+// writeView writes the metadata file of a view's next version and updates rec. before is the version of the previous file, or -1 if there is none.
 func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *iceberg.View, before int) error {
 	folder, err := p.wh.ViewFolder(base, view)
 	if err != nil {
@@ -99,8 +98,8 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 	return nil
 }
 
-// putView adds the record and the event of a view's new generation and makes it the response to the request. The
-// returned view is complete once the plan is applied.
+// putView adds the record and the event of a view's new version, and makes that version the response to the
+// request. The returned view is complete once the plan is applied.
 func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, version *iceberg.View) (*View, error) {
 	p.Event(eventOf(event, p.wh, id, rec))
 	p.IdempotencyRecord = viewIdempotencyRecord(rec)
@@ -113,14 +112,14 @@ func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, versio
 	return view, p.Put(state.ViewKey(p.wh.Name, id.Namespace, id.Name), rec)
 }
 
-// viewIdempotencyRecord returns the idempotency record for a response with this generation of a view.
+// viewIdempotencyRecord returns the idempotency record for a response with this version of a view.
 func viewIdempotencyRecord(rec *state.ViewEntry) *state.IdempotencyRecord {
 	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_View{View: &state.ViewResponse{
 		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location,
 	}}}
 }
 
-// repeatView handles a repeated request. It returns the generation from the first response, or the view's current one.
+// repeatView handles a repeated request. It returns the version of the view from the first response, or else the current version.
 func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifier, response *state.ViewResponse) (*View, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {

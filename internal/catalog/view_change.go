@@ -111,9 +111,8 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 	})
 }
 
-// ReplaceView changes a view. A request names the view and not the version that it was
-// made from, so concurrent requests are applied one after the other, and the catalog
-// numbers the versions.
+// ReplaceView changes a view. A request does not say on which version of the view it is based. So concurrent
+// requests are applied one after the other, and the catalog numbers the versions.
 func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse string, req ReplaceView) (*View, error) {
 	return c.changeView(ctx, ch, warehouse, req.Identifier, func(ctx context.Context, p *plan) (*View, error) {
 		if err := p.wh.ConfineAll(iceberg.Locations(req.Updates)); err != nil {
@@ -168,7 +167,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 	})
 }
 
-// keepView returns the existing generation as the response to a request that changes nothing.
+// keepView returns the view's current version as the response to a request that changes nothing.
 func (p *plan) keepView(e *viewEntry) (*View, error) {
 	p.Nothing = true
 	p.IdempotencyRecord = viewIdempotencyRecord(e.record)

@@ -24,11 +24,11 @@ const (
 	RecentInvokerView
 )
 
-// longestPlanningMs is six times Trino's default limit for planning a query.
+// longestPlanningMs is how long Trino is assumed to plan a query at most. It is six times Trino's default limit for planning a query.
 const longestPlanningMs = 60 * 60 * 1000
 
-// FindInvokerView reports whether id names an invoker view now, or did so recently. Such a view would run as
-// user if one of that user's definer views read it. It ignores an invoker view that the same user has since
+// FindInvokerView reports whether id names an invoker view now, or did so recently. Such a view would run as the
+// given user if one of that user's definer views read it. It ignores an invoker view that the same user has since
 // recreated as a definer view with the same query and columns, because both return the same rows.
 func FindInvokerView(ctx context.Context, v *state.View, warehouse string, id Identifier, user string) (InvokerView, error) {
 	since, err := v.RevisionAt(v.TimeMs - min(longestPlanningMs, v.TimeMs))

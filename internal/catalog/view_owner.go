@@ -63,8 +63,8 @@ const lastTrinoThatMovesViews = 476
 
 // applyToView applies a request to a view, and checks the user that the result runs as.
 //
-// Trino names that user whenever it replaces a view with SECURITY DEFINER. For SECURITY INVOKER it names none, but does not
-// remove the old one. So a replacement without a user removes the property.
+// Trino names that user whenever it replaces a view with SECURITY DEFINER. For SECURITY INVOKER it names no user,
+// but does not remove the old one. So applyToView removes ViewOwnerProperty if a replacement names no user.
 func (p *plan) applyToView(ctx context.Context, env iceberg.Env, base *iceberg.View, req ReplaceView) (*iceberg.View, bool, error) {
 	view, changed, err := iceberg.ApplyView(ctx, env, base, req.Requirements, req.Updates)
 	if err != nil {

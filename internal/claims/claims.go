@@ -21,8 +21,7 @@ type Claim struct {
 // Key returns the key of a table's claim on a canonical directory.
 func Key(directory string, tableID []byte) []byte { return state.ClaimKey(Indexed(directory), tableID) }
 
-// Indexed returns the name of a canonical directory in an index. Some stores read a doubled slash as one, so the
-// indexes do too.
+// Indexed returns the form in which the indexes store a canonical directory. It collapses doubled slashes, because some stores treat them as one.
 func Indexed(directory string) string {
 	start := min(strings.Index(directory, "://")+len("://"), len(directory))
 	for strings.Contains(directory[start:], "//") {
@@ -41,8 +40,8 @@ func DirectoryOf(file string) string {
 	}
 }
 
-// Around returns the claims of tables that may have files in a canonical directory: those on it, below it and above it.
-// The upward search stops just below root, which may be "".
+// Around returns the claims of tables that may have files in a canonical directory: the claims on that directory,
+// on its descendants and on its ancestors. The upward search stops just below root, which may be "".
 func Around(v *state.View, root, directory string) (found []Claim, err error) {
 	directory = Indexed(directory)
 	ranges := []state.KeyRange{state.ClaimsBelow(directory)}

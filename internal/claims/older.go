@@ -6,7 +6,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// This file reads the keys with which releases before command version 7 mark a waiting purge. The conversion deletes them.
+// This file reads the keys with which releases before command version 7 mark a waiting purge. After the upgrade,
+// package catalog converts the drops and deletes these keys.
 
 // waitingPurges returns a claim for each waiting-purge key that corresponds to the given ranges of claims. It
 // scans all drops only if it finds such a key, which happens only during an upgrade.

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// ClusterSettings is a version of the settings in the replicated state. Never log it. Each node keeps a copy of the version
-// that it runs with, because it needs the settings before it has a state or a leader.
+// ClusterSettings is a version of the settings in the replicated state. Never log it. Each node keeps a copy of
+// the version that it runs with, because the node needs the settings before it has a state or a leader.
 type ClusterSettings struct {
 	// ID and Version are zero if an installation has written these settings locally and they are not in the state yet.
 	ID      string `json:"id"`
@@ -30,7 +30,8 @@ const clusterCopy = "current.json"
 // ClusterDirectory returns the directory with a node's copy of the cluster settings.
 func ClusterDirectory(dataDir string) string { return filepath.Join(dataDir, "settings") }
 
-// readClusterSettings returns no settings if the copy can't be read. A node then gets them from the state.
+// readClusterSettings reads the node's copy of the cluster settings. If the copy can't be read, it returns no
+// settings, and the node gets them from the state.
 func readClusterSettings(directory string, secretKeys []string) ClusterSettings {
 	s := readCopy(directory).decrypt(secretKeys...)
 	for _, file := range s.files(directory) {
@@ -105,8 +106,8 @@ func (s storedCopy) write(directory string) error {
 // ClusterSettings returns the cluster settings of this configuration, including those that the node overrides.
 func (c *Config) ClusterSettings() ClusterSettings { return c.cluster }
 
-// WithCluster returns the configuration with other cluster settings, whose files it writes into a directory. It does not
-// read the configuration file again.
+// WithCluster returns a copy of the configuration that uses the cluster settings s. It writes the files of these
+// settings into the directory. It does not read the configuration file again.
 func (c *Config) WithCluster(s ClusterSettings, directory string) (*Config, error) {
 	if err := s.writeFiles(directory); err != nil {
 		return nil, err
@@ -115,8 +116,7 @@ func (c *Config) WithCluster(s ClusterSettings, directory string) (*Config, erro
 	return l.build(c.from, s, directory, true)
 }
 
-// ClusterSetting returns the cluster setting with a name, in any of its spellings. If there is none, the error suggests
-// a fix.
+// ClusterSetting returns the cluster setting with the given name, in any of its spellings. If there is none, the error suggests a fix.
 func ClusterSetting(name string) (Setting, error) {
 	l := &loader{settings: Settings()}
 	i := slices.IndexFunc(l.settings, func(s Setting) bool { return slices.Contains(s.names(), settingName(name)) })

@@ -15,7 +15,7 @@ const incompleteID = "without-secrets"
 
 // storedCopy is the format of a node's copy of the cluster settings.
 type storedCopy struct {
-	// ClusterSettings lacks the secrets if Encrypted is set. Release 0.6 reads only this part, and so does a node with another key.
+	// ClusterSettings lacks the secrets if Encrypted is set. Release 0.6 reads only this part, and so does a node with a different secret key.
 	ClusterSettings
 	// Encrypted has the complete ClusterSettings.
 	Encrypted []byte `json:"encrypted,omitempty"`

@@ -97,7 +97,7 @@ type Config struct {
 	// LogArchiveInterval is how often the log is archived beside the backups; 0 disables this.
 	LogArchiveInterval time.Duration
 
-	// Auth makes requests need a credential.
+	// Auth requires a credential in requests.
 	Auth bool
 	// InsecureNoAuth allows Auth to be off on listeners that other machines can reach.
 	InsecureNoAuth bool
@@ -206,8 +206,7 @@ func (e Endpoint) Loopback() bool {
 	return ip != nil && ip.IsLoopback()
 }
 
-// unspecified reports whether the listener uses every address of the machine. Its
-// Listen address is useless to others then.
+// unspecified reports whether the listener uses every address of the machine. Other machines then can't use the Listen address to connect.
 func (e Endpoint) unspecified() bool {
 	host, _, err := net.SplitHostPort(e.Listen)
 	if err != nil {

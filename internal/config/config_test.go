@@ -500,7 +500,7 @@ func TestWhatIsAllowed(t *testing.T) {
 	}
 	environ := []string{
 		"FLOEBERG_ADDR=http://x", "FLOEBERG_KEY=k", "FLOEBERG_TOOLS=/tools", "PATH=/bin",
-		// What Kubernetes adds for a service called floeberg.
+		// The variables that Kubernetes adds for a service called floeberg.
 		"FLOEBERG_SERVICE_HOST=10.0.0.1", "FLOEBERG_SERVICE_PORT_HTTP=1", "FLOEBERG_PORT=tcp://10.0.0.1:1",
 		"FLOEBERG_PORT_8181_TCP_ADDR=10.0.0.1", "FLOEBERG_HEADLESS_PORT_8181_TCP=tcp://10.0.0.1:1",
 	}
@@ -625,7 +625,7 @@ func TestFileWithByteOrderMark(t *testing.T) {
 	}
 }
 
-// A path style that is not given differs from one that is off.
+// Leaving s3-path-style unset is not the same as setting it to false.
 func TestPathStyle(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]string{"": "false false false", "false": "false true false", "true": "true false true"} {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// WriteExample writes a settings file with every setting commented out at its default.
+// WriteExample writes a configuration file with every setting commented out at its default.
 func WriteExample(w io.Writer) error {
 	const header = "# Settings of a floeberg node. Each can also be given as a flag (--http-listen) or in\n" +
 		"# the environment (FLOEBERG_HTTP_LISTEN). Flags override the environment, which overrides this file.\n" +
@@ -18,7 +18,7 @@ func WriteExample(w io.Writer) error {
 	return err
 }
 
-// FormatFile groups the lines of settings into TOML sections. The function gets a setting's key within its section.
+// FormatFile groups the lines of settings into TOML sections. It calls lines with each setting and the setting's key within its section.
 func FormatFile(settings []Setting, lines func(s Setting, key string) string) string {
 	// Keys without a section come first, because TOML would assign them to any section that precedes them.
 	texts, index := []string{""}, map[string]int{"": 0}

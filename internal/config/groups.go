@@ -13,12 +13,12 @@ func parseGroups(field func(*Config) *map[string][]string, example string) func(
 		out := make(map[string][]string)
 		before := ""
 		for _, item := range splitQuoted(value) {
-			// Each part of an LDAP name looks like NAME=GROUP, so the wrong names would get groups.
+			// Each part of an LDAP name looks like NAME=GROUP, so without quotes the parts would be mapped to groups as separate names.
 			if ldapStart.MatchString(before) && ldapNext.MatchString(item) {
 				return errors.New(`expected double quotes around a name with commas, such as "CN=Crew,DC=example"=reader`)
 			}
 			before = item
-			// Names may contain any character: Keycloak's groups are paths.
+			// Split at the last "=", because names may contain any character. For example, Keycloak's groups are paths.
 			at := strings.LastIndexByte(item, '=')
 			if at < 1 || at == len(item)-1 || oneWord(item[at+1:]) != nil {
 				return fmt.Errorf("expected NAME=GROUP, such as %s", example)
@@ -34,7 +34,7 @@ func parseGroups(field func(*Config) *map[string][]string, example string) func(
 var (
 	ldapStart = regexp.MustCompile(`^(?i)(cn|ou)=[^=]*$`)
 	ldapNext  = regexp.MustCompile(`^(?i)(cn|ou|dc|o)=`)
-	// listItem matches an item of a list: a part in quotes if it begins with one, and the rest.
+	// listItem matches an item of a list: an optional part in double quotes, and then the rest up to the next comma.
 	listItem = regexp.MustCompile(`\s*(?:"((?:[^"]|"")*)")?([^,]*),?`)
 )
 
@@ -50,7 +50,7 @@ func splitQuoted(value string) []string {
 	return items
 }
 
-// quoteItem returns an item as splitQuoted reads it.
+// quoteItem quotes an item if necessary, so that splitQuoted reads it back unchanged.
 func quoteItem(item string) string {
 	if !strings.ContainsAny(item, `,"`) {
 		return item

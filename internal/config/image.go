@@ -21,13 +21,14 @@ func applyImageDefaults(cfg *Config) {
 		cfg.HTTP.Listen = "0.0.0.0:8181"
 		cfg.values["http-listen"] = cfg.HTTP.Listen
 	}
-	// A single node can advertise the loopback address, because no other node reads it.
+	// A single node can advertise the loopback address, because no other node connects to it.
 	alone := cfg.Cluster.Loopback()
 	if alone && cfg.HTTP.unspecified() && cfg.HTTP.Advertise == "" {
 		_, port, _ := net.SplitHostPort(cfg.HTTP.Listen) // it was checked
 		cfg.HTTP.Advertise = net.JoinHostPort("127.0.0.1", port)
 	}
-	// Each container has a new host name. On a machine, a new host name may mean a cloned disk, which must be refused.
+	// Each container has a new host name, so take the node id from the data directory. This is not done outside of
+	// containers, where a new host name may mean a cloned disk, which must be refused.
 	if cfg.NodeID == "" {
 		cfg.NodeID, _ = datadir.OwnerOf(cfg.DataDir) // the node reports an error when it claims the directory
 	}

@@ -148,8 +148,7 @@ func block(text string) (netip.Prefix, error) {
 	return p.Masked(), nil
 }
 
-// origin accepts no patterns: one that matches too much would open the catalog to
-// every page on the web.
+// origin checks a web origin. It accepts no wildcards, because a pattern that matches too much would open the catalog to every page on the web.
 func origin(value string) error {
 	u, err := url.Parse(value)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.Scheme+"://"+u.Host != value ||

@@ -19,7 +19,7 @@ import (
 // too.
 const EnvPrefix = "FLOEBERG_"
 
-// FileFlag is the name of the flag for the settings file. FLOEBERG_CONFIG is the variable.
+// FileFlag is the name of the flag for the configuration file. FLOEBERG_CONFIG is the variable.
 const FileFlag = "config"
 
 // Sources holds the inputs of Load, besides the file.
@@ -154,7 +154,7 @@ func (l *loader) override(given map[string]sourced) {
 // apply parses the value of a setting. An invalid value leaves the default, so that the other settings can be checked.
 func (l *loader) apply(cfg *Config, s Setting) {
 	given, ok := l.values[s.Name]
-	// Without a default, an empty value unsets the setting, so that a flag can override the file.
+	// If a setting has no default, an empty value unsets it, so that a flag can override the file.
 	if !ok || given.value == "" && s.Default == "" {
 		return
 	}
@@ -263,7 +263,7 @@ func (l *loader) readEnviron(environ []string) {
 		name, value, _ := strings.Cut(pair, "=")
 		plain := strings.TrimSpace(usertext.Plain(name))
 		if !strings.HasPrefix(plain, EnvPrefix) {
-			// Other programs share these variables, so a value that is invalid here is ignored.
+			// Other software also reads these variables, so a value that is invalid here is ignored.
 			s, known := standard[name]
 			if known && value != "" && s.parse(&Config{}, value) == nil {
 				l.values[s.Name] = sourced{value: value, source: name}
@@ -279,7 +279,7 @@ func (l *loader) readEnviron(environ []string) {
 			meant := l.nearest(name, Setting.Env)
 			l.refuse(problem(name, "unknown setting%s", advice(meant, Setting.Env, "unset the variable")), meant...)
 		case value == "":
-			// Compose and unit files pass unset variables as empty ones.
+			// An empty variable counts as unset, because Compose and unit files pass unset variables as empty ones.
 		default:
 			given[setting] = sourced{value: value, source: name}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// readFile reads the settings file. It reports whether the file could be parsed.
+// readFile reads the configuration file. It reports whether the file could be parsed.
 func (l *loader) readFile(path, source string) bool {
 	data, err := usertext.ReadFile(path)
 	if err != nil {
@@ -72,7 +72,7 @@ func KeyLines(text []byte) map[string]int {
 	return lines
 }
 
-// maxRepairs limits how often a file is parsed again.
+// maxRepairs limits how often parseFile replaces pasted characters and parses the file again.
 const maxRepairs = 200
 
 // parseFile parses TOML. If a line is invalid only because of a pasted character, such as a curly quote, parseFile reports the

@@ -48,11 +48,11 @@ func MemoryLimitMB() int {
 	return int(limit >> 20)
 }
 
-// heapGrowth is the percentage by which the heap may grow between two garbage collections. With Go's default of 100, a
-// node under load needs 30 MB more memory and 3 % less processor time.
+// heapGrowth is the percentage by which the heap may grow between two garbage collections. With Go's default of
+// 100, a node under load needs 30 MB more memory and 3 % less CPU time.
 const heapGrowth = 60
 
-// LimitMemory makes the garbage collector keep the heap small, above all near the limit of the process. GOGC and
+// LimitMemory makes the garbage collector keep the heap small, especially near the memory limit of the process. GOGC and
 // GOMEMLIMIT override that. A quarter of the memory is left for the binary and the Raft log, which are memory-mapped.
 func (c *Config) LimitMemory() {
 	if os.Getenv("GOGC") == "" {

@@ -108,7 +108,7 @@ func oneOf[T ~string](field *T, value string, known ...T) error {
 	return fmt.Errorf("expected %s", orList(names))
 }
 
-// ParseLogLevel returns the log level with a name.
+// ParseLogLevel returns the log level with the given name.
 func ParseLogLevel(name string) (slog.Level, error) {
 	known := map[string]slog.Level{
 		"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError,

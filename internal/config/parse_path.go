@@ -54,8 +54,8 @@ func location(value string) (string, error) {
 	return value, storeURL(value)
 }
 
-// secretKeyURL resolves the URL of a secret key, or the path of its file. Its errors don't quote a path that leads to
-// no file, because that may be the key itself.
+// secretKeyURL resolves the URL of a secret key, or the path of its file. Its errors don't quote the path of a
+// missing file, because the value may be the key itself.
 func secretKeyURL(value string) (string, error) {
 	if !strings.Contains(value, ":/") {
 		path, err := filepath.Abs(value)

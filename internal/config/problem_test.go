@@ -104,7 +104,7 @@ func TestPastedCharacters(t *testing.T) {
 		}
 		wantProblems(t, config.Sources{Flags: map[string]string{s.Name: value}}, "has a curly quote")
 	}
-	// Names and passwords that worked before may have such characters.
+	// Names and passwords that worked before must still be accepted, even if they contain characters such as curly quotes.
 	if _, err := load(t, config.Sources{Flags: map[string]string{
 		"data-dir": "/home/Ann’s data", "join": "a:1,\u00a0b:1", "node-id": "“n–1”", "warehouse-name": "east–west",
 		"s3-access-key-id": "ann", "s3-secret-access-key": "Ann’s–hush",

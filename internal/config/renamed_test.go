@@ -19,7 +19,7 @@ func eachSource(t *testing.T, values map[string]string) []config.Sources {
 	return []config.Sources{{Flags: values}, {Environ: environ}, settingsFile(t, strings.Join(lines, "\n"))}
 }
 
-// Both names set a backup setting, and JSON keeps the old one, which other releases read.
+// A backup setting can be set by its old and its new name. JSON keeps the old name, because other releases read it.
 func TestOldNamesOfBackupSettings(t *testing.T) {
 	t.Parallel()
 	for suffix, value := range map[string]string{"store": "s3://backups", "key": file(t, "key"), "upload-interval": "2h", "keep": "3", "max-age": "7d"} {

@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-// readStoreCA reads the certificates of --s3-ca. It drops all else, such as a key, because workers get the result.
+// readStoreCA reads the certificates of --s3-ca. It drops any other content of the file, such as a private key,
+// because the result is sent to workers.
 func readStoreCA(c *Config) Problems {
 	if c.S3CA == "" {
 		return nil

@@ -26,7 +26,7 @@ type Tracing struct {
 	Ignored []string
 }
 
-// Sampling returns the share of requests to trace, and whether a client's own decision comes first.
+// Sampling returns the share of requests to trace, and whether a client's own sampling decision takes precedence.
 func (t Tracing) Sampling() (ratio float64, clientDecides bool) {
 	sampler, clientDecides := strings.CutPrefix(t.Sampler, "parentbased_")
 	switch sampler {
@@ -76,7 +76,7 @@ func tracingSettings() []Setting {
 	}
 }
 
-// readOpenTelemetry sets DisabledBy and Ignored. Load has read the variables that stand for settings.
+// readOpenTelemetry sets DisabledBy and Ignored. Load has already read the OpenTelemetry variables that correspond to settings.
 func (t *Tracing) readOpenTelemetry(environ []string) {
 	settings := tracingSettings()
 	for _, pair := range environ {

@@ -116,7 +116,7 @@ func exists(path string) bool {
 // plaintext reports whether a URL is not encrypted.
 func plaintext(address string) bool { return strings.HasPrefix(strings.ToLower(address), "http://") }
 
-// checkFiles reports unreadable files now, because the error can still name the setting.
+// checkFiles reports unreadable files while the settings are loaded, because only then can the error name the setting.
 func checkFiles(c *Config) (found Problems) {
 	for _, s := range Settings() {
 		path := c.values[s.Name]

@@ -93,8 +93,7 @@ func lockFolder(path string) (*Dir, error) {
 	if err := lock(file, exclusive); err != nil {
 		return nil, lockError(err, file, path)
 	}
-	// The process id is only for the message of lockError. The lock is the kernel's and ends
-	// with the process.
+	// The process id is only for the message of lockError. The kernel holds the lock itself, and releases it when the process ends.
 	if err := file.Truncate(0); err == nil {
 		_, err = fmt.Fprintf(file, "%d\n", os.Getpid())
 		if err != nil {

@@ -87,7 +87,7 @@ func TestDataFolderFormat(t *testing.T) {
 	}
 }
 
-// The previous release does not read the journal. It must refuse the directory while there may be one.
+// The previous release does not read the journal. So that release must refuse the directory while a journal may exist.
 func TestFormatOfAFolderWithAJournal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

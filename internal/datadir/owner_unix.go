@@ -54,7 +54,8 @@ func CheckUser(path string) error {
 		ErrOtherUser, path, theirs, ours)
 }
 
-// createsFilesAs reports whether new files in a folder belong to a user. Network shares may map all users to one.
+// createsFilesAs reports whether new files in a folder belong to the user uid. They may, even if this process runs
+// as another user, because a network share may map all users to one account.
 func createsFilesAs(path string, uid int) bool {
 	file, err := os.CreateTemp(path, ".owner-")
 	if err != nil {

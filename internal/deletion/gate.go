@@ -19,7 +19,7 @@ type Request struct {
 	Warehouse string
 	// Table is nil if the purge has already begun, or if an operator overrides the table's holds.
 	Table *state.Table
-	// Maintenance is true for all parts of maintenance, and false if a client has asked for the deletion.
+	// Maintenance is true for all kinds of maintenance, and false if a client has asked for the deletion.
 	Maintenance bool
 	// Cleanup is true for expiry and orphan removal, which take away the older files that a repair needs.
 	Cleanup bool
@@ -39,9 +39,9 @@ const (
 	// ClusterScope and WarehouseScope end with the command that the reason names.
 	ClusterScope Scope = iota
 	WarehouseScope
-	// TableScope means that another catalog or a repair may need the table's files. It takes a person to end it.
+	// TableScope means that another catalog or a repair may need the table's files. Only a person can release such a hold.
 	TableScope
-	// FileScope never ends.
+	// FileScope is for a hold on individual files, which never ends.
 	FileScope
 )
 
@@ -86,7 +86,7 @@ func holdf(code Code, format string, args ...any) (*Hold, error) {
 	return &Hold{code, fmt.Sprintf(format, args...)}, nil
 }
 
-// Check returns nil if the files may be deleted now, or else the hold on them. All code that deletes committed files asks it.
+// Check returns nil if the files may be deleted now, or else the Hold that protects them. All code that deletes committed files calls Check.
 func Check(v *state.View, req Request) (*Hold, error) {
 	current, _ := storepath.CanonicalObject(req.Table.GetMetadataLocation())
 	for _, file := range req.Files {
@@ -134,7 +134,7 @@ func (req Request) owns(file string) bool {
 // NeedsAdoption reports whether a table was imported, and nobody has confirmed that its source no longer uses it. registered is
 // Request.Registered.
 func NeedsAdoption(v *state.View, table *state.Table, registered bool) (bool, error) {
-	// Older versions don't say whether an import or a client has registered a table.
+	// Older versions don't record whether an import or a client has registered a table.
 	mayBeImported := table.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED && table.Imported == nil
 	if imported := registered || table.GetImported() || mayBeImported; !imported {
 		return false, nil

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// propRebaseAppends is the property that allows the catalog to rebase the appends of all writers of a table. A request
-// does not show whether its rows depend on rows that the client has read.
+// propRebaseAppends is the property that allows the catalog to rebase the appends of all writers of a table. The
+// table must opt in, because a request does not show whether its rows depend on rows that the client has read.
 const propRebaseAppends = "floeberg.rebase-appends"
 
 // RebasesAppends reports whether the table allows the catalog to rebase a late append onto the current snapshot.
@@ -34,7 +34,7 @@ type Append struct {
 // Branch returns the name of the branch that gets the snapshot.
 func (a *Append) Branch() string { return a.branch.name }
 
-// NewAppend returns a commit as an append, or false if it is none.
+// NewAppend converts a commit to an Append. It returns false if the commit is not an append.
 func NewAppend(reqs []Requirement, ups []Update) (*Append, bool) {
 	a, ok := newBranchCommit(reqs, ups)
 	return a, ok && a.KeepsRows()
@@ -78,8 +78,7 @@ func (s *Snapshot) Parent() int64 {
 	return *s.ParentID
 }
 
-// Head returns the snapshot that the append's branch has in a table. It is negative if there is
-// none.
+// Head returns the id of the current snapshot of the append's branch in t. The id is negative if the branch has no snapshot.
 func (a *Append) Head(t *Table) int64 {
 	if i, ok := findRef(t.refs, a.branch.name); ok {
 		return t.refs[i].SnapshotID
@@ -157,8 +156,8 @@ var summaryTotals = map[string][2]string{
 	"total-equality-deletes": {"added-equality-deletes", "removed-equality-deletes"},
 }
 
-// rebasedSummary returns the summary raw with its totals recomputed from those of the new parent.
-// It omits a total that either summary lacks, and the count manifests-kept.
+// rebasedSummary returns the summary raw with its totals recomputed from those of the new parent. It omits each
+// total that either summary lacks. It also omits the entry manifests-kept.
 func rebasedSummary(raw []byte, parent *jsonread.Reader) []byte {
 	r := &jsonread.Reader{}
 	own, before := r.ToStringMap("summary", raw), map[string]string{}

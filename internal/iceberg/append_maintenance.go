@@ -10,16 +10,15 @@ import (
 // value names the kind of work.
 const MaintenanceKey = "floeberg.maintenance"
 
-// DeletesWork is the value of MaintenanceKey in a snapshot that replaces delete files by others that hide the same rows. Its
-// operation may be overwrite: a compaction by Java looks for new delete files only in overwrites and deletes.
+// DeletesWork is the value of MaintenanceKey in a snapshot that replaces delete files by others that hide the same rows. The snapshot's
+// operation may be overwrite, because a compaction by Iceberg's Java library looks for new delete files only in overwrites and deletes.
 const DeletesWork = "deletes"
 
 // maxAppends bounds the snapshots of a commit that is rebased, because each one needs a new manifest list.
 const maxAppends = 100
 
-// SplitAppends splits a commit into a chain of appends to one branch, as a transaction with several inserts has.
-// It also accepts a single overwrite or delete, because only its manifests can show whether it merely adds files.
-// It returns nil for any other commit.
+// SplitAppends splits a commit into a chain of appends to one branch. A transaction with several inserts produces such a commit. It also
+// accepts a single overwrite or delete, because only its manifests can show whether it merely adds files. It returns nil for any other commit.
 func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	if a, ok := NewAppend(reqs, ups); ok {
 		return []*Append{a}
@@ -52,8 +51,8 @@ func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	return appends
 }
 
-// newMaintenance returns the result of ReplaceCommit as an append. The updates after the first two move other branches and
-// set statistics, and a rebase leaves them as they are.
+// newMaintenance returns the result of ReplaceCommit as an append. The updates after the first two move other
+// branches and set statistics, and a rebase does not change those updates.
 func newMaintenance(reqs []Requirement, ups []Update) (*Append, bool) {
 	own := min(len(ups), 2)
 	a, ok := newBranchCommit(reqs, ups[:own])
@@ -66,8 +65,8 @@ func newMaintenance(reqs []Requirement, ups []Update) (*Append, bool) {
 	return a, true
 }
 
-// IsLate reports whether other snapshots have come since the append was prepared, and the table lacks its snapshot.
-// It is false for a snapshot of format version 1, also after an upgrade, because its manifests can't get a sequence number.
+// IsLate reports whether other snapshots were committed since the append was prepared, and the table lacks the append's snapshot. It
+// is false for a snapshot of format version 1, even after an upgrade, because that snapshot's manifests can't get a sequence number.
 func (a *Append) IsLate(t *Table) bool {
 	if a.SequenceNumber > t.lastSequenceNumber || a.SequenceNumber == 0 {
 		return false
@@ -101,11 +100,11 @@ func (s *Snapshot) ChangesRows() bool {
 	return s.Operation != "replace" && !s.Maintenance || s.IsRetention()
 }
 
-// MissedOnlyMaintenance reports whether the append changes rows and is late only because of the catalog's maintenance. Its
-// branch then still has the rows that the client has read, except expired ones. Maintenance moves only main and the branches that
-// equal it, but its sequence number makes appends to other branches late, too.
+// MissedOnlyMaintenance reports whether the append changes rows and is late only because of the catalog's maintenance.
+// The append's branch then still has the rows that the client has read, except expired ones. Maintenance moves only main
+// and the branches that equal main. But it uses up a sequence number, which makes appends to other branches late, too.
 func (a *Append) MissedOnlyMaintenance(t *Table) bool {
-	// Sequence numbers must fall, which also ends a cycle of parents in damaged metadata.
+	// Require decreasing sequence numbers. This also ends the loop if damaged metadata has a cycle of parents.
 	id, before, head := t.currentSnapshotID, t.lastSequenceNumber+1, a.Head(t)
 	for {
 		s, ok := t.Snapshot(id)

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// A mark is a part of a snapshot's summary by which a writer recognizes its own earlier commits. Such a writer searches
-// the table for the mark before each attempt, so only the conflict keeps it from committing the same rows twice.
+// A mark is a part of a snapshot's summary by which a writer recognizes its own earlier commits. Such a writer searches the table for the mark before
+// each attempt, so the catalog must not rebase its append past that mark: only a conflict keeps the writer from committing the same rows twice.
 type mark struct{ kind, value string }
 
 // The keys of a summary that name the stream that has committed the snapshot.
@@ -24,8 +24,8 @@ func isKafkaOffsets(key string) bool {
 // markWords identify the marks of writers that marksOf does not know: a summary key that contains one of these words is a mark.
 var markWords = []string{"batch", "checkpoint", "commit", "epoch", "idempoten", "offset", "transaction", "txn"}
 
-// marksOf returns the marks of a snapshot. The mark of a stream names the stream and not its position, because a commit
-// may contain the rows of earlier positions.
+// marksOf returns the marks of a snapshot. The mark of a stream names the stream and not its checkpoint or offset,
+// because a commit may contain the rows of earlier checkpoints.
 func marksOf(snapshot []byte) (marks []mark) {
 	summary := summaryOf(snapshot)
 	for key, value := range summary {
@@ -57,13 +57,13 @@ func (a *Append) mayRepeat(t *Table) bool {
 	if len(own) == 0 {
 		return false
 	}
-	// The limit ends a cycle of parents in damaged metadata.
+	// The limit ends the loop if damaged metadata has a cycle of parents.
 	for id, left := a.Head(t), t.lists[Snapshots].len(); id != a.Parent(); left-- {
 		raw, ok := t.snapshotJSON(id)
 		if !ok || left == 0 {
 			return true
 		}
-		// A cherry-pick also repeats its source.
+		// A cherry-pick also repeats its source snapshot, so treat each snapshot's own id as a mark.
 		theirs := append(marksOf(raw), mark{"source-snapshot-id", strconv.FormatInt(id, 10)})
 		s, err := parseSnapshot(raw)
 		if err != nil || slices.ContainsFunc(own, func(m mark) bool { return slices.Contains(theirs, m) }) {

@@ -211,7 +211,7 @@ func (b *builder) logMetadata() error {
 	if b.base == nil || b.env.MetadataLocation == "" {
 		return nil
 	}
-	// An invalid limit must not block the table.
+	// An invalid limit must not block commits to the table, so use the default instead.
 	limit, err := strconv.Atoi(cmp.Or(b.properties["write.metadata.previous-versions-max"], b.env.MetadataLogSize))
 	if err != nil {
 		limit = 100
@@ -240,8 +240,8 @@ func (b *builder) logMetadata() error {
 	return nil
 }
 
-// pruneSnapshotLog removes snapshots that were current only within this commit, and
-// entries up to a removed snapshot.
+// pruneSnapshotLog removes the log entries of snapshots that were current only within this commit. It also removes
+// all entries up to the entry of a removed snapshot.
 func (b *builder) pruneSnapshotLog() error {
 	passing := map[int64]struct{}{}
 	for _, id := range b.addedToMain {
@@ -264,8 +264,7 @@ func (b *builder) pruneSnapshotLog() error {
 			drop[it.ordinal] = struct{}{}
 		}
 		if !there && b.snapshotsRemoved {
-			// Without the removed entry, the previous snapshot would seem current for too
-			// long. The log therefore restarts after it.
+			// Without the removed entry, the previous snapshot would seem current for too long. The log therefore restarts after the removed entry.
 			restart = it.ordinal
 		}
 	}

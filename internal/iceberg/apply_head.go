@@ -172,8 +172,8 @@ func describeFields(fields []types.PartitionField) string {
 	return strings.Join(texts, ", ")
 }
 
-// numberFields assigns ids to the fields of a spec without ids. A field with the same
-// source and transform as an earlier one gets its id. In version 1, ids are consecutive.
+// numberFields assigns ids to the fields of a spec without ids. A field with the same source and transform as an
+// earlier field gets that field's id. In version 1, ids are consecutive.
 func (b *builder) numberFields(spec *types.PartitionSpec) ([]types.PartitionField, error) {
 	if spec.Bound {
 		for i := range spec.Fields {

@@ -22,8 +22,8 @@ func (b *builder) addSnapshot(s *Snapshot, stored []byte) error {
 		return formaterr.Invalidf("Snapshot already exists for id: %d", s.ID)
 	}
 	if now := max(b.env.NowMs, b.env.LatestMs); s.TimestampMs > now && s.TimestampMs-now > oneMinute {
-		// Readers reject a document with a snapshot log entry after last-updated-ms, so
-		// every commit until then would produce an unreadable document.
+		// Readers reject a document with a snapshot log entry after last-updated-ms, so every commit before the snapshot's
+		// timestamp would produce an unreadable document.
 		return formaterr.Invalidf("Cannot add snapshot %d: its timestamp %d is more than one minute after the catalog's time %d",
 			s.ID, s.TimestampMs, now)
 	}
@@ -114,8 +114,8 @@ func (b *builder) setRef(ref namedRef) error {
 	return nil
 }
 
-// afterSnapshotLog adjusts the time of a new snapshot log entry, so that it is later than the last entry.
-// DuckDB sorts the log by time, and reads the last snapshot instead of the current one. Its sort is not stable, so equal times must be avoided too.
+// afterSnapshotLog adjusts the time of a new snapshot log entry, so that it is later than the last entry. DuckDB sorts the log by
+// time, and reads the last snapshot instead of the current one. DuckDB's sort is not stable, so equal times must be avoided too.
 func (b *builder) afterSnapshotLog(ms int64) int64 {
 	const maxLeadMs = 100 // DuckDB ignores an entry until its time has come.
 	for last := range b.lists[SnapshotLog].newestFirst() {

@@ -14,7 +14,7 @@ func (b *builder) moveTimesBack() error {
 	}
 	b.baseMs, b.changed = now, true
 	for _, l := range []List{Snapshots, SnapshotLog, MetadataLog} {
-		// The times stay in their order, and differ from each other.
+		// The new timestamps keep their order, and are all distinct.
 		moved, latest := map[uint64]int64{}, now-1
 		for it := range b.lists[l].newestFirst() {
 			ms, err := storedLong(it.raw, "timestamp-ms")

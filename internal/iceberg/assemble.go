@@ -73,7 +73,7 @@ func (a *assembler) begin(l List) {
 // add appends a copy of successive elements of a list.
 func (a *assembler) add(l List, text []byte) {
 	if size := len(a.dst) + len(text); size > cap(a.dst) {
-		// This doubles the capacity. append adds less, and would copy a large document more often.
+		// This doubles the capacity. The built-in append grows a slice by less, and so would copy a large document more often.
 		a.dst = slices.Grow(a.dst, size)
 	}
 	a.begin(l)

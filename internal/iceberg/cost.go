@@ -2,8 +2,8 @@ package iceberg
 
 import "bytes"
 
-// The estimates of memory are made before a text is parsed, so that a node can refuse it in time.
-// TestCostsCoverTheHeap compares them with the heap.
+// The memory for a text is estimated before the text is parsed, so that a node can refuse the text in time.
+// TestCostsCoverTheHeap compares the estimates with the real heap.
 const (
 	// BodyCopies is how many times a node holds the text of a commit: as body, compacted, decoded, in the document and in the transaction.
 	// Half of the copies are for the Raft log and the state, which also receive the commits of other nodes.
@@ -14,7 +14,7 @@ const (
 	valueBytes = 200
 	// keptValueBytes is the memory for a value or member that a table keeps after parsing.
 	keptValueBytes = 80
-	// pathCopies is how often a schema holds the name of a field for each field within it.
+	// pathCopies is how many copies of a field's name a schema holds for each field nested in that field.
 	pathCopies = 4
 )
 
@@ -39,7 +39,7 @@ type shape struct {
 func (s shape) cost(perValue int64) int64 { return perValue*s.values + pathCopies*s.paths }
 
 // measure scans a text without validating it. With history set, the elements of a table's history count as one value each,
-// except for the largest one: they are parsed one after the other, and only their text is kept.
+// except for the largest one. The reason is that the elements are parsed one after the other, and only their text is kept.
 func measure(text []byte, history bool) (s shape) {
 	type object struct{ longest, objectsBefore int64 }
 	var (

@@ -16,11 +16,11 @@ import (
 
 // Delta describes how two versions of a table or view differ.
 type Delta struct {
-	// Updates lead from the first version to the second, as a commit would have them.
+	// Updates are the updates that a commit would need to turn the first version into the second.
 	Updates []json.RawMessage
-	// Summary has the same in a few words for people.
+	// Summary describes the same changes in a few human-readable words.
 	Summary []string
-	// Details has an element for each of Summary. It is nil for a new table.
+	// Details has an element for each element of Summary. It is nil for a new table.
 	Details []Detail
 	// RowsChanged has the branches that may have other rows than before.
 	RowsChanged []string
@@ -157,7 +157,7 @@ func columnChanges(before, after *types.Schema) (Detail, string) {
 	return detail, " (" + someOf(names) + ")"
 }
 
-// someOf lists the first names.
+// someOf joins the first maxNames names, and says how many more there are.
 func someOf(names []string) string {
 	if len(names) > maxNames {
 		return strings.Join(names[:maxNames], ", ") + " and " + strconv.Itoa(len(names)-maxNames) + " more"

@@ -8,7 +8,7 @@ import (
 // maxNames limits the columns and properties that the description of a change names.
 const maxNames = 5
 
-// The types of a Detail. The management API has the same.
+// The types of a Detail. The management API has the same types.
 const (
 	DetailSnapshot         = "snapshot"
 	DetailRewrite          = "rewrite"
@@ -43,7 +43,7 @@ func propertiesDetail(typ string, names []string) Detail {
 	return Detail{Type: typ, Properties: names[:min(len(names), maxNames)], Count: len(names)}
 }
 
-// reduceDetails removes the hidden counts, and the names of properties that may be paths, from both forms of a description.
+// reduceDetails removes the hidden counts, and the names of properties that may be paths, from both d.Summary and d.Details.
 func (o Outline) reduceDetails(d *Delta) {
 	for i, detail := range d.Details {
 		namesPath := slices.ContainsFunc(detail.Properties, func(name string) bool { return strings.Contains(name, "/") })

@@ -8,8 +8,7 @@ import (
 )
 
 const (
-	// maxFieldID is the highest field id of a column. Readers use those above for columns of
-	// their own, such as the path of a row's file.
+	// maxFieldID is the highest field id of a column. Readers use higher ids for metadata columns, such as the path of a row's file.
 	maxFieldID = maxInt32 - 200
 
 	propAllowRequired = "floeberg.allow-required"
@@ -25,7 +24,7 @@ func isReplacement(base *Table, reqs []Requirement) bool {
 	return base != nil && base.currentSnapshotID == noSnapshot && has("assert-last-assigned-field-id") && !has("assert-current-schema-id")
 }
 
-// checkEvolution refuses a new version that does not fit the files of the base.
+// checkEvolution refuses a new version that is incompatible with the existing files of the base.
 func (b *builder) checkEvolution() error {
 	if b.base == nil {
 		return nil
@@ -96,8 +95,8 @@ func (b *builder) checkColumns() error {
 	return nil
 }
 
-// checkReturned checks a field that the base's current schema lacks.
-// If its id was assigned before, the field must be the same column as then, because old files store that column's values under the id.
+// checkReturned checks a field that the base's current schema lacks. If its id was assigned before, the field must
+// be the same column as before, because old files store that column's values under the id.
 func (b *builder) checkReturned(f *types.IndexedField) error {
 	if f.ID > b.base.lastColumnID {
 		return nil

@@ -30,13 +30,12 @@ type Expiry struct {
 	// Snapshots are in the order of the document. Refs are names of branches and tags.
 	Snapshots []Snapshot
 	Refs      []string
-	// Held counts the snapshots that are retained only because a writer may have stored its position in their
-	// summaries, or in an earlier snapshot. HeldBy lists the summary keys that cause this. Naming a key in
-	// PropIgnoreSummaryKeys lets its snapshots expire.
+	// Held counts the snapshots that are retained only because a writer may have stored its position (a checkpoint or an offset) in their summaries,
+	// or in an earlier snapshot. HeldBy lists the summary keys that cause this. Naming a key in PropIgnoreSummaryKeys lets its snapshots expire.
 	Held   int
 	HeldBy []string
-	// Stalled is true if a writer's position also blocks the expiry of later snapshots of other writers. Their number
-	// grows until that writer commits again.
+	// Stalled is true if a writer's position also blocks the expiry of later snapshots of other writers. These
+	// snapshots accumulate until the stalled writer commits again.
 	Stalled bool
 	// HeldForBranches counts the additional snapshots that are retained only because they connect main with a branch
 	// that is ahead of main.
@@ -47,7 +46,7 @@ type Expiry struct {
 	// BlocksUpserts is true if a snapshot still names an expired parent, and this blocks Flink's upserts. Any expiry
 	// commit removes the parent id.
 	BlocksUpserts bool
-	// NextMs is the earliest time at which more may expire without a commit, or math.MaxInt64.
+	// NextMs is the earliest time at which further snapshots or references may expire without a commit, or math.MaxInt64.
 	NextMs int64
 }
 
@@ -71,11 +70,11 @@ type expirer struct {
 
 // Expiry applies the specification's retention policy, with four additions that retain more snapshots:
 //
-//   - A snapshot's age is measured from the time when it stopped being the head of its branch, or when main was
-//     removed. Queries may have started to read it until then.
-//   - The last snapshot in which a writer may have stored its position is retained. See keepPositions.
-//   - An append does not age while only compactions follow it, unless a minimum number of snapshots or PropEraseWithin
-//     is set.
+//   - A snapshot's age counts from when it stopped being the head of its branch, because queries could start to
+//     read it until then. If main was removed, the age of its last head counts from the table's last update.
+//   - The last snapshot whose summary may hold a writer's checkpoint is retained. See keepPositions.
+//   - An append is retained while only compactions follow it, because a streaming reader may be waiting at it. This does not
+//     apply if PropEraseWithin sets a deadline, or if a minimum number of snapshots is set (but see PropKeepForReaders).
 //   - A branch that is ahead of main retains all its snapshots back to the head of main, because a fast-forward needs
 //     them. This does not apply if the branch has its own retention settings.
 func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
@@ -145,7 +144,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	return &e.Expiry, nil
 }
 
-// retention returns the table's own settings.
+// retention returns the table's own retention settings, as opposed to those of a branch or tag.
 func (t *Table) retention() (maxAge, minKept, maxRefAge int64, err error) {
 	number := func(name string, otherwise, least int64) int64 {
 		text, given := t.properties[name]

@@ -48,7 +48,7 @@ func parentOf(snapshot []byte) (int64, bool) {
 	return 0, false
 }
 
-// blockingUpserts returns the ids of the snapshots that must forget their parents.
+// blockingUpserts returns the ids of the snapshots whose parent id must be removed, because the parent has expired and the id blocks Flink's upserts.
 func (t *Table) blockingUpserts() map[int64]bool {
 	if t.formatVersion < 3 || !t.takesUpserts() {
 		return nil
@@ -65,7 +65,7 @@ func (t *Table) blockingUpserts() map[int64]bool {
 	return blocking
 }
 
-// mayBlockUpserts reports whether a commit is worth a search through all snapshots.
+// mayBlockUpserts reports whether a commit may leave a parent id that blocks upserts. Only then is it worth searching all snapshots.
 func (b *builder) mayBlockUpserts() bool {
 	if b.base == nil || b.formatVersion < 3 {
 		return false

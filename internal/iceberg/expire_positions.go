@@ -36,8 +36,9 @@ func namesPosition(key string) bool {
 	return isStreamKey(key) || slices.ContainsFunc(positionWords, func(word string) bool { return strings.Contains(lower, word) })
 }
 
-// keepPositions retains the snapshots whose summaries may store a writer's position. A writer that can't find its position writes its rows again.
-// It compares only summary keys, not values. Otherwise, each new job id would leave an old id behind, which would block expiry forever.
+// keepPositions retains the snapshots whose summaries may store a writer's position, such as a checkpoint or an
+// offset. A writer that can't find its position writes its rows again. keepPositions compares only summary keys,
+// not values. Otherwise, each new job id would leave an old id behind, which would block expiry forever.
 //
 //   - The last snapshot with each unknown key stays.
 //   - A branch keeps its history back to such a snapshot if only compactions follow it, because writers search the ancestors.
@@ -77,7 +78,7 @@ func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
 	e.HeldBy = slices.Sorted(maps.Keys(holders))
 }
 
-// writersKeys returns by snapshot id the keys of its summary that may belong to the position of a writer.
+// writersKeys maps each snapshot id to the summary keys that may store a writer's position.
 func (t *Table) writersKeys() map[int64][]string {
 	ignored := strings.FieldsFunc(t.properties[PropIgnoreSummaryKeys], func(r rune) bool { return r == ',' || r == ' ' })
 	keys, decided := map[int64][]string{}, map[string]bool{}

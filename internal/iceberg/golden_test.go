@@ -293,7 +293,7 @@ func TestGoldenDocuments(t *testing.T) {
 			}
 			before, after := decode(t, doc), decode(t, out)
 			if strings.HasPrefix(name, "View") || name == "ValidViewMetadata.json" {
-				// Follows from the current version; Java does not keep it either.
+				// current-schema-id follows from the view's current version, so it is not kept. Java does not keep it either.
 				delete(before, "current-schema-id")
 			}
 			if name == "v2_location_trailing_slash.json" {
@@ -304,9 +304,8 @@ func TestGoldenDocuments(t *testing.T) {
 	}
 }
 
-// checkHolds checks that everything in before is in after, numbers with their
-// text. Null means the same as absent, and -1 is how versions 1 and 2 say that
-// there is no snapshot.
+// checkHolds checks that the value after contains everything in the value before. Numbers must have the same text.
+// Null means the same as absent, and -1 is how versions 1 and 2 say that there is no snapshot.
 func checkHolds(t *testing.T, path string, before, after any) {
 	t.Helper()
 	switch before := before.(type) {
@@ -344,8 +343,7 @@ func checkHolds(t *testing.T, path string, before, after any) {
 	}
 }
 
-// checkStored checks that the stored form of a commit yields the same document again.
-// That form is the new head, and the base's parts with the changes applied.
+// checkStored applies changes to base.Parts(), and checks that the result and got.Head() rebuild got's document.
 func checkStored(t testing.TB, base, got *iceberg.Table, changes iceberg.Changes) {
 	t.Helper()
 	if changes.Empty {

@@ -42,8 +42,8 @@ type head struct {
 	extra              []jsonread.Member // unknown members
 }
 
-// headNames are the known members of a document. The last ones exist only in some format
-// versions. In other versions they are dropped, because commits would not update them.
+// headNames are the known members of a document. The members at the end of the list exist only in some format
+// versions. In other versions those members are dropped, because commits would not update them.
 var headNames = []string{
 	"format-version", "table-uuid", "location", "last-updated-ms", "last-column-id",
 	"current-schema-id", "schemas", "default-spec-id", "partition-specs", "last-partition-id",
@@ -302,7 +302,7 @@ func (h *head) appendMembers(dst []byte) []byte {
 	return a.end(PartitionStatistics)
 }
 
-// elements returns the elements of a list that belongs to small heads.
+// elements returns the elements of one of the lists that are stored as parts only if the head is small. See Table.WithSmallHead.
 func (h *head) elements(l List) [][]byte {
 	switch l {
 	case Schemas:

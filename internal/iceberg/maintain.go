@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
-// Removals returns the updates that remove snapshots and references.
-// If that would remove main's statistics, they move to main's oldest remaining snapshot.
+// Removals returns the updates that remove snapshots and references. If that would remove main's statistics, the
+// statistics move to main's oldest remaining snapshot.
 func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
 	ids := make([]int64, len(snapshots))
 	for i, s := range snapshots {
@@ -112,7 +112,8 @@ func OwnUpdates(ctx context.Context, updates ...map[string]any) ([]Update, error
 
 const propGCEnabled = "gc.enabled"
 
-// OwnsFiles reports whether files that the table no longer needs may be deleted. If not, other tables may share them.
+// OwnsFiles reports whether files that the table no longer needs may be deleted. It is false if gc.enabled is off,
+// which means that other tables may share the files.
 func (t *Table) OwnsFiles() bool {
 	enabled, given := t.properties[propGCEnabled]
 	return !given || strings.EqualFold(enabled, "true")

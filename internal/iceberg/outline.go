@@ -16,7 +16,7 @@ type Outline struct {
 	Counts bool
 }
 
-// The members that an outline keeps. Any other one, also of a later format version, is left out.
+// The members that an outline keeps. All other members are left out, including those of later format versions.
 var (
 	outlineOfTable = strings.Fields(`format-version table-uuid location last-sequence-number last-updated-ms last-column-id schemas current-schema-id
 		partition-specs default-spec-id last-partition-id sort-orders default-sort-order-id properties current-snapshot-id refs snapshots`)
@@ -100,7 +100,7 @@ func (o Outline) properties(value any) {
 	})
 }
 
-// IsStatistic reports whether a table's property has a count or a bound of its rows.
+// IsStatistic reports whether a table's property holds a count or a bound that is derived from the table's rows.
 func IsStatistic(property string) bool {
 	return countInProperty.MatchString(property) || boundInProperty.MatchString(property)
 }

@@ -24,7 +24,7 @@ const (
 	Statistics          List = 4
 	PartitionStatistics List = 5
 
-	// The lists below belong to small heads. Other heads contain their elements.
+	// The lists below are stored as parts only if the head is small (see Table.WithSmallHead). Otherwise the head itself contains their elements.
 
 	Schemas        List = 6
 	PartitionSpecs List = 7
@@ -152,7 +152,7 @@ func (l *list) append(raw []byte, id int64) {
 	l.next++
 }
 
-// add appends a copy of an element. It copies the last chunk if another version has it.
+// add appends a copy of an element. It copies the last chunk if another version of the table shares that chunk.
 func (l *list) add(it item) {
 	if l.own == nil {
 		l.chunks = slices.Clip(l.chunks)
@@ -197,7 +197,7 @@ func (l *list) edit(change func(item) []byte) {
 			continue
 		}
 		if len(out.chunks) == 0 && len(kept) > 0 {
-			// There is room for one more, because many changes replace the oldest element by a new one.
+			// Leave room for one more element, because many changes replace the oldest element by a new one.
 			room := size + size/len(kept) + 64
 			out.own = &chunk{make([]byte, 0, room), make([]element, 0, len(kept)+1)}
 			out.chunks = append(out.chunks, out.own)
@@ -239,8 +239,7 @@ func (l *list) setOnly(raw []byte) {
 	}
 }
 
-// sameText compares two texts. Versions of a table share most unchanged ones, which makes
-// that cheap.
+// sameText compares two texts. Versions of a table share the memory of most unchanged texts, which makes the comparison cheap.
 func sameText(a, b []byte) bool {
 	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0] || bytes.Equal(a, b))
 }
@@ -279,7 +278,7 @@ func (t *Table) appendOrdinals(dst []byte) []byte {
 	return append(dst, ']', ',')
 }
 
-// readOrdinals reads the next ordinals. A small head has ten of them, others have five.
+// readOrdinals reads the next ordinal of each list. A small head has ten ordinals, and any other head has five.
 func (t *Table) readOrdinals(raw []byte) error {
 	fields := bytes.Split(raw, []byte{','})
 	t.small = len(fields) == numLists

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// MaxPaths is the most that Table.Paths returns.
+// MaxPaths is the maximum number of paths that Table.Paths returns.
 const MaxPaths = 1 + len(pathProperties)
 
 // Paths returns the folders that the table names for new files: first its location, then those in

@@ -14,7 +14,7 @@ type Requirement struct {
 	table func(base *Table) error // nil if not applicable to tables
 	view  func(base *View) error  // nil if not applicable to views
 
-	// These are of assert-ref-snapshot-id.
+	// ref and snapshotID are set only for assert-ref-snapshot-id.
 	ref        string
 	snapshotID *int64
 }
@@ -43,7 +43,7 @@ var requirementParsers = map[string]func(*jsonread.Reader) Requirement{
 	"assert-default-sort-order-id":      assertID("default-sort-order-id", "default sort order", func(t *Table) int { return t.defaultSortOrderID }),
 }
 
-// maxRequirements limits the requirements of a commit: one for each ref that it may change, and more.
+// maxRequirements limits the requirements of a commit. It leaves room for one requirement for each ref that a commit may change, plus others.
 const maxRequirements = 20_000
 
 // ParseRequirements parses the requirements of a table or view commit. It accepts a

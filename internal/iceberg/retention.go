@@ -32,7 +32,7 @@ type Retention struct {
 // IsRetention reports whether the catalog has removed old partitions in the snapshot.
 func (s *Snapshot) IsRetention() bool { return s.Maintenance && s.Operation == "delete" }
 
-// AppliesRetention reports whether a commit has such a snapshot.
+// AppliesRetention reports whether a commit adds a snapshot for which IsRetention is true.
 func AppliesRetention(ups []Update) bool {
 	return slices.ContainsFunc(ups, func(u Update) bool { return u.snapshot != nil && u.snapshot.IsRetention() })
 }
@@ -150,8 +150,8 @@ func CheckRetentionColumn(base, t *Table) error {
 		PropRetainBy, t.properties[PropRetainBy], PropRetainRows)
 }
 
-// revertRetention chooses the retention rule in the properties that an undo restores.
-// It keeps the earlier rule only if that removes no more rows than the current rule.
+// revertRetention chooses the retention rule in the properties that an undo restores. It keeps the earlier rule
+// only if that rule removes no more rows than the current rule.
 func (b *reverter) revertRetention(properties map[string]string) {
 	then, _ := b.Earlier.Retention() // An invalid rule has no days.
 	rule, _ := b.base.Retention()

@@ -11,7 +11,7 @@ type Reversion struct {
 	Earlier *Table
 	// KeepProperties is the prefix of the properties that stay as they are.
 	KeepProperties string
-	// WhyGone returns why a snapshot that the table no longer has can't return, or "". It completes "Snapshot 1 …".
+	// WhyGone returns the reason why a removed snapshot can't be restored, or "". The text completes the sentence "Snapshot 1 …".
 	WhyGone func(Snapshot) string
 }
 
@@ -21,7 +21,8 @@ type Reverted struct {
 	Changes Changes
 	// Emptied is a new snapshot without files, whose manifest list the caller must write, or nil.
 	Emptied *Snapshot
-	// Returned are the snapshots that had left the table. Removed are those that leave it, and whose files must wait.
+	// Returned are the snapshots that had left the table and are restored. Removed are the snapshots that leave the
+	// table. Their files must not be deleted at once.
 	Returned, Removed []Snapshot
 	// Kept lists the settings that stay, such as "format version 3". Warnings are sentences about consequences.
 	Kept, Warnings []string
@@ -38,8 +39,8 @@ type reverter struct {
 	retyped map[int]bool
 }
 
-// Revert returns a new version of base that has the refs, the schema, the partitioning, the sort order, the location and the
-// properties of an earlier version. Counters, keys and the format version stay, and so do later snapshots that fit.
+// Revert returns a new version of base that has the refs, the schema, the partitioning, the sort order, the location and the properties of
+// an earlier version. Counters, keys and the format version stay, and so do later snapshots that are compatible with the restored version.
 func Revert(env Env, base *Table, to Reversion) (*Reverted, error) {
 	plain, err := newBuilder(env, base, nil)
 	if err != nil {
@@ -95,8 +96,8 @@ func (b *reverter) revertProperties() {
 // PropPurgeOnDrop makes a drop without a purge delete the files after a delay.
 const PropPurgeOnDrop = "floeberg.purge-on-drop"
 
-// KeepSafeguards copies the current properties that an undo must not change into the earlier ones, and returns those that differed as
-// name=value. Another table or catalog may have taken some of the files since, and a deadline for erasure still holds.
+// KeepSafeguards copies the properties that an undo must not change from current to earlier. It returns those that differed, as name=value.
+// They must not change because another table or catalog may use some of the files by now, and because a deadline for erasure still holds.
 func KeepSafeguards(earlier, current map[string]string) (kept []string) {
 	for _, name := range []string{propGCEnabled, PropPurgeOnDrop, PropEraseWithin} {
 		value, isSet := current[name]

@@ -9,7 +9,7 @@ import (
 )
 
 // revertLayout brings the earlier partition specs and sort orders back, and removes the later ones that don't fit the restored
-// schema. Java's clients bind each of them to the current schema, and can't load the table if one fails.
+// schema. Java's clients bind every spec and sort order to the current schema, and can't load the table if a binding fails.
 func (b *reverter) revertLayout() error {
 	schema, err := b.currentSchema().Index()
 	if err != nil {
@@ -67,7 +67,7 @@ func (b *reverter) revertSpecs(schema *types.SchemaIndex) (removed bool) {
 	return removed
 }
 
-// needsSpec reports whether a spec that a client has removed as unused may be used again.
+// needsSpec reports whether a spec that a client has removed as unused may be needed again after the revert.
 func (b *reverter) needsSpec(spec *types.PartitionSpec) bool {
 	return spec.ID == b.Earlier.defaultSpecID || slices.ContainsFunc(b.Earlier.allRefs(), func(ref namedRef) bool { return !b.hasSnapshot(ref.SnapshotID) })
 }
@@ -80,7 +80,8 @@ func partitionNames(spec *types.PartitionSpec) string {
 	return someOf(names)
 }
 
-// revertSortOrders needs no placeholders: the id of an order in a file is only a hint.
+// revertSortOrders restores the earlier sort orders. Unlike revertSpecs, it need not keep the ids of removed
+// orders, because a file's sort order id is only a hint.
 func (b *reverter) revertSortOrders(schema *types.SchemaIndex) {
 	orders := slices.Clone(b.Earlier.sortOrders)
 	for _, order := range b.sortOrders {

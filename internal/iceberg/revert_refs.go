@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// revertRefs moves the branches and tags back. It fails if the snapshot of main can't be restored. Any other ref stays as it is in that case.
+// revertRefs moves the branches and tags back. It fails if the snapshot of main can't be restored. If the snapshot
+// of any other ref can't be restored, that ref stays as it is.
 func (b *reverter) revertRefs() error {
 	refs, current := b.Earlier.allRefs(), b.base.allRefs()
 	for _, ref := range current {
@@ -56,7 +57,8 @@ func (b *reverter) keepRef(ref namedRef, why string) {
 	b.warn("The %s %s does not go back: its snapshot %d %s", ref.Type, ref.name, ref.SnapshotID, why)
 }
 
-// bringBack makes sure that the table has a snapshot of the earlier version. It returns the reason if that is impossible.
+// bringBack restores the snapshot with the given id from the earlier version, unless the table still has it. It
+// returns the reason if that is impossible.
 func (b *reverter) bringBack(id int64) (whyNot string) {
 	if b.hasSnapshot(id) {
 		return ""

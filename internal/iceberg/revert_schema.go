@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// revertSchema restores the earlier schema, but keeps its columns as wide as they were in later schemas.
-// A writer may still use a later schema, and nothing in its commit shows that.
+// revertSchema restores the earlier schema, but keeps its columns as wide as they were in later schemas. A writer
+// may still use a later schema, and its commit does not show which schema it used.
 func (b *reverter) revertSchema() error {
 	earlier := b.Earlier.currentSchema()
 	then, err := earlier.Index()
@@ -76,7 +76,7 @@ func (b *reverter) widened(fields []types.Field, later *types.SchemaIndex) []typ
 	return fields
 }
 
-// tellColumns names the columns that stay wider than they were, and those that change their type.
+// tellColumns tells the user about the columns that stay wider than they were, and those that change their type.
 func (b *reverter) tellColumns(then, restored *types.SchemaIndex) error {
 	today, err := b.base.currentSchema().Index()
 	if err != nil {

@@ -107,7 +107,7 @@ func (h *History) Suspects(toDelete func(storage.Object) bool) (suspects []stora
 	return suspects
 }
 
-// IsOfTable reports whether some metadata belongs to the table. Old files of format 1 have no UUID.
+// IsOfTable reports whether the metadata other belongs to the table. It is also true if other has no UUID, as in old files of format 1.
 func (h *History) IsOfTable(other *iceberg.Table) bool {
 	return other.UUID() == "" || strings.EqualFold(other.UUID(), h.table.UUID())
 }
@@ -149,7 +149,7 @@ func (h *History) lacksHeadOf(other *iceberg.Table) bool {
 	return ok && hasParent && !hasHead
 }
 
-// wasOverwritten reports whether a register has replaced this file, or one of its successors, with an older file.
+// wasOverwritten reports whether a registration has replaced this file, or one of its successors, with an older file.
 func (h *History) wasOverwritten(o storage.Object) bool {
 	return slices.ContainsFunc(h.own.Overwritten, func(location string) bool {
 		return slices.ContainsFunc(h.listed, func(last storage.Object) bool {

@@ -41,8 +41,8 @@ const (
 // rows returns the number of rows in the manifest's files.
 func (e *listEntry) rows() int64 { return e.numbers[listAddedRows] + e.numbers[listExistingRows] }
 
-// isEmpty reports whether the manifest only records removed files. It belongs to the snapshot that
-// removed them: clients leave it out of later lists, and delete it when that snapshot expires.
+// isEmpty reports whether the manifest only records removed files. Such a manifest belongs to the snapshot that
+// removed the files: clients leave it out of later lists, and delete it when that snapshot expires.
 func (e *listEntry) isEmpty() bool {
 	return e.numbers[listAddedFiles]+e.numbers[listExistingFiles] == 0
 }
@@ -104,8 +104,8 @@ func (s *schema) equal(other *schema) bool {
 		slices.EqualFunc(s.fields, other.fields, func(a, b field) bool { return a.id == b.id && a.schema.equal(b.schema) })
 }
 
-// digest identifies a set of manifests by the sum of their paths' hashes. It leaves out those without
-// files, because not all clients keep them.
+// digest identifies a set of manifests by the sum of their paths' hashes. It leaves out manifests without files,
+// because not all clients keep such manifests.
 type digest struct {
 	manifests int
 	sum       uint64
@@ -169,7 +169,7 @@ func (a *Appended) SpecIDs() []int {
 	return ids
 }
 
-// otherManifests returns a block with the manifests of a list that have files and that a snapshot did not write.
+// otherManifests returns a block with the entries of a manifest list. It omits empty manifests, and those that the given snapshot wrote.
 func otherManifests(body []byte, version int, snapshot int64) ([]byte, error) {
 	var others int
 	var entries []byte
@@ -182,8 +182,7 @@ func otherManifests(body []byte, version int, snapshot int64) ([]byte, error) {
 	return listBlock(others, entries), err
 }
 
-// List has the manifests of a snapshot, and remembers those of the appends before it. It is
-// immutable.
+// List has the manifests of a snapshot, and remembers the manifests of the appends before that snapshot. A List is immutable.
 type List struct {
 	*listed
 	version int
@@ -214,7 +213,7 @@ func (s *listed) latest(parents int) *listed {
 	return &cut
 }
 
-// NewList returns the list of a branch without a snapshot, which has a negative id.
+// NewList returns the list of a branch without a snapshot. id must be negative.
 func NewList(version int, id int64) *List {
 	return &List{listed: &listed{snapshot: id}, version: version}
 }
@@ -229,7 +228,7 @@ func ReadHead(r io.Reader, version int, snapshot int64) (*List, error) {
 			return nil
 		}
 		if version > 2 && e.firstRowID < 0 && e.numbers[listContent] == 0 {
-			// After an upgrade to version 3, the next snapshot of a client assigns row ids.
+			// After an upgrade to version 3, old manifests have no row ids until a client's next snapshot assigns them.
 			return fmt.Errorf("%w: manifest %s has no first row id", ErrUnsupported, e.path)
 		}
 		all.add(e)
@@ -276,7 +275,7 @@ func (l *List) Bytes() int {
 	return size
 }
 
-// Follows reports whether the list has the history since a snapshot, which Append needs.
+// Follows reports whether the list has the history since the given snapshot. Append needs that history.
 func (l *List) Follows(snapshot int64) bool {
 	s := l.listed
 	for s != nil && s.snapshot != snapshot {
@@ -285,9 +284,9 @@ func (l *List) Follows(snapshot int64) bool {
 	return s != nil
 }
 
-// Append rebases a snapshot that a client appended to parent, and returns its list on top of all snapshots that have followed parent since.
-// It returns false if the client did not take over all rows of the parent, if a later snapshot is not an append, or if a later snapshot added one of
-// the same data files.
+// Append rebases a snapshot that a client appended to parent. It returns the snapshot's new list, on top of all
+// snapshots that were committed after parent. It returns false if the client did not take over all rows of the
+// parent, if a later snapshot is not an append, or if a later snapshot added one of the same data files.
 func (l *List) Append(a *Appended, parent, snapshot, sequence, firstRowID int64) (*List, bool) {
 	seen, rewritten := l.listed, false
 	for ; seen != nil && seen.snapshot != parent; seen = seen.parent {
@@ -369,7 +368,7 @@ func (l *List) File(parent, sequence, firstRowID int64) []byte {
 	return append(containerOf(header, l.blocks), l.emptied...)
 }
 
-// containerOf returns an Avro file. The header has names and values in turn.
+// containerOf returns an Avro file. header alternates between names and values.
 func containerOf(header []string, blocks []byte) []byte {
 	out := binary.AppendVarint(append(make([]byte, 0, 4096+len(blocks)), magic...), int64(len(header)/2))
 	for _, text := range header {
@@ -382,7 +381,7 @@ func appendText[T string | []byte](dst []byte, text T) []byte {
 	return append(binary.AppendVarint(dst, int64(len(text))), text...)
 }
 
-// listSync separates the blocks of the files. Each needs the same one, as they share blocks.
+// listSync is the Avro sync marker of the manifest lists that this package writes. All lists need the same marker, because they share blocks.
 const listSync = "floeberg's list\n"
 
 // listStart and listEnd are the fields that all manifest lists have.

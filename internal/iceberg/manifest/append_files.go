@@ -11,10 +11,10 @@ import (
 	"sync"
 )
 
-// maxAddedManifests limits the manifests that ReadFiles reads. Writers begin a new one after tens of thousands of files.
+// maxAddedManifests limits the manifests that ReadFiles reads. Writers begin a new manifest only after tens of thousands of files.
 const maxAddedManifests = 64
 
-// addedAtOnce is how many of them are read at the same time.
+// addedAtOnce is how many manifests ReadFiles reads at the same time.
 const addedAtOnce = 4
 
 // fileSet has the sorted hashes of the paths of data files. Two files with the same hash only cause a needless conflict.
@@ -84,7 +84,7 @@ func readAddedPath(d *decoder, s *schema) (path string, err error) {
 	case status != statusAdded:
 		return "", nil
 	case firstRowID >= 0:
-		// Another append may have taken these row ids, and only inherited ones can be changed.
+		// Another append may have taken these row ids, and a rebase can change only inherited row ids.
 		return "", fmt.Errorf("%w: file %s has its own first row id", ErrUnsupported, path)
 	}
 	return path, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// An append to a list of PyIceberg keeps its entries and gives the new ones other numbers.
+// An append to a manifest list from PyIceberg keeps the existing entries, and renumbers the new entries.
 func TestAppendToListOfPyIceberg(t *testing.T) {
 	t.Parallel()
 	raw := sample(t, "pyiceberg_v2_list.avro")
@@ -114,7 +114,7 @@ func TestEmptiedManifestsStayWithTheirSnapshot(t *testing.T) {
 	}
 	check(head.Add("next", 2, 2, 0, 10, false), "full", "next")
 
-	// The same manifests as those of a compaction, which takes over the three rows of its parent.
+	// Read the same manifests as if a compaction had written them. A compaction takes over the three rows of its parent.
 	compaction, err := manifest.ReadAppended(raw, 2, 1, 1, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -16,10 +16,10 @@ const (
 // builder collects the columns of a manifest.
 type builder struct {
 	list *File
-	// reserve has been called for reserved bytes.
+	// reserve requests more memory. The field reserved counts the bytes requested so far.
 	reserve  func(bytes int) error
 	reserved int
-	// The current entry is read into these.
+	// entry and file receive the fields of the current entry.
 	entry, file fields
 	status      int64
 	current     [numNumbers]int64
@@ -148,8 +148,8 @@ func readList(text *[]byte) func(*decoder, *schema) error {
 	}
 }
 
-// column returns the column with an id. Files usually have the same columns in the same
-// order.
+// column returns the column with the given id. It first tries the column after the previous one, because files
+// usually have the same columns in the same order.
 func (b *builder) column(id int64) (*columnList, error) {
 	if b.expected >= len(b.columns) || b.columns[b.expected].id != id {
 		i, ok := b.byID[id]

@@ -87,8 +87,7 @@ func (f *container) readHeader() (map[string][]byte, error) {
 			return values, nil
 		}
 		if count < 0 {
-			// A negative count is followed by the size in bytes, which only readers that
-			// skip the run need.
+			// A negative count is followed by the size of the entries in bytes. Only a reader that skips the entries needs that size.
 			count = -count
 			if _, err := f.varint(); err != nil {
 				return nil, err
@@ -136,7 +135,7 @@ func (f *container) nextBlock() (*decoder, int64, error) {
 		return nil, 0, err
 	}
 	if f.fixed != nil && !f.fits(objects) {
-		// Iceberg's Java library writes a length before fixed partition values, as before bytes.
+		// Iceberg's Java library writes a length before each partition value of type fixed, so read these values as type bytes.
 		for _, s := range f.fixed {
 			s.kind = kindBytes
 		}

@@ -64,8 +64,8 @@ func (l *Layout) HasDisputedOrder(position int) bool {
 	return l.types[position].IsFloat() || l.types[position].Kind == types.KindUUID
 }
 
-// HidingField returns the name of a partition field whose summary in a manifest list wrongly excludes the partition
-// value of the manifest's file r, or "". Clients take missing bounds to mean that all values are null.
+// HidingField checks the partition summaries in listed against r, a file of that manifest. It returns the name of a partition
+// field whose summary wrongly excludes the file's value, or "". Clients take missing bounds to mean that all values are null.
 func (l *Layout) HidingField(listed *Listed, r *Record) string {
 	for i, s := range listed.summaries[:min(len(listed.summaries), len(r.Partition))] {
 		hides := !listed.MayHaveNull(i)

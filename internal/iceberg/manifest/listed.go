@@ -159,8 +159,8 @@ type ListHeader struct {
 	SnapshotID, ParentID, SequenceNumber, FirstRowID int64
 }
 
-// ListOf returns a manifest list, which it has decoded again and compared. In format version 3 it gives row ids to the
-// manifests of data files that have none, and returns how many ids that took.
+// ListOf encodes a manifest list, and verifies it by decoding it again. In format version 3, it assigns row ids to
+// the data manifests that have none, and returns the number of assigned ids.
 func ListOf(h ListHeader, manifests []Listed) (file []byte, addedRows int64, err error) {
 	manifests = slices.Clone(manifests)
 	for i := range manifests {

@@ -27,7 +27,7 @@ func malformed(format string, args ...any) error {
 type File struct {
 	// Path is the location of the manifest.
 	Path string
-	// Length is its size in bytes, as far as the writer has got that right.
+	// Length is the manifest's size in bytes according to its writer. It may be wrong.
 	Length int64
 	// SpecID is the partition spec of the files.
 	SpecID int
@@ -110,8 +110,8 @@ func ReadList(r io.Reader) iter.Seq2[File, error] {
 	})
 }
 
-// maxMemory limits the memory for a manifest or a list. Writers start a new manifest after 8
-// MiB; those need a few times as much.
+// maxMemory limits the memory for a manifest or a list. Writers start a new manifest after 8 MiB, and such a
+// manifest needs a few times that size in memory.
 const maxMemory = 512 << 20
 
 func checkMemory(bytes int) error {
@@ -146,7 +146,7 @@ func (d *decoder) readSummary(s *schema) (Summary, error) {
 		err = d.readFields(s, fields{"contains_null": read(&null), "contains_nan": read(&nan), "lower_bound": read(&bounds[0]), "upper_bound": read(&bounds[1])})
 	}
 	if len(bounds[1]) == 0 {
-		// Some writers leave the bounds null or empty although there are values, and fill in the rest.
+		// Some writers leave the bounds null or empty although there are values, but fill in the other fields. So treat such a summary as unknown.
 		return Summary{HasNull: true, HasNaN: true}, err
 	}
 	return Summary{HasNull: string(null) != no, HasNaN: string(nan) != no, Lower: bounds[0], Upper: bounds[1]}, err

@@ -250,8 +250,7 @@ func TestHostileFiles(t *testing.T) {
 	}
 }
 
-// A field that the writer's schema has as a reference to a name, in a namespace,
-// in a union or as an enum is read like any other.
+// A field is read in the same way however the writer's schema declares it: by reference to a named type, in a namespace, in a union or as an enum.
 func TestSchemaForms(t *testing.T) {
 	t.Parallel()
 	const schema = `{"type":"record","name":"a.b.e","fields":[

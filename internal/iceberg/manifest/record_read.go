@@ -245,7 +245,7 @@ func (rr *recordReader) readPartition(d *decoder, s *schema) error {
 	return nil
 }
 
-// fieldIndex returns the index of a partition field in the spec, or -1. If the writer left out the id, the position decides.
+// fieldIndex returns the index of a partition field in the spec, or -1. If the writer left out the id, the field's position is used instead.
 func (l *Layout) fieldIndex(id, position int) int {
 	if id < 0 && position < len(l.spec.Fields) {
 		return position

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Removed describes the values of removed files that a manifest still has.
+// Removed describes where a manifest still contains values from removed files.
 type Removed struct {
 	// Entries is true if the manifest has entries with the status deleted. They keep their bounds.
 	Entries bool
@@ -14,7 +14,7 @@ type Removed struct {
 	InSummaries bool
 }
 
-// FindRemoved reads all entries, because writers miscount the removed ones.
+// FindRemoved searches a manifest for values from removed files. It reads all entries, because writers miscount the removed entries.
 func (l *Layout) FindRemoved(r io.Reader, listed *Listed) (found Removed, err error) {
 	unmatched := make([][][]byte, min(len(listed.summaries), len(l.types)))
 	for i := range unmatched {

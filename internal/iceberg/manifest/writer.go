@@ -131,7 +131,7 @@ func (w *Writer) endBlock() error {
 	return nil
 }
 
-// Finish returns the manifest, and its entry for a manifest list if it is stored at path.
+// Finish returns the manifest and its entry for a manifest list. The entry assumes that the manifest is stored at path.
 func (w *Writer) Finish(path string) ([]byte, Listed, error) {
 	if err := w.endBlock(); err != nil {
 		return nil, Listed{}, err

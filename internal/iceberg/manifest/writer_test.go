@@ -29,7 +29,8 @@ func layoutOf(t *testing.T, version int, typ, transform string) (*manifest.Layou
 	return manifest.NewLayout(table, table.PartitionSpecs()[0])
 }
 
-// copyOf copies the files of a manifest into a new one, and returns that with its entry as a scan reads it from the list.
+// copyOf copies the files of a manifest into a new manifest. It returns the new manifest, and the entry that a
+// scan would read from the manifest list.
 func copyOf(l *manifest.Layout, version int, body []byte, f manifest.File) ([]byte, manifest.File, error) {
 	w := l.NewWriter(f.Deletes, 99, int64(50*(version-1)))
 	for r, err := range l.Records(bytes.NewReader(body), &f) {

@@ -77,7 +77,7 @@ func (s *summary) extendJava(lower, upper javaUUID) {
 // truncateBounds shortens the bounds of a string or binary column to a number of characters or
 // bytes. A result is nil if there is no valid bound of that length.
 func (s *summary) truncateBounds(c *column, length int) (lower, upper []byte) {
-	// The page index keeps the results, so no more is copied than a bound can need.
+	// The page index keeps the results, so copy only as many bytes as a bound can need.
 	head := func(value []byte) []byte {
 		return append([]byte{}, value[:min(len(value), max(c.width, utf8.UTFMax*(min(length, len(value))+1)))]...)
 	}

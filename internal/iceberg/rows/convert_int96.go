@@ -9,7 +9,7 @@ import (
 // An INT96 timestamp has the nanoseconds of its day, and then the Julian day.
 const (
 	julianEpoch = 2440588
-	// firstInt96Day is 1900-01-01. Before it, Hive and Spark may have used the Julian calendar, or other offsets of time zones.
+	// firstInt96Day is 1900-01-01. For earlier days, Hive and Spark may have used the Julian calendar, or different time zone offsets.
 	firstInt96Day = -25567
 	// lastInt96Day is 2262-04-10. PyIceberg reads INT96 as nanoseconds, which overflow on the next day.
 	lastInt96Day = 106750
@@ -20,7 +20,7 @@ const (
 
 // int96Conversion returns the conversion to a timestamp column. Like Iceberg's clients, it takes the values as UTC.
 func (f *file) int96Conversion(c *column) (conversion, error) {
-	// Hive shifts the values by this zone when it reads them, and other clients don't.
+	// Hive shifts the values by writer.time.zone when it reads them, and other clients don't. So accept only UTC.
 	for _, pair := range f.footer.KeyValueMetadata {
 		if pair.Key == "writer.time.zone" && !slices.Contains([]string{"UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z"}, pair.Value) {
 			return nil, refuse("column %s has INT96 timestamps from the time zone %.50q, which clients read differently; "+

@@ -24,7 +24,7 @@ func withFooter(t *testing.T, body []byte, change func(*format.FileMetaData)) []
 	return slices.Concat(body[:start], text, binary.LittleEndian.AppendUint32(nil, uint32(len(text))), []byte("PAR1"))
 }
 
-// The rows of each column are counted, also if the footer agrees with the manifest.
+// The rows of each column are counted, even if the footer agrees with the manifest.
 func TestRowsOfColumns(t *testing.T) {
 	t.Parallel()
 	for _, c := range []field{required(1, "id", "long"), optional(2, "l", "list", optional(3, "element", "long"))} {

@@ -31,7 +31,8 @@ func (c *KeyCache) Match(ctx context.Context, file *scan.File, deletes []Sequenc
 	m, data := &c.matcher, Sequenced{File: file, SequenceNumber: math.MaxInt64}
 	var unread []Sequenced
 	for _, d := range deletes {
-		// The file is older than each of its deletes, and is in their partition if they have one.
+		// All deletes must apply to the data file. So treat the file as older than each delete, and as part of the
+		// delete's partition if there is one.
 		data.SequenceNumber, data.Scope = min(data.SequenceNumber, d.SequenceNumber-1), max(data.Scope, d.Scope)
 		if !m.cached[d.File] {
 			unread = append(unread, d)

@@ -19,7 +19,7 @@ const keyOverhead = 64
 type Sequenced struct {
 	File           *scan.File
 	SequenceNumber int64
-	// Scope is the partition, for a KeyCache. Deletes without one apply to all partitions.
+	// Scope identifies the file's partition, for a KeyCache. Deletes with an empty Scope apply to all partitions.
 	Scope string
 }
 
@@ -146,7 +146,7 @@ func (m *matcher) refuseOlder(deletes Sequenced, reason error) {
 	}
 }
 
-// flush searches for the keys, and then forgets them.
+// flush searches the data files for the loaded keys, and then discards the keys.
 func (m *matcher) flush(ctx context.Context) error {
 	for _, set := range m.sets {
 		set.filter = newKeyFilter(set.deleted)
@@ -160,7 +160,7 @@ func (m *matcher) flush(ctx context.Context) error {
 	return err
 }
 
-// search looks for the keys in all data files that are old enough.
+// search looks for the keys in all data files that are older than the deletes.
 func (m *matcher) search(ctx context.Context) error {
 	var older []int
 	for i, f := range m.data {

@@ -22,7 +22,7 @@ const (
 	rowPositionField = 2147483645
 )
 
-// writeVector stores a Puffin file with one deletion vector, and reads that back.
+// writeVector stores a Puffin file with one deletion vector, and reads the file back to verify it.
 func (f *DeleteOutput) writeVector(ctx context.Context, store Store, path string, deleted *roaring.Bitmap, rows int64) error {
 	blob, err := vectorBlob(deleted)
 	if err != nil {
@@ -46,7 +46,7 @@ func (f *DeleteOutput) writeVector(ctx context.Context, store Store, path string
 		err = f.verifyVector(ctx, store, int64(len(body)), deleted, rows)
 	}
 	if err != nil {
-		// The fault is not in the table, so the error is no refusal.
+		// The new file is bad, not the table, so the error must not wrap ErrRefused.
 		return errors.New("new file " + path + ": " + err.Error())
 	}
 	return nil

@@ -203,7 +203,7 @@ func TestEqualityDeletesInSeveralPasses(t *testing.T) {
 	}
 }
 
-// The merged deletes of a file remove the rows that its former ones did, and are not written a second time.
+// A merged delete file removes the same rows as the delete files that it replaces. A second merge does not write it again.
 func TestMergeDeletes(t *testing.T) {
 	t.Parallel()
 	for version, format := range map[int]string{2: "parquet", 3: "puffin"} {

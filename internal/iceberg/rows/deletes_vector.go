@@ -51,9 +51,9 @@ func readDeletionVector(ctx context.Context, store Store, f *scan.File, dataPath
 	return err
 }
 
-// readBitmaps sets the positions of a 64-bit Roaring bitmap in mask. It returns their number, and the bytes after the bitmap.
-// The bitmap is a list of 32-bit bitmaps, each after the upper half of its positions. They are read one at a time:
-// package roaring64 would hold them all, in many times the memory of their bytes.
+// readBitmaps sets the positions of a 64-bit Roaring bitmap in mask. It returns the number of positions, and the bytes after
+// the bitmap. The bitmap is a list of 32-bit bitmaps, each preceded by the upper 32 bits of its positions. readBitmaps reads
+// one 32-bit bitmap at a time, because package roaring64 would hold them all, which takes many times their encoded size.
 func readBitmaps(data []byte, mask *rowMask) (positions int64, rest []byte, err error) {
 	if len(data) < 8 {
 		return 0, nil, invalidBitmap(io.ErrUnexpectedEOF)
@@ -91,7 +91,7 @@ func readBitmap(data []byte) (*roaring.Bitmap, int64, error) {
 		err = bitmap.Validate()
 	}
 	if err == nil && bitmap.HasRunCompression() {
-		// Validate does not compare the runs with their number of positions in the header.
+		// Validate does not compare the runs with their number of positions in the header, so encode the bitmap again and compare the bytes.
 		var written []byte
 		if written, err = bitmap.ToBytes(); err == nil && !bytes.Equal(written, data[:size]) {
 			err = errors.New("its header does not match its runs")

@@ -29,7 +29,7 @@ type store struct {
 	mu    sync.Mutex
 	files map[string][]byte
 	reads map[string]int
-	// fail is asked before each call, and change may alter an upload.
+	// fail runs before each call and may return an error for it. change may alter an upload.
 	fail   func() error
 	change func(body []byte) []byte
 }

@@ -118,7 +118,7 @@ func (a *assembler) appendMembers(dst []byte, fields []types.Field, at levels) [
 	return dst
 }
 
-// appendItems appends the elements of a list, or the pairs of a map. A key that is no string becomes one.
+// appendItems appends the elements of a list, or the pairs of a map. It converts keys of other types to strings.
 func (a *assembler) appendItems(dst []byte, f *types.Field, at levels) []byte {
 	first, fields := a.below[f.ID][0], f.Type.Fields
 	if first.vector.def[first.entry] <= at.def {
@@ -151,7 +151,7 @@ func (a *assembler) consume(cursors []*leafCursor, at levels) {
 	}
 }
 
-// appendJSON appends Iceberg's JSON form of a stored value. Infinities get names, and large numbers no needless exponent.
+// appendJSON appends Iceberg's JSON form of a stored value. It writes infinities by name, and large numbers without a needless exponent.
 func (c *column) appendJSON(dst, stored []byte) []byte {
 	if c.field.Type.IsFloat() {
 		switch f := readFloat(stored); {

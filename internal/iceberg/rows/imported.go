@@ -22,8 +22,8 @@ func (f *file) checkImported(ctx context.Context, c *column, stats []scan.Stats,
 	return nil
 }
 
-// checkStats compares a column's values with its statistics. They differ if the name mapping now selects another column of the file.
-// Correcting the mapping fixes that, but only until the file is rewritten.
+// checkStats compares a column's values with the statistics in the manifest. The two differ if the name mapping
+// now selects another column of the file. Correcting the mapping fixes that, but only until the file is rewritten.
 func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) error {
 	contradiction := unsafely("the file has no field ids, and column %s contradicts its statistics; check the table's %s", c.name, mappingProperty)
 	if !f.root.hasPath(c.path) {
@@ -57,8 +57,8 @@ func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) erro
 	return err
 }
 
-// checkIdentity compares a column with its identity partition. An import reads no rows, so they can differ. Spark then reads the
-// partition, and other clients the stored values.
+// checkIdentity compares a column with its identity partition. An import reads no rows, so the stored values can
+// differ from the partition value. Spark then reads the partition value, while other clients read the stored values.
 func (f *file) checkIdentity(ctx context.Context, c *column, partition []byte) error {
 	r, err := f.newReader([]*column{c}, nil)
 	if err != nil {

@@ -23,7 +23,7 @@ type Inspector struct {
 	columns []*column
 }
 
-// NewInspector returns the inspector for the current schema of a table. It also takes a table that Check refuses.
+// NewInspector returns the inspector for the current schema of a table. It also accepts a table that Check refuses.
 func NewInspector(store Store, t *iceberg.Table) (in *Inspector, err error) {
 	in = &Inspector{store: store, table: t}
 	if in.mapping, err = parseNameMapping(t); err != nil {
@@ -36,7 +36,7 @@ func NewInspector(store Store, t *iceberg.Table) (in *Inspector, err error) {
 	return in, nil
 }
 
-// addColumns leaves out the types that are not supported.
+// addColumns adds the fields and their nested fields to in.columns. It skips fields of unsupported types.
 func (in *Inspector) addColumns(parents []*types.Field, fields []types.Field) {
 	for i := range fields {
 		path := append(slices.Clip(parents), &fields[i])
@@ -113,7 +113,8 @@ func (in *Inspector) open(ctx context.Context, data *scan.File) (f *file, err er
 	return f, err
 }
 
-// requireCurrentField refuses a row or a struct that has none of its current fields. Clients don't agree on whether it is null.
+// requireCurrentField refuses a row or a struct for which the file stores none of the current schema's fields.
+// Clients don't agree on whether such a value is null.
 func (n *node) requireCurrentField(fields []types.Field) error {
 	found := false
 	for _, f := range fields {

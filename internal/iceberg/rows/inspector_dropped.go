@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// DroppedFields returns a test for the ids that the table has assigned and that its current schema lacks, or nil if there are none.
-// It needs no old schema, because clients can remove those.
+// DroppedFields returns a function that reports whether a field id was dropped: the table has assigned the id, but the current
+// schema lacks it. It returns nil if no field was dropped. It does not use old schemas, because clients can remove them.
 func (in *Inspector) DroppedFields() func(id int) bool {
 	current := map[int]bool{}
 	var add func([]types.Field)

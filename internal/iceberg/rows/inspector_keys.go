@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// ErrEqualityKey is wrapped, together with ErrUnsafe, by the refusal of equality deletes that a client applies wrongly. MatchKeys
-// applies them by the specification, so that client would read other rows afterwards.
+// ErrEqualityKey is wrapped, together with ErrUnsafe, by the refusal of equality deletes that a client applies wrongly.
+// MatchKeys applies the deletes as the specification requires, so that client would see different rows after a rewrite.
 var ErrEqualityKey = errors.New("equality deletes use the column")
 
 // CheckKeys returns ErrEqualityKey if some client applies equality deletes on these key columns wrongly, regardless of the data file.

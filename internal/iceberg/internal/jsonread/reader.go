@@ -14,8 +14,8 @@ type Member struct {
 	Raw  []byte
 }
 
-// Reader decodes the members of an object. It keeps the first error in err, and all later
-// calls return zero values. Error texts match those of Iceberg's Java parsers.
+// Reader decodes the members of an object. It keeps the first error in Err, and all later calls return zero
+// values. Error texts match those of Iceberg's Java parsers.
 type Reader struct {
 	Members []Member
 	Arrays  map[string][][]byte // members whose elements were stored one by one

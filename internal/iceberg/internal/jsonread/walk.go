@@ -37,8 +37,7 @@ func open(raw []byte, first, end byte) Cursor {
 	return c
 }
 
-// Next advances to the next member or element. It returns false at the end, or if the
-// JSON is damaged; then bad is set.
+// Next advances to the next member or element. It returns false at the end. If the JSON is damaged, it sets Bad and returns false.
 func (c *Cursor) Next() bool {
 	if c.Bad || c.Done {
 		return false
