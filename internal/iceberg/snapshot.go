@@ -110,8 +110,8 @@ func canonicalElement(raw []byte, snapshotID int64) []byte {
 	return append(dst, '}')
 }
 
-// sameSnapshot reports whether a table's snapshot a comes from the commit that adds b. The
-// catalog may have rebased it.
+// sameSnapshot reports whether the table's snapshot a was created by the commit that adds snapshot b. The two can differ, because
+// the catalog may have rebased the snapshot.
 func sameSnapshot(a, b Snapshot) bool {
 	return a.ID == b.ID && (a.ManifestList == b.ManifestList ||
 		strings.HasPrefix(a.ManifestList, strings.TrimSuffix(b.ManifestList, ".avro")+rebasedMark))

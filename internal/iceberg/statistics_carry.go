@@ -22,8 +22,8 @@ func (t *Table) statisticsBySnapshot() (map[int64][]byte, error) {
 	return all, nil
 }
 
-// carryStatistics returns the update that gives a snapshot the statistics file of another, or nothing if raw is nil or does not
-// describe rows. Each blob still names the snapshot that it was computed from.
+// carryStatistics returns the update that attaches raw, another snapshot's statistics file, to the snapshot snapshotID. It returns
+// nil if raw is nil or does not describe rows. Each blob still names the snapshot that it was computed from.
 func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 	if raw == nil {
 		return nil

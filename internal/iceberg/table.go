@@ -16,15 +16,15 @@ type Table struct {
 	lists [numLists + 1]list
 }
 
-// WithSmallHead returns the table with a small head: schemas, partition specs, sort orders,
-// encryption keys and properties are parts, too. Later versions of the table keep that form.
+// WithSmallHead returns the table with a small head (see Head). In that form, schemas, partition specs, sort orders, encryption keys
+// and properties are also stored as parts. Later versions of the table keep that form.
 func (t *Table) WithSmallHead() *Table {
 	out := *t
 	out.separate()
 	return &out
 }
 
-// separate makes the head small, and updates the parts that a small head has.
+// separate switches the table to a small head. It updates the parts that hold the members which such a head omits.
 func (t *Table) separate() {
 	t.small = true
 	for l := Schemas; l < Members; l++ {
@@ -66,13 +66,12 @@ func (t *Table) Parts() []Part {
 // Document returns the complete metadata document.
 func (t *Table) Document() []byte { return slices.Concat(t.Pieces(false)...) }
 
-// sharedBytes is the size from which a document shares its history with the table.
+// sharedBytes is the size of the table's lists above which Pieces shares their text with the table instead of copying it.
 const sharedBytes = 128 << 10
 
-// Pieces returns the metadata document in pieces, which must not be modified. A large document
-// shares the text of its history with other versions of the table: that is between the first
-// and the last piece. If refsOnly is set, the document contains only snapshots that a branch or
-// tag refers to directly.
+// Pieces returns the metadata document in pieces, which must not be modified. A large document shares the text of its history with
+// other versions of the table. The shared text is in the pieces between the first and the last. If refsOnly is set, the document
+// contains only snapshots that a branch or tag refers to directly.
 func (t *Table) Pieces(refsOnly bool) [][]byte {
 	size := 0
 	for l := range t.lists {
@@ -107,7 +106,7 @@ func (t *Table) Pieces(refsOnly bool) [][]byte {
 	return append(a.pieces, append(a.end(PartitionStatistics), '}'))
 }
 
-// withoutHistory joins the first and the last piece of a document, which omits the history that it shares with the table.
+// withoutHistory joins the first and the last piece of a document, and so omits the history that the document shares with the table.
 // The result is valid JSON, because the first piece ends inside a list, and the last piece begins inside one.
 func withoutHistory(pieces [][]byte) []byte {
 	if len(pieces) == 1 {
@@ -201,7 +200,7 @@ func (t *Table) snapshotJSON(id int64) ([]byte, bool) {
 // snapshot.
 func (t *Table) AllSnapshots() iter.Seq2[Snapshot, error] { return t.LastSnapshots(t.NumSnapshots()) }
 
-// LastSnapshots is AllSnapshots for the last n of the document.
+// LastSnapshots is like AllSnapshots, but yields only the last n snapshots of the document.
 func (t *Table) LastSnapshots(n int) iter.Seq2[Snapshot, error] {
 	return func(yield func(Snapshot, error) bool) {
 		left := t.NumSnapshots()
@@ -278,8 +277,7 @@ func parseSnapshotLogEntry(raw []byte) (SnapshotLogEntry, error) {
 	return e, r.Err
 }
 
-// Locations returns all locations that the document refers to. Check them before
-// registering a document from elsewhere.
+// Locations returns all locations that the document refers to. Check these locations before registering a document from elsewhere.
 func (t *Table) Locations() ([]NamedLocation, error) {
 	found := t.Paths()
 	for s, err := range t.AllSnapshots() {

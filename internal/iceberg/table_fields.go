@@ -33,8 +33,7 @@ func (t *Table) SchemasSince(first *types.Schema) []*types.Schema {
 	return out
 }
 
-// HasRowLineage reports whether a document that this package has assembled has format version 3.
-// It parses nothing.
+// HasRowLineage reports whether a document has format version 3. It parses nothing, so the document must have been assembled by this package.
 func HasRowLineage(document [][]byte) bool {
 	return len(document) > 0 && bytes.HasPrefix(document[0], []byte(`{"format-version":3,`))
 }

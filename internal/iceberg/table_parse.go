@@ -168,8 +168,8 @@ func TableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 func readStoredHead(stored []byte) *jsonread.Reader {
 	r := jsonread.Object(stored, "stored head")
 	if r.Err == nil {
-		// An unknown member of the document may have the same name. The stored ordinals come
-		// first.
+		// Skip the first member, which holds the stored ordinals. Skip it by position, because an unknown member of the document may
+		// have the same name.
 		r.Members = r.Members[1:]
 	}
 	return r
@@ -204,7 +204,7 @@ func tableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	return t, nil
 }
 
-// joinHead adds the parts of a small head to its members.
+// joinHead adds to r the members that a small head stores as separate parts.
 func (t *Table) joinHead(r *jsonread.Reader) {
 	r.Arrays = map[string][][]byte{}
 	for l := Schemas; l < Members; l++ {
@@ -221,7 +221,7 @@ func (t *Table) joinHead(r *jsonread.Reader) {
 	}
 }
 
-// addStored adds a part that follows the last one.
+// addStored adds the stored part p, whose key must come after last.
 func (t *Table) addStored(p Part, last PartKey) (err error) {
 	it := item{ordinal: p.Ordinal, raw: p.JSON}
 	switch {

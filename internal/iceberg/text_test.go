@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Text must come through every way of storing it, however it was escaped.
+// Text must survive every way of storing it, however it was escaped.
 func TestTextSurvives(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -57,8 +57,7 @@ func TestTextSurvives(t *testing.T) {
 	})
 }
 
-// Everything that encoding/json refuses, we refuse; what we accept means the
-// same to it.
+// Our parser refuses all input that encoding/json refuses. Input that our parser accepts has the same meaning in encoding/json.
 func TestJSONAgreesWithStandardLibrary(t *testing.T) {
 	t.Parallel()
 	base := newTable(t, "2", nil)

@@ -18,7 +18,7 @@ type Update struct {
 	view      func(*viewBuilder) error // nil if not applicable to views
 	locations []NamedLocation
 
-	// These are read before the first update is applied.
+	// These fields are inspected before the commit's first update is applied.
 	formatVersion int               // of upgrade-format-version, otherwise 0
 	snapshot      *Snapshot         // of add-snapshot
 	json          []byte            // of its snapshot as stored
@@ -41,8 +41,7 @@ type NamedLocation struct {
 	Location string
 }
 
-// Locations returns all locations in the updates. Check them before clients are sent
-// there.
+// Locations returns all locations in the updates. The caller must check these locations, because clients will later read or write there.
 func Locations(ups []Update) []NamedLocation {
 	var all []NamedLocation
 	for _, u := range ups {
@@ -112,8 +111,8 @@ var most = map[string]int{
 	"set-snapshot-ref": 10_000, "remove-snapshot-ref": 10_000, "add-view-version": 1000,
 }
 
-// ParseUpdates parses the updates of a table or view commit. Apply and ApplyView reject
-// those that do not apply to their object. If ctx ends, it returns the error of ctx.
+// ParseUpdates parses the updates of a table or view commit. Apply and ApplyView reject the updates that are meant for the other
+// kind of object. If ctx ends, it returns the error of ctx.
 func ParseUpdates(ctx context.Context, raw []byte) ([]Update, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

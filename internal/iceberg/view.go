@@ -209,7 +209,8 @@ func (v *View) Document() []byte {
 	return append(dst, '}')
 }
 
-// HasQueryOf reports whether the current versions of two views have the same queries, and the same defaults for their names.
+// HasQueryOf reports whether the current versions of two views have the same queries, and the same default catalog and namespace for
+// resolving the names in those queries.
 func (v *View) HasQueryOf(other *View) bool {
 	a, b := v.version(v.currentVersionID), other.version(other.currentVersionID)
 	return slices.Equal(a.sql, b.sql) && slices.Equal(a.defaults, b.defaults)

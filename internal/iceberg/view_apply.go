@@ -303,7 +303,7 @@ func (b *viewBuilder) checkDialects() error {
 func (b *viewBuilder) expireVersions() error {
 	keep := defaultViewHistorySize
 	if text, ok := b.properties[viewHistorySize]; ok {
-		// An invalid number must not block the view.
+		// Ignore an invalid number, so that it does not block all commits to the view.
 		if n, err := strconv.Atoi(text); err == nil {
 			keep = n
 		}
@@ -338,13 +338,12 @@ func (b *viewBuilder) expireVersions() error {
 		if _, ok := kept[e.versionID]; ok {
 			history = append(history, e)
 		} else {
-			// Without the removed entry, the log would be wrong. It therefore restarts
-			// after it.
+			// A log with a missing entry would be wrong, so restart the log after the removed entry.
 			history = history[:0]
 		}
 	}
 	b.history = history
-	// Otherwise, a view whose schema changes often would grow until it can't be changed.
+	// Remove unused schemas. Otherwise, a view whose schema changes often would grow until it can't be changed.
 	b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *types.Schema) bool {
 		used := slices.ContainsFunc(b.versions, func(v viewVersion) bool { return v.schemaID == s.ID() })
 		return !used && b.base != nil && slices.Contains(b.base.schemas, s)

@@ -12,7 +12,7 @@ const sqlIdentifier = `"(?:[^"]|"")*"|[\pL\pN_]+`
 
 var (
 	sqlName = regexp.MustCompile(sqlIdentifier)
-	// sqlToken matches a string, a comment, or identifiers with dots between them in its only group.
+	// sqlToken matches a string, a comment, or a sequence of dot-separated identifiers. Its only group captures the identifiers.
 	sqlToken = regexp.MustCompile(`'[^']*'|--.*|(?s:/\*.*?\*/)|((?:` + sqlIdentifier + `)(?:\s*\.\s*(?:` + sqlIdentifier + `))*)`)
 )
 

@@ -15,7 +15,7 @@ type Chain struct {
 	// Namespaces begin at the top level.
 	Namespaces []*state.Namespace
 	Table      *iceberg.Table
-	// Mixed is true while the cluster may have nodes of release 0.4.
+	// Mixed is true while the cluster may still have nodes of release 0.4, which ignore some properties on namespaces; see IsNew.
 	Mixed bool
 }
 
@@ -40,7 +40,7 @@ type Setting struct {
 	Ignored []string
 	// Exemption says why the value has no effect on a table. Get leaves it empty.
 	Exemption string
-	// byUpgrade is true for a value that an older release has stored and ignored.
+	// byUpgrade is true for a value that an older release stored but ignored, and that took effect through the upgrade.
 	byUpgrade bool
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Check is the validation for tables, namespaces and warehouses. The chain must already have the request's
-// values at its lowest level; set names them. Values that were stored before never make a request fail.
+// Check validates the properties named in set, for a table, a namespace or a warehouse. The chain must already have the request's
+// values at its lowest level. Values that were stored before never make a request fail.
 func (c Chain) Check(v *state.View, set []string) error {
 	for _, name := range set {
 		check := find(name).check

@@ -19,13 +19,14 @@ import (
 const (
 	// DefaultHistoryAge is also the delay before unused files are deleted.
 	DefaultHistoryAge = 7 * timetext.Day
-	// DefaultInterval is the time from a commit to the run that follows it.
+	// DefaultInterval is the time from a commit to the maintenance run that follows it.
 	DefaultInterval = time.Hour
 	// GatherShare sets how long files that are due may wait to be deleted in one batch: 1/GatherShare of the delete delay.
 	GatherShare = 7
 )
 
-// maxRewrites bounds the rewrites within one deadline, and maxAgeMs keeps sums within a time.Duration.
+// maxRewrites limits how often a table is rewritten within one erasure deadline. maxAgeMs caps an age, so that sums of ages fit into
+// a time.Duration.
 const maxRewrites, maxAgeMs = 30, 1 << 43
 
 // Deadline is the value of EraseWithin, with the time between two rewrites. Both are 0 without a deadline.
@@ -75,8 +76,8 @@ func roundedUp(ms uint64) string {
 	return timetext.FormatDuration((d + unit - 1).Truncate(unit))
 }
 
-// Parts returns the scheduled parts of maintenance. If they come from the warehouse's setting, Parts adds those
-// that an erasure deadline needs. If they come from a property, it returns them unchanged.
+// Parts returns the scheduled parts of maintenance. If the parts come from the warehouse's setting, it adds the parts that an
+// erasure deadline needs. If the parts come from a property, it returns them unchanged.
 func (c Chain) Parts(ofWarehouse string) string {
 	switch s := c.Get(Maintenance); {
 	case s.Origin != FromDefault:

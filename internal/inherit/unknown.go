@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// UnknownWarnings has a warning for each floeberg.* property that this release does not know. Requests may still set them.
+// UnknownWarnings returns a warning for each floeberg.* property that this release does not know. Requests may still set such properties.
 func UnknownWarnings(given map[string]string) (warnings []string) {
 	known := append(Names(), "floeberg.allow-required", "floeberg.rebase-appends", iceberg.PropRetainRows, iceberg.PropRetainBy)
 	for _, name := range slices.Sorted(maps.Keys(given)) {

@@ -98,7 +98,8 @@ func (c storedCluster) checkNotMember(address string) error {
 	return nil
 }
 
-// reportUsedWarehouse warns of files in a new cluster's warehouse. It can't refuse them: they may be tables to import.
+// reportUsedWarehouse warns of files in a new cluster's warehouse. It does not refuse the warehouse, because the files may belong to
+// tables that are to be imported.
 func (in *Installation) reportUsedWarehouse(ctx context.Context) error {
 	root, err := storepath.Canonical(in.Config.Warehouse)
 	if err != nil {
@@ -122,8 +123,8 @@ func (in *Installation) reportUsedWarehouse(ctx context.Context) error {
 	return nil
 }
 
-// acceptSuccessors allows the restore of a cluster that another one has replaced. Only --cluster-id can select such a
-// source. The node refuses the latest state of such a cluster unless the request names a backup.
+// acceptSuccessors allows the restore of a cluster that another cluster has replaced. Only --cluster-id can select such a source.
+// The node refuses the latest state of such a cluster unless the request names a backup.
 func (in *Installation) acceptSuccessors(source storedCluster, related []storedCluster) {
 	successors := slices.Clone(source.successors)
 	for _, c := range related {

@@ -49,7 +49,7 @@ func (m *Machine) checkNoData(kind Kind) error {
 	return datadir.CheckReset(m.Root + dataDir)
 }
 
-// checkOverwrites refuses to replace a key, or a file that somebody has edited.
+// checkOverwrites refuses to overwrite an existing file that holds a different key, or that was edited by hand.
 func (in *Installation) checkOverwrites() error {
 	var kept []string
 	for _, path := range slices.Sorted(maps.Keys(in.files)) {

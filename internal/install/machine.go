@@ -34,7 +34,7 @@ const (
 
 	// CAFile is the certificate of the cluster's CA.
 	CAFile = configDir + "/ca.crt"
-	// AdminFile sets the variables of the command line for the first admin.
+	// AdminFile sets the environment variables with which the first admin uses the command line.
 	AdminFile = configDir + "/admin.env"
 )
 
@@ -44,7 +44,7 @@ type Machine struct {
 	Root string
 	// UID and GID are those of the service's user.
 	UID, GID int
-	// Proxy is this machine as package proxy sees it. The installation also runs its own commands through it.
+	// Proxy is this machine as package proxy sees it. The installation also runs its own commands through Proxy.
 	Proxy proxy.Machine
 	// Log receives progress and warnings.
 	Log io.Writer
@@ -72,7 +72,8 @@ func Local(log io.Writer) (m *Machine, _ io.Closer, err error) {
 	return m, lock, nil
 }
 
-// UseServiceEnvironment keeps the checks of a new cluster from passing with credentials or CAs that only the operator's shell has.
+// UseServiceEnvironment removes cloud credentials, CAs and proxies from this process's environment. Otherwise the checks of a new
+// cluster could pass with settings that the operator's shell has, but the service lacks.
 func UseServiceEnvironment() (err error) {
 	ofShell := regexp.MustCompile(`^(AWS_|AZURE_|GOOGLE_|MINIO_|SSL_CERT_|(?i:https?_proxy=))`)
 	for _, pair := range os.Environ() {

@@ -57,7 +57,7 @@ func (n Node) complete(host string) (_ Node, err error) {
 	return n, nil
 }
 
-// interfaceOf returns the interface of an address, or "" if it is not this machine's.
+// interfaceOf returns the network interface that has an address, or "" if the address is not this machine's.
 func interfaceOf(address string) string {
 	interfaces, _ := net.Interfaces() // an error counts as not found
 	for _, i := range interfaces {

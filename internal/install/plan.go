@@ -157,7 +157,8 @@ func (in *Installation) begin(ctx context.Context) (err error) {
 			return err
 		}
 	default:
-		// A restore keeps the new cluster's keys, so reusing the file's admin key would undo its revocation.
+		// Create a new admin key. A restore keeps the new cluster's API keys, so reusing the recovery file's admin key would make
+		// that key valid again even if it was revoked.
 		in.Bundle = new(*r.Recovery)
 		in.Bundle.AdminKey = authn.MintKey()
 	}
@@ -177,7 +178,7 @@ func (in *Installation) fetch(ctx context.Context) (*bundle.Bundle, error) {
 	return join.Fetch(ctx, in.request.Token, join.Request{NodeID: in.Node.ID, IP: in.Node.Address, DryRun: in.request.DryRun})
 }
 
-// resume checks that the request means the same as the earlier one.
+// resume checks that the request describes the same installation as the earlier run's request.
 func (in *Installation) resume(ctx context.Context) (err error) {
 	if in.Finished() {
 		if in.Bundle, err = in.machine.Bundle(); err != nil {

@@ -41,7 +41,7 @@ type record struct {
 	Node Node `json:"node"`
 	// Options has a checksum for each flag that describes the cluster.
 	Options map[string]string `json:"options,omitempty"`
-	// Generated has the checksums with which the configuration files were written.
+	// Generated holds the checksums of the configuration files as they were written, so that a later run can detect manual edits.
 	Generated []string `json:"generated,omitempty"`
 	// Source is the id of the cluster that is joined or restored.
 	Source string `json:"source,omitempty"`
@@ -53,7 +53,7 @@ type record struct {
 	ToTime time.Time `json:"to_time,omitzero"`
 	// NoTrailers is true if the store refuses uploads with a checksum in a trailer.
 	NoTrailers bool `json:"no_trailers,omitempty"`
-	// Bundle has the keys. It is removed at the end.
+	// Bundle holds the cluster's keys. It is removed from the record when the installation finishes.
 	Bundle *bundle.Bundle `json:"bundle,omitempty"`
 }
 

@@ -79,7 +79,7 @@ func (in *Installation) writeClusterSettings() error {
 	return disk.SyncParent(config.ClusterDirectory(m.Root + dataDir))
 }
 
-// describeClusterSettings returns the first cluster settings, without their secrets.
+// describeClusterSettings returns the initial cluster settings as text, without their secrets.
 func (in *Installation) describeClusterSettings() (text []byte) {
 	values := in.clusterValues()
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -116,9 +116,9 @@ func (c *storedCluster) readActivations(ctx context.Context, store backup.Store,
 	return nil
 }
 
-// relatives returns the clusters with one of the ids, with their ancestors and descendants. If the backups of a
-// cluster's ancestors were deleted, the cluster is recognized by its backup key. The empty cluster of a failed restore
-// is no relative.
+// relatives returns the clusters with one of the ids, with their ancestors and descendants. If the backups of a cluster's ancestors
+// were deleted, the cluster is recognized by its backup key. The empty cluster that a failed restore leaves behind does not count as
+// a relative.
 func relatives(all []storedCluster, ids, recipients []string) []storedCluster {
 	known := func(id string) bool { return id != "" && slices.Contains(ids, id) }
 	for i, c := range all {

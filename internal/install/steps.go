@@ -107,7 +107,7 @@ func (in *Installation) Write() error {
 	if err := in.SaveRecoveryFile(in.Source); err != nil {
 		return err
 	}
-	// A reset keeps the keyring, which would override the gossip key.
+	// "cluster reset" keeps the old keyring file. Move that file aside, because it would override the new gossip key.
 	if keyring := m.Root + in.Config.KeyringFile(); m.exists(in.Config.KeyringFile()) {
 		if err := disk.Rename(keyring, keyring+".old"); err != nil {
 			return err
@@ -154,7 +154,7 @@ func (in *Installation) Start(ctx context.Context) error {
 	return in.machine.Proxy.Systemctl(ctx, "enable", "floeberg")
 }
 
-// adminAddressLine matches the address of a node in AdminFile, but no name that the operator has put there.
+// adminAddressLine matches the line of AdminFile with a node's IP address. It does not match a host name that the operator has put there.
 var adminAddressLine = regexp.MustCompile(`(?m)^export FLOEBERG_ADDR=https://([\d.]+|\[[\da-f:]+\]):` + httpPort + `$`)
 
 // updateAdminFile updates the node's address in an existing AdminFile when the machine rejoins a cluster.
@@ -170,7 +170,7 @@ func (in *Installation) updateAdminFile() error {
 	return errors.Join(in.reach(written), in.machine.write(AdminFile, next))
 }
 
-// restartWith restarts the node with other bootstrap variables.
+// restartWith replaces the bootstrap variables in the environment file with the given ones, and restarts the node.
 func (in *Installation) restartWith(ctx context.Context, variables string) error {
 	environment, err := os.ReadFile(in.machine.Root + environmentFile)
 	if err != nil {
@@ -207,10 +207,10 @@ func (in *Installation) NewRestoreID() error {
 	return in.reach(started)
 }
 
-// HasOtherTime reports whether the request is for another point in time than the recorded restore.
+// HasOtherTime reports whether the requested point in time differs from that of the recorded restore.
 func (in *Installation) HasOtherTime() bool { return !in.ToTime.Equal(in.request.ToTime) }
 
-// CheckRestorePoint refuses to continue a restore of another point in time than the requested one.
+// CheckRestorePoint refuses to continue a restore if its point in time differs from the requested one.
 func (in *Installation) CheckRestorePoint() error {
 	if !in.HasOtherTime() {
 		return nil

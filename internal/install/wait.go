@@ -26,7 +26,7 @@ const (
 
 	pollInterval = 250 * time.Millisecond
 	waitTimeout  = 90 * time.Second
-	// takenInterval is the time between two calls of checkTaken. Each leaves an audit record.
+	// takenInterval is the time between two calls of checkTaken. It is long because each call leaves an audit record.
 	takenInterval = 10 * time.Second
 )
 
@@ -126,7 +126,7 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 	return fmt.Errorf("the node is not ready: %w; see journalctl -u floeberg", err)
 }
 
-// checkTaken stops the node and returns an error if another machine has joined with its id since the checks.
+// checkTaken stops the node and returns an error if another machine has joined with this node's id since the installation's checks.
 func (in *Installation) checkTaken(ctx context.Context) error {
 	_, err := join.Fetch(ctx, in.request.Token, join.Request{NodeID: in.Node.ID, IP: in.Node.Address, DryRun: true})
 	if _, taken := errors.AsType[join.ConflictError](err); !taken {
@@ -151,7 +151,7 @@ func (in *Installation) awaitProxy(ctx context.Context) error {
 	return nil
 }
 
-// gauge returns a metric of the node. A joining machine has no API key to ask for the cluster's status.
+// gauge returns a metric of the node. It reads /metrics, because a joining machine has no API key to ask for the cluster's status.
 func (in *Installation) gauge(ctx context.Context, name string) (int, error) {
 	metrics, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/metrics")
 	if err != nil {

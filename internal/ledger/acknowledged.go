@@ -32,8 +32,8 @@ func (a *acknowledged) record(index uint64) {
 	}
 }
 
-// AwaitAcknowledged waits until this node has applied the changes that it has acknowledged, but only briefly: a stale
-// read must also be served without a leader.
+// AwaitAcknowledged waits until this node has applied the changes that it has acknowledged. It waits at most maxStaleWait, because a
+// stale read must also be served without a leader.
 func (l *Ledger) AwaitAcknowledged(ctx context.Context) {
 	last := l.acknowledged.newest.Load()
 	if last == nil || time.Since(last.at) > maxStaleWait {

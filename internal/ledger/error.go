@@ -59,7 +59,7 @@ const (
 	KindWarehouseRefused Kind = "warehouse-refused"
 	// KindWarehouseChanged is returned when the warehouse is at another generation than the request expects.
 	KindWarehouseChanged Kind = "warehouse-changed"
-	// KindStoreRefused is returned when an object store denies the catalog access. It does not depend on the state.
+	// KindStoreRefused is returned when an object store denies the catalog access. This refusal does not depend on the replicated state.
 	KindStoreRefused Kind = "store-refused"
 	// KindNoSuchKey is returned when the API key does not exist.
 	KindNoSuchKey Kind = "no-such-key"

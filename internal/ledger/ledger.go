@@ -29,7 +29,7 @@ type Log interface {
 	// SteadyMs returns steady time. Calendar converts between steady time and replicated time, as of this node's state.
 	SteadyMs() uint64
 	Calendar() calendar.Calendar
-	// LeapMs returns the time of the nodes' clocks while they have jumped away from replicated time; otherwise 0.
+	// LeapMs returns the time that the nodes' clocks show, if they have jumped away from replicated time. Otherwise it returns 0.
 	LeapMs() uint64
 }
 

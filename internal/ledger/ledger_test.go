@@ -109,7 +109,7 @@ func TestProposalErrors(t *testing.T) {
 	}
 }
 
-// Without its audit record, a change is not proposed, and what was prepared for it is undone.
+// If the audit record can't be written, the change is not proposed, and its preparations are undone.
 func TestNoChangeWithoutItsRecord(t *testing.T) {
 	t.Parallel()
 	log := &failingLog{Log: fsmtest.NewLog(t)}

@@ -17,8 +17,8 @@ const (
 	firstLease, longestLease = time.Second, 4 * time.Second
 	// lockTimeout bounds how long a change waits for its locks.
 	lockTimeout = 5 * time.Second
-	// firstGrace is how long a node retains a lock after a conflict, so that its refused clients can retry first. The
-	// period doubles, up to longestGrace, each time that it passes without a successful change.
+	// firstGrace is how long a node retains a lock after a conflict, so that its refused clients can retry first. The period
+	// doubles, up to longestGrace, each time that it runs out without a successful change.
 	firstGrace, longestGrace = 10 * time.Millisecond, 640 * time.Millisecond
 )
 

@@ -11,8 +11,7 @@ import (
 
 // Page selects a part of a listing.
 type Page struct {
-	// Paged reports whether the client sent a page token, even an empty one.
-	// Otherwise it gets the whole listing.
+	// Paged reports whether the client sent a page token, even an empty one. Without a token, the client gets the whole listing.
 	Paged bool
 	// Token is the token from the page before, or "" for the first page.
 	Token string
@@ -61,8 +60,8 @@ func (f FilterFunc) Allows(name string) bool { return f(name) }
 // Ranges implements Filter: every name may be visible.
 func (FilterFunc) Ranges() []state.NameRange { return []state.NameRange{{}} }
 
-// A page token is the last key of the page, bound to its listing: a token of
-// another namespace or another kind of entry is refused.
+// A page token holds the last key of the page, and tokenScopeBytes of a hash that identifies the listing. So a listing refuses a
+// token that was issued for another namespace or another kind of entry.
 const tokenScopeBytes = 8
 
 func tokenScope(r state.KeyRange) []byte {

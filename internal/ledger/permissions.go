@@ -5,9 +5,11 @@ import "github.com/floeberg/floeberg/fsm/state"
 // Permissions is the part of catalog.Permissions that a Change carries. It authorizes access to objects that are
 // found only while the change is planned.
 type Permissions interface {
-	// MayWrite reports whether the caller may commit to another table without a mask or filter, and so share a directory with it.
+	// MayWrite reports whether the caller may commit to another table and read it without a mask or filter. If so, the caller's
+	// table may share a directory with that table.
 	MayWrite(table *state.LocationOwner) bool
-	// MayTake reports whether the caller may read the table of a claim without a mask or filter, and so have its directory.
+	// MayTake reports whether the caller may read a claim's table without a mask or filter. If so, the caller may take over the
+	// claimed directory. See package claims.
 	MayTake(claim *state.Claim) (bool, error)
 	// RequireUsable returns an error if a mask or filter would lock the caller out of a new table or view with these columns.
 	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
@@ -19,7 +21,8 @@ type Permissions interface {
 	) ([]string, error)
 	// MayManagePolicies reports whether the caller may change a policy set. set is the name of a warehouse, or "" for the cluster's set.
 	MayManagePolicies(set string) (bool, error)
-	// MayDropRules reports whether the caller may drop the masks and filters of a scope over a table, or over a view.
+	// MayDropRules reports whether the caller may drop the masks and filters that are defined at scope. view is true if the object
+	// that they restrict is a view, not a table.
 	MayDropRules(scope state.RuleScope, view bool) (bool, error)
 	// DropsToUnregister reports whether a drop without a purge means that the caller moves the table to another catalog.
 	DropsToUnregister() bool
@@ -35,7 +38,8 @@ type Permissions interface {
 	MayManageView(warehouse string, path []string, labels *state.Labels) (bool, error)
 	// PoliciesUseLabels reports whether a policy that applies in a warehouse depends on labels.
 	PoliciesUseLabels(v *state.View, warehouse string) (bool, error)
-	// RequireLabelMove returns an error if labels would open access at a new name, or lose their effect there.
+	// RequireLabelMove returns an error if moving labels to a new name would grant more access there, or would make the labels lose
+	// their effect.
 	RequireLabelMove(v *state.View, move LabelMove) error
 }
 
@@ -44,6 +48,6 @@ type LabelMove struct {
 	Warehouse string
 	View      bool
 	From, To  []string
-	// Arriving are the labels that it brings, and Present those that the name has already.
+	// Arriving holds the labels that the table or view brings along. Present holds the labels that the name already has.
 	Arriving, Present *state.Labels
 }

@@ -127,8 +127,8 @@ func (p *Plan) abandon() {
 	}
 }
 
-// transaction returns the transaction of a plan. It includes the guards of the change and the idempotency record, so
-// that all apply or none.
+// transaction returns the transaction of a plan. The transaction also includes the change's guards and its idempotency record, so
+// that they are atomic with the plan.
 func (l *Ledger) transaction(ch Change, p *Plan) (*command.Transaction, error) {
 	tx := &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes, ForgetThrough: p.ForgetThrough}
 	for _, g := range ch.Guards {

@@ -200,7 +200,7 @@ const (
 	conflict            // another change came first: repeat the attempt
 )
 
-// try makes one attempt on one state, which it closes.
+// try makes one attempt at the change, based on the view v. It closes v.
 func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, current bool, attempt func(context.Context, *Plan) error) (Result, next, error) {
 	defer v.Close()
 	// Check the guards first: nothing may be written for a caller that lacks the permission.

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// layout is the form of new files, by the schema and the properties of a table.
+// layout describes how new files are written. It follows from the schema and the properties of a table.
 type layout struct {
 	schema  []format.SchemaElement
 	columns []*column
@@ -29,7 +29,7 @@ type layout struct {
 }
 
 const (
-	// maxRowGroupBytes and maxPageBytes override larger properties, because both are held in memory.
+	// maxRowGroupBytes and maxPageBytes cap the sizes that table properties set, because row groups and pages are held in memory.
 	maxRowGroupBytes = 256 << 20
 	maxPageBytes     = 16 << 20
 	// maxExpansion limits the decoded size of a row group, as a multiple of its target size. PyArrow can't read a nested column
@@ -80,7 +80,7 @@ func newLayout(t *iceberg.Table) (*layout, error) {
 	return l, setMetricsModes(l.columns, properties)
 }
 
-// checkProperties refuses properties that ask for files that this package can't write.
+// checkProperties refuses table properties that require a kind of file that this package can't write.
 func checkProperties(properties map[string]string) error {
 	if value, ok := properties["write.format.default"]; ok && !strings.EqualFold(value, "parquet") {
 		return refuse("the table's write.format.default is %q; only Parquet is supported", value)
@@ -107,7 +107,7 @@ func newCodec(properties map[string]string) (compress.Codec, error) {
 	const codecProperty, levelProperty = "write.parquet.compression-codec", "write.parquet.compression-level"
 	switch name := properties[codecProperty]; strings.ToLower(name) {
 	case "", "zstd":
-		// The encoder has four levels.
+		// The encoder has only four levels, so each one covers a range of zstd's levels.
 		switch level, err := numberProperty(properties, levelProperty, 1, math.MinInt32); {
 		case level < 3:
 			return &zstd.Codec{Level: zstd.SpeedFastest}, err

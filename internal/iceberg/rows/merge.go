@@ -81,7 +81,7 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 	})
 }
 
-// sinkError is an error of copyFile that the data file has not caused.
+// sinkError wraps an error of copyFile that was not caused by the data file being copied.
 type sinkError struct{ error }
 
 // inheritRowLineage replaces the nulls of a row lineage column by the values that the rows inherit from their file. Row

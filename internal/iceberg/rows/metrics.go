@@ -22,14 +22,14 @@ type metricsMode struct {
 	boundLength int
 }
 
-// setMetricsModes sets the mode of each column by the properties write.metadata.metrics.*.
+// setMetricsModes sets the mode of each column according to the properties write.metadata.metrics.*.
 func setMetricsModes(columns []*column, properties map[string]string) error {
 	const prefix = "write.metadata.metrics."
 	inferred, err := numberProperty(properties, prefix+"max-inferred-column-defaults", 100, 0)
 	if err != nil {
 		return err
 	}
-	// Without a default, only the first columns have statistics. Outer columns come first, as in Java.
+	// Unless a property sets a mode, only the first columns get statistics. Less deeply nested columns come first, as in Java.
 	columns = slices.DeleteFunc(slices.Clone(columns), (*column).isRowLineage)
 	slices.SortStableFunc(columns, func(a, b *column) int { return cmp.Compare(len(a.path), len(b.path)) })
 	for i, c := range columns {
@@ -61,9 +61,9 @@ func parseMetricsMode(text string) (metricsMode, bool) {
 	return metricsMode{counts: true, boundLength: length}, begins && ends && err == nil && length > 0
 }
 
-// hasBounds returns false if even correct bounds would make a client skip matching rows. Engines order NaN above all
-// numbers. Java compares UUIDs as signed numbers, so the range from 00… to ff… is empty for it. UUID bounds are
-// therefore written only if they are the minimum and maximum in both signed and unsigned order.
+// hasBounds returns false if even correct bounds would make a client skip matching rows. Engines order NaN above all numbers. Java
+// compares UUIDs as signed numbers, so the range from 00… to ff… is empty for Java. UUID bounds are therefore written only if they
+// are the minimum and maximum in both signed and unsigned order.
 func (c *column) hasBounds(s *summary) bool {
 	if s.bounded && c.field.Type.Kind == types.KindUUID {
 		return newJavaUUID(s.lower) == s.javaLower && newJavaUUID(s.upper) == s.javaUpper

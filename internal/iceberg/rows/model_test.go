@@ -147,7 +147,7 @@ func shred(schema parquet.Node, r row) (out parquet.Row) {
 	return out
 }
 
-// encode returns a file of the library's writer.
+// encode returns a file that the Parquet library's writer has written.
 func encode(t testing.TB, fields []field, rows []row, ids bool, options ...parquet.WriterOption) []byte {
 	t.Helper()
 	root := required(0, "", "struct", fields...)
@@ -183,7 +183,7 @@ func rowText(r parquet.Row) string {
 	return b.String()
 }
 
-// decode returns the rowText of each row, by the library's reader of rows.
+// decode reads a file with the Parquet library's row reader, and returns the rowText of each row.
 func decode(t testing.TB, f *parquet.File) (texts []string) {
 	t.Helper()
 	r := parquet.NewReader(f)

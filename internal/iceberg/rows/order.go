@@ -73,7 +73,7 @@ func (o order) extremes(v *values) (lower, upper, nans int) {
 	return lower, upper, 0
 }
 
-// floatRank returns an integer in the order of the numbers, in which -0.0 precedes 0.0.
+// floatRank maps f to an integer that sorts in the same order as the floats do, with -0.0 before 0.0.
 func floatRank(f float64) int64 {
 	n := int64(math.Float64bits(f))
 	return n ^ n>>63&math.MaxInt64

@@ -43,25 +43,25 @@ func newOutput(ctx context.Context, store Store, l *layout, path string) *output
 	return o
 }
 
-// add adds some rows to column i.
+// add appends the rows in v to column i.
 func (o *output) add(i int, v *vector, rows int) error {
 	o.digests[i].add(v)
 	return o.writer.chunks[i].add(v, rows)
 }
 
-// endBatch is called when all columns have the rows. It reports whether the file has its target size.
+// endBatch is called after a batch of rows was added to all columns. It reports whether the file has reached its target size.
 func (o *output) endBatch(rows int) (full bool, err error) {
 	o.rows += int64(rows)
 	return o.writer.endBatch(rows)
 }
 
-// abort ends the upload without a file, unless it is complete.
+// abort cancels the upload, so that no file is stored. It has no effect on an upload that is already complete.
 func (o *output) abort() {
 	o.pipe.CloseWithError(errors.New("the rewrite failed"))
 	<-o.uploaded
 }
 
-// finish completes the file, reads it back and compares it.
+// finish completes the file, reads it back, and compares its content with the rows that were added.
 func (o *output) finish(ctx context.Context) (Output, error) {
 	file, err := o.writer.close()
 	if err != nil {

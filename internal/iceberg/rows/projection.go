@@ -11,11 +11,11 @@ import (
 // noLevel stands for a null in a field that the table requires.
 const noLevel = 255
 
-// projection makes a column of the table from a leaf of a file.
+// projection describes how to read a column of the table from a leaf column of a Parquet file.
 type projection struct {
 	column *column
-	// leaf is the leaf to read. If the file lacks the column, it is another leaf of the innermost
-	// enclosing struct that the file has, or nil if that is the row itself.
+	// leaf is the file's leaf column to read. If the file lacks the table's column, leaf is another leaf of the innermost enclosing
+	// struct that the file has. It is nil if that struct is the row itself.
 	leaf *node
 	// levels maps each definition level of the leaf to the definition level of the column.
 	levels []byte
@@ -74,7 +74,7 @@ func (f *file) project(c *column, identities map[int][]byte) (*projection, error
 	return p, err
 }
 
-// descend extends levels by a field that is optional or not, in the file and in the table.
+// descend extends levels by one nested field. inFile and inTable say whether that field is optional in the file and in the table.
 func (p *projection) descend(inFile, inTable bool) {
 	last := &p.levels[len(p.levels)-1]
 	level := *last
@@ -114,7 +114,7 @@ func (p *projection) fill(field *types.Field, depth byte, identities map[int][]b
 	return err
 }
 
-// apply turns a vector of the leaf into one of the column. It uses the memory of spare.
+// apply converts v in place from a vector of the file's leaf to a vector of the table's column. It uses the memory of spare.
 func (p *projection) apply(v *vector, spare *values) error {
 	c := p.column
 	if p.missing {

@@ -23,7 +23,7 @@ type reader struct {
 	chunks []chunkReader // for each column
 	rows   int           // of the current batch
 	bytes  int64         // read in the current batch
-	// buffers may be replaced by those of an earlier reader.
+	// buffers is scratch memory. The caller may replace it with an earlier reader's buffers, to reuse them.
 	buffers *readBuffers
 }
 

@@ -11,7 +11,7 @@ type chunkReader struct {
 	leaf   *node
 	stream pageStream
 	check  footerCheck
-	// page is the current page. It is from pool.
+	// page is the current page. Its memory comes from pool.
 	page *page
 	pool *sync.Pool
 	// dictionaryFits is true if all entries of the dictionary are within the footer's bounds.
@@ -20,7 +20,7 @@ type chunkReader struct {
 	// left is the number of unread entries of the page. rep and def have their levels, if the leaf has any.
 	left     int
 	rep, def []byte
-	// indexed is true if the page has indexes instead of values. next is the first unread one.
+	// indexed is true if the page has dictionary indexes instead of values. next is the position of the first unread index or value.
 	indexed bool
 	next    int
 }

@@ -47,7 +47,7 @@ func cutPrefixed(data []byte) (part, rest []byte, err error) {
 	return data[4:end], data[end:], nil
 }
 
-// decodeLevels returns count levels up to highest, or none if highest is 0. It uses the memory of dst.
+// decodeLevels decodes count levels, each between 0 and highest. It returns no levels if highest is 0. It uses the memory of dst.
 func decodeLevels(dst, data []byte, count int, highest byte) ([]byte, error) {
 	if highest == 0 {
 		return dst[:0], nil
@@ -63,7 +63,7 @@ func decodeLevels(dst, data []byte, count int, highest byte) ([]byte, error) {
 	return dst[:count], nil
 }
 
-// decodeIndexes returns count indexes into a dictionary that has a number of entries. It uses the memory of dst.
+// decodeIndexes decodes count indexes into a dictionary with the given number of entries. It uses the memory of dst.
 func decodeIndexes(dst []int32, data []byte, count, entries int) ([]int32, error) {
 	if len(data) == 0 || data[0] > 32 {
 		return nil, damaged("a page has invalid dictionary indexes")
@@ -100,7 +100,8 @@ func (v *values) decode(leaf *node, kind format.Encoding, data []byte, count int
 	case kind == format.Plain && v.width > 0:
 		v.data = append(v.data, data...)
 	case kind == format.DeltaBinaryPacked && physical == format.Int32:
-		// DuckDB stores differences of 33 bits, which the library's decoder of INT32 gets wrong. The low halves of INT64 are always right.
+		// DuckDB stores deltas of 33 bits, which the library's INT32 decoder gets wrong. So decode them as INT64, and keep the low
+		// halves, which are always right.
 		err = v.decodeAs(parquet.Int64Type, kind, data)
 		for i := range len(v.data) / 8 {
 			*(*[4]byte)(v.data[4*i:]) = [4]byte(v.data[8*i:])

@@ -7,8 +7,8 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
-// footerCheck compares the decoded entries of a chunk with its counts and bounds in the footer. The writer computed those without our
-// decoder, so they reveal faults that the read-back would repeat.
+// footerCheck compares the decoded entries of a chunk with the chunk's counts and bounds in the footer. The file's writer computed
+// these statistics without our decoder. So they reveal decoder bugs, which reading back the new file would only repeat.
 type footerCheck struct {
 	leaf *node
 	meta *format.ColumnMetaData
@@ -27,7 +27,8 @@ func newFooterCheck(leaf *node, meta *format.ColumnMetaData) footerCheck {
 	return c
 }
 
-// usableBound returns a bound, or nil. Old writers have only the deprecated field, for which they compared bytes as signed numbers.
+// usableBound returns a bound from the footer, or nil if the bound is missing or unreliable. Old writers set only the deprecated
+// field. It is used only for numbers, because those writers compared bytes as signed values.
 func (c *footerCheck) usableBound(bound, deprecated []byte) []byte {
 	if len(bound) == 0 && (c.order == integerOrder || c.order == floatOrder) {
 		bound = deprecated
@@ -73,7 +74,7 @@ func footerMismatch(format string, args ...any) error {
 	return refuse("the file contradicts its footer: "+format, args...)
 }
 
-// result is called after the last page.
+// result returns an error if the decoded entries contradict the footer. Call it after the last page.
 func (c *footerCheck) result() error {
 	// A missing count of nulls reads as 0. Within a struct or a list, writers differ in which nulls of the enclosing fields they count.
 	nulls, nested := c.meta.Statistics.NullCount, len(c.meta.PathInSchema) > 1

@@ -53,7 +53,7 @@ func (r *chunkReader) readDictionary(header *format.DictionaryPageHeader, body [
 	return nil
 }
 
-// splitVersion1 gets a decompressed body, in which each kind of levels begins with its length.
+// splitVersion1 splits the decompressed body of a version 1 page. In that body, each kind of levels begins with its length.
 func (r *chunkReader) splitVersion1(header *format.DataPageHeader, body []byte) (p pageParts, err error) {
 	p = pageParts{entries: int(header.NumValues), encoding: header.Encoding, values: body}
 	cutLevels := func(highest byte, kind format.Encoding) (levels []byte) {
@@ -71,7 +71,7 @@ func (r *chunkReader) splitVersion1(header *format.DataPageHeader, body []byte) 
 	return p, err
 }
 
-// splitVersion2 gets a stored body, in which only the values can be compressed. size is the body's decompressed size.
+// splitVersion2 splits the stored body of a version 2 page, in which only the values can be compressed. size is the body's decompressed size.
 func (r *chunkReader) splitVersion2(header *format.DataPageHeaderV2, body []byte, size int, buffer *[]byte) (p pageParts, err error) {
 	rep, def := int(header.RepetitionLevelsByteLength), int(header.DefinitionLevelsByteLength)
 	if rep < 0 || def < 0 || rep+def > len(body) {
@@ -84,11 +84,11 @@ func (r *chunkReader) splitVersion2(header *format.DataPageHeaderV2, body []byte
 	return p, err
 }
 
-// decodePage makes a data page the current one.
+// decodePage decodes a data page, and makes it the current page.
 func (r *chunkReader) decodePage(p *pageParts) (err error) {
 	page, leaf, check := r.page, r.leaf, &r.check
 	first := check.entries == 0
-	// This check comes first, because it limits the memory for a damaged header.
+	// This check comes first, so that a damaged header can't cause a huge allocation.
 	if check.entries += int64(p.entries); p.entries < 0 || check.entries > check.meta.NumValues {
 		return footerMismatch("the column has more than %d values", check.meta.NumValues)
 	}

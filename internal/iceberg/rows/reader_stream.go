@@ -106,13 +106,13 @@ func (s *pageStream) readHeader() (*format.PageHeader, error) {
 	}
 }
 
-// decompress returns the size bytes that data stands for. It may use the memory of buffer.
+// decompress decompresses data, whose decompressed length must be size. It may use the memory of buffer.
 func (s *pageStream) decompress(data []byte, size int, buffer *[]byte) ([]byte, error) {
 	// Java stores no byte for the values of a page that has only nulls.
 	if s.codec == format.Uncompressed || len(data) == 0 && size == 0 {
 		return data, nil
 	}
-	// The spare bytes let a codec reach the end of its input, and the decoders read whole words.
+	// The spare bytes let a codec reach the end of its input. They also let the decoders read whole words at the end of the data.
 	const spare = 64
 	out, err := parquet.LookupCompressionCodec(s.codec).Decode(slices.Grow((*buffer)[:0], max(size, 0)+spare), data)
 	if err != nil {

@@ -21,9 +21,9 @@ type Store interface {
 // Input is a whole data file with the position deletes that apply to it.
 type Input struct {
 	Task scan.Task
-	// Matched has the rows that equality deletes remove, by MatchKeys, or is nil.
+	// Matched holds the positions of the rows that equality deletes remove, as found by MatchKeys. It may be nil.
 	Matched *Positions
-	// MovesDeletes makes MergeDeletes write a new file even if the input has one with all its deletes.
+	// MovesDeletes makes MergeDeletes write a new delete file even if one delete file already holds all deletes of the input.
 	MovesDeletes bool
 	// SequenceNumber is the data sequence number of the file.
 	SequenceNumber int64
@@ -52,10 +52,10 @@ func Check(t *iceberg.Table) error {
 	return err
 }
 
-// Rewrite merges data files of one partition of one spec, in order, into files of the table's
-// current schema of about write.target-file-size-bytes, without deleted rows. newPath returns the
-// location of the next new file. Each new file has been read back and compared when Rewrite returns.
-// If the table has a sort order, the rows are sorted in space.
+// Rewrite merges data files, in order, and drops their deleted rows. All inputs must belong to the same partition and spec. The new
+// files have the table's current schema, and a size of about write.target-file-size-bytes. newPath returns the location of the next
+// new file. Each new file has been read back and compared when Rewrite returns. If the table has a sort order, the rows are sorted,
+// using the memory and temporary files that the argument space provides.
 //
 // Rewrite deletes nothing: after an error, files may exist at the locations that newPath returned.
 func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, space SortSpace, newPath func() string) (*Result, error) {
@@ -102,10 +102,10 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 	return &m.result, nil
 }
 
-// maxRecords limits the rows of a data file, and so its mask of deleted rows to 128 MiB.
+// maxRecords limits the rows of a data file, so that the file's bitmap of deleted rows takes at most 128 MiB.
 const maxRecords = 1 << 30
 
-// checkInputs returns the refusals that follow from the manifest entries.
+// checkInputs returns a refusal if the inputs' manifest entries alone rule out a rewrite.
 func checkInputs(inputs []Input) error {
 	seen := map[string]bool{}
 	for i := range inputs {

@@ -155,7 +155,7 @@ func TestReadBack(t *testing.T) {
 	}
 }
 
-// An error of the store is not a refusal, whichever call has it.
+// An error of the store is not a refusal, whichever store call fails.
 func TestStoreFails(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, required(1, "blob", "binary"))

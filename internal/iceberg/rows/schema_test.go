@@ -13,7 +13,7 @@ import (
 
 const dictionaryEncoding = format.PlainDictionary //nolint:staticcheck // Java writes it for pages of version 1
 
-// The schema of a new file is that of the specification, whatever the inputs have.
+// The schema of a new file follows the Iceberg specification, regardless of the inputs' schemas.
 func TestSchemaOfNewFiles(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, required(1, "1st é.", "long"), optional(2, "l", "list", required(3, "element", "uuid")),
@@ -56,7 +56,7 @@ func TestSchemaOfNewFiles(t *testing.T) {
 	}
 }
 
-// testdata/make.py has written the files. DuckDB's has the encoding PLAIN_DICTIONARY.
+// testdata/make.py wrote the files. DuckDB's file has the encoding PLAIN_DICTIONARY.
 func TestFilesOfOtherWriters(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, required(1, "n", "long"), optional(2, "word", "string"), optional(3, "price", "decimal(12,2)"),
@@ -174,7 +174,7 @@ func TestNameMapping(t *testing.T) {
 	f.earlier, f.properties[property] = stored[:1], `[{"field-id":1,"names":["a","b"]},`+nested+"]"
 	f.expectRefusal("same field id")
 
-	// This is what clients make of the mapping when they swap the names.
+	// Clients write this mapping when they swap the names of the two columns.
 	f.earlier, f.properties[property] = stored, `[{"field-id":1,"names":["b"]},{"field-id":2,"names":["a"]},`+nested+"]"
 	f.expectRefusal("another column had the name a first")
 }

@@ -7,9 +7,9 @@ import (
 
 // sink takes rows in batches, one column after the other.
 type sink interface {
-	// add adds some rows to column i.
+	// add appends the rows in v to column i.
 	add(ctx context.Context, i int, v *vector, rows int) error
-	// endBatch is called when all columns have the rows.
+	// endBatch is called after a batch of rows was added to all columns.
 	endBatch(ctx context.Context, rows int) error
 	// flush returns when all rows so far are in complete files.
 	flush(ctx context.Context) error

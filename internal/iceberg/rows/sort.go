@@ -29,8 +29,8 @@ type TempFile interface {
 const (
 	// maxRuns limits the buffers of a merge to 32 MiB.
 	maxRuns = 256
-	// leastTempFiles is the least size of a full temporary file, in target sizes of data files. With less, the new files could
-	// be small, and would be compacted again and again.
+	// leastTempFiles is the minimum size of a full temporary file, as a multiple of the target size of data files. With less space,
+	// the new files could be small, and would be compacted again and again.
 	leastTempFiles = 3
 	// sortedBatchBytes lets a batch of records stay in the CPU's cache while each column is read from it.
 	sortedBatchBytes = 256 << 10
@@ -38,7 +38,7 @@ const (
 	tempAdvice = "set TMPDIR of the node or worker to a writable directory with enough space for each of its --worker-cpus"
 )
 
-// sorter passes rows on in the table's order. It is an external merge sort of records.
+// sorter is a sink that sorts rows by the table's sort order before it passes them on. It is an external merge sort of records.
 type sorter struct {
 	layout *layout
 	space  SortSpace
@@ -48,7 +48,7 @@ type sorter struct {
 	record record
 	buffer sortBuffer
 	runs   *runFile // nil until the buffer is full
-	// in has the rows that were added, and out those that were passed on.
+	// in is the digest of the rows that were added, and out is the digest of the rows that were passed on.
 	in, out rowDigest
 }
 

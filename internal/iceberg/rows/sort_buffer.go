@@ -11,7 +11,7 @@ import (
 
 // sortBuffer sorts records in memory.
 type sortBuffer struct {
-	// blocks have whole records. spare has empty blocks of blockBytes from earlier runs.
+	// blocks hold the records, and no record spans two blocks. spare holds empty blocks of blockBytes from earlier runs, for reuse.
 	blocks, spare [][]byte
 	// scratch is the second array of the radix sort.
 	entries, scratch []sortEntry
@@ -127,7 +127,8 @@ func (b *sortBuffer) sorted() iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		b.sortByPrefix()
 		b.sortLongKeys()
-		// The records are scattered, so each one misses the cache. In a short loop, the processor fetches many at once.
+		// The records are scattered in memory, so each one misses the CPU cache. Look them up in a short loop, so that the CPU
+		// fetches many at once.
 		var records [64]record
 		for entries := range slices.Chunk(b.entries, len(records)) {
 			for i, e := range entries {

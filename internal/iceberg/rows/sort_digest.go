@@ -2,7 +2,8 @@ package rows
 
 import "math/bits"
 
-// rowDigest is a hash of whole rows that does not depend on their order. It works on vectors, and shares no code with records.
+// rowDigest is a hash of whole rows that does not depend on their order. It works on vectors and shares no code with the type
+// record, so it detects bugs in that code.
 type rowDigest struct {
 	// batch has the hash of each row's columns so far.
 	batch []uint64
@@ -42,7 +43,7 @@ func mixEntry(hash, key uint64, rep, def byte) uint64 {
 	return high ^ low
 }
 
-// endBatch is called when all columns have the rows.
+// endBatch is called after a batch of rows was added to all columns.
 func (d *rowDigest) endBatch() {
 	for _, h := range d.batch {
 		d.sum += h

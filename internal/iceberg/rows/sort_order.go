@@ -22,8 +22,8 @@ type orderField struct {
 	index  int // of column in the layout
 }
 
-// newSortOrder returns nil if the table has no sort order. It refuses an order that it can't produce: unsorted files would
-// undo the work of a writer that can.
+// newSortOrder returns nil if the table has no sort order. It refuses an order that this package can't produce, because unsorted
+// files would undo the work of a writer that supports the order.
 func newSortOrder(t *iceberg.Table, columns []*column) (*sortOrder, error) {
 	declared := t.SortOrder()
 	if declared == nil {
@@ -47,7 +47,7 @@ func newSortOrder(t *iceberg.Table, columns []*column) (*sortOrder, error) {
 	return o, nil
 }
 
-// appendKey appends the key of the row at which the cursors of all columns are.
+// appendKey appends the sort key of the current row. row has one cursor for each column.
 func (o *sortOrder) appendKey(dst []byte, row []cursor) []byte {
 	for i := range o.fields {
 		f := &o.fields[i]
@@ -60,7 +60,7 @@ func (o *sortOrder) appendKey(dst []byte, row []cursor) []byte {
 	return dst
 }
 
-// sortValue converts a stored value. It has the column's width, so the conversion can't fail.
+// sortValue converts a stored value to a types.Value. The stored value has the column's width, so the conversion can't fail.
 func (c *column) sortValue(stored []byte) types.Value {
 	if c.field.Type.Kind == types.KindDecimal && c.element.Type.V != format.FixedLenByteArray {
 		stored = binary.BigEndian.AppendUint64(make([]byte, 0, 8), uint64(readInteger(stored)))

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// record is a whole row while it is sorted: the sizes of its key and of the record, the key, and the entries of each
-// column. An entry is a definition level, and a value if it has one. In a list or a map, the repetition level of the next
-// entry follows, or 0 after the last one.
+// record is the encoding of a whole row during a sort. It consists of the key's size, the record's size, the key, and the entries of
+// each column. An entry is a definition level, followed by a value unless the entry is null. In a list or a map, each entry is
+// followed by the next entry's repetition level, or by 0 if it is the last entry.
 type record []byte
 
 const recordHeader = 8
@@ -30,7 +30,7 @@ func (c *cursor) set(v *vector) {
 	c.entry, c.value = 0, 0
 }
 
-// nextRecord returns the row at which the cursors are, in the memory of dst. It moves the cursors to the next row.
+// nextRecord encodes the cursors' current row as a record, in the memory of dst. It moves the cursors to the next row.
 func nextRecord(dst []byte, l *layout, row []cursor) record {
 	dst = l.order.appendKey(binary.LittleEndian.AppendUint64(dst[:0], 0), row)
 	binary.LittleEndian.PutUint32(dst, uint32(len(dst)-recordHeader))
@@ -56,7 +56,8 @@ func nextRecord(dst []byte, l *layout, row []cursor) record {
 	return dst
 }
 
-// appendValue appends a value, after its size if sizes vary. Copying a fixed number of bytes needs no call.
+// appendValue appends a value. If sizes vary (width is 0), it first appends the value's size. The widths 4 and 8 have their own
+// cases, because copying a fixed number of bytes needs no function call.
 func appendValue(dst, value []byte, width int) []byte {
 	switch width {
 	case 0:
@@ -69,7 +70,7 @@ func appendValue(dst, value []byte, width int) []byte {
 	return append(dst, value...)
 }
 
-// recordBatch turns some records back into vectors.
+// recordBatch converts a batch of records back into vectors.
 type recordBatch struct {
 	data []byte
 	// next has for each row the position in data of its next column.

@@ -82,7 +82,7 @@ func (f *runFile) merged() iter.Seq2[record, error] {
 	}
 }
 
-// runReader is at a record of a run.
+// runReader iterates over the records of a run.
 type runReader struct {
 	number int
 	from   *s2.Reader

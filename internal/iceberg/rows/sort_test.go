@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 )
 
-// tempFile is a temporary file in memory. If the field other is set, reads return it instead of the written bytes.
+// tempFile is a temporary file in memory. If the field other is set, reads return the bytes of other instead of the written bytes.
 type tempFile struct {
 	written, other []byte
 	writeErr       error
@@ -127,7 +127,7 @@ func TestRandomSortedTables(t *testing.T) {
 	}
 }
 
-// TestSortOfEachType sorts the values at the edges of each type by each transform. A second field must decide among equal ones.
+// TestSortOfEachType sorts each type's edge values by each transform. A second sort field must break ties.
 func TestSortOfEachType(t *testing.T) {
 	t.Parallel()
 	const hour, day = int64(3_600_000_000), int64(86_400_000_000)
@@ -245,7 +245,8 @@ func TestSortInParts(t *testing.T) {
 	}
 }
 
-// The read-back sees only the sorted rows. Here the temporary file returns valid records of other rows.
+// Reading back a new file compares it only with the rows that left the sort, so the sort must check its own rows. Here the temporary
+// file returns valid records of other rows.
 func TestSortChecksRows(t *testing.T) {
 	t.Parallel()
 	run := func(other []byte, data ...row) ([]byte, error) {

@@ -18,7 +18,7 @@ const (
 // source is the bytes of a file in the store.
 type source struct {
 	size int64
-	// whole has a small file. readRange reads parts of a large one.
+	// whole holds the entire content of a small file. readRange reads parts of a large file.
 	whole     []byte
 	readRange func(offset int64, length int) ([]byte, error)
 	// readBytes is the least size of a read from a column.
@@ -70,7 +70,8 @@ func (s *source) ReadAt(p []byte, offset int64) (n int, err error) {
 	return n, nil
 }
 
-// explain returns the cause of an error of the Parquet library: the store, or else the file.
+// explain returns the cause of an error from the Parquet library. If the store has failed, that is the store's error. Otherwise the
+// file is reported as damaged.
 func (s *source) explain(err error) error {
 	if s.failed != nil {
 		return s.failed
@@ -78,8 +79,7 @@ func (s *source) explain(err error) error {
 	return damaged("%v", err)
 }
 
-// prefetch yields for each of some files a function that returns its source. It reads some files ahead,
-// until ctx ends.
+// prefetch yields, for each of count files, a function that returns the file's source. It reads up to prefetchFiles files ahead, until ctx ends.
 func prefetch(ctx context.Context, store Store, count int, file func(i int) *scan.File) iter.Seq2[int, func() (*source, error)] {
 	start := func(f *scan.File) func() (*source, error) {
 		var s *source

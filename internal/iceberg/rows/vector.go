@@ -38,8 +38,8 @@ func (v *values) at(i int) []byte {
 	return v.data[i*v.width : (i+1)*v.width]
 }
 
-// keys returns a number for each value, in the memory of dst. The key is unique if the column's width is 8, or if the value
-// is shorter than that. Any other key is a hash that ends in hashedKey.
+// keys returns a numeric key for each value, in the memory of dst. The key is unique if the column's width is 8 bytes, or if the
+// value is shorter than 8 bytes. Any other key is a hash whose last byte is hashedKey.
 func (v *values) keys(dst []uint64) []uint64 {
 	dst = slices.Grow(dst[:0], v.count())[:v.count()]
 	switch data := v.data; v.width {
@@ -115,7 +115,7 @@ func (v *values) addIndexed(dictionary *values, indexes []int32) bool {
 		return false
 	}
 	v.data = slices.Grow(v.data, size)[:start+size]
-	// Copying a fixed number of bytes needs no call.
+	// Common widths have their own cases, because copying a fixed number of bytes needs no function call.
 	switch dst, entries := v.data[start:], dictionary.data; v.width {
 	case 4:
 		for k, i := range indexes {
@@ -162,7 +162,7 @@ func (v *values) addIndexedArrays(dictionary *values, indexes []int32) bool {
 	return true
 }
 
-// usedEntries returns the entries of a dictionary that indexes name, each once.
+// usedEntries returns the dictionary entries that indexes refers to, each once.
 func usedEntries(dictionary *values, indexes []int32) *values {
 	used, out := make([]bool, dictionary.count()), &values{}
 	out.reset(dictionary.width)
@@ -178,8 +178,8 @@ func usedEntries(dictionary *values, indexes []int32) *values {
 // maxVectorBytes limits the values of one column in one batch.
 const maxVectorBytes = 256 << 20
 
-// vector is a leaf column of some whole rows. It has Parquet's repetition and definition level for
-// each entry, and a value for each entry with the column's highest definition level.
+// vector holds one leaf column for a batch of whole rows. It has Parquet's repetition and definition level for each entry, and a
+// value for each entry with the column's highest definition level.
 type vector struct {
 	rep, def []byte
 	values

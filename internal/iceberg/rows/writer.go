@@ -14,7 +14,7 @@ const (
 	// createdBy must have this form, or Java ignores the statistics of strings. The version belongs to this writer, not
 	// to the binary.
 	createdBy = "floeberg version 1.0.0"
-	// maxSlots limits the hash tables of all dictionaries to 64 MiB. They can be much larger than their entries.
+	// maxSlots limits the hash tables of all dictionaries to 64 MiB. A hash table can be much larger than its dictionary's entries.
 	maxSlots = 4 << 20
 )
 
@@ -112,7 +112,7 @@ func (w *fileWriter) writeRowGroup() error {
 	return nil
 }
 
-// close writes the rest of a file that has rows, and describes the file, except for its path.
+// close writes the rest of the file, which must have at least one row. It returns the file's description, without the path.
 func (w *fileWriter) close() (Output, error) {
 	if err := w.writeRowGroup(); err != nil {
 		return Output{}, err

@@ -27,7 +27,7 @@ type bloomMode struct {
 	shrinkTo float64
 }
 
-// setBloomModes sets the mode of each column by the properties write.parquet.bloom-filter-*.
+// setBloomModes sets the mode of each column according to the properties write.parquet.bloom-filter-*.
 func setBloomModes(columns []*column, properties map[string]string) error {
 	const prefix = "write.parquet.bloom-filter-"
 	columns = slices.DeleteFunc(slices.Clone(columns), func(c *column) bool {
@@ -72,7 +72,8 @@ func addToBloom(filter bloom.SplitBlockFilter, kind types.Kind, v *values) {
 			other = appendEscaped(other[:0], value)
 			filter.Insert(xxhash.Sum64(other))
 		case types.KindFloat, types.KindDouble:
-			// Engines take both zeros for equal, and all NaNs, but they probe with the bytes of their literal.
+			// Engines treat -0.0 and 0.0 as equal, and likewise all NaNs. But they probe the filter with the bytes of the query's
+			// literal, so add both signs.
 			if f := readFloat(value); f == 0 || math.IsNaN(f) {
 				other = appendZeroOrNaN(other[:0], v.width, f != 0)
 				filter.Insert(xxhash.Sum64(other))

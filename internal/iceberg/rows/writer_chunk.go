@@ -145,7 +145,7 @@ func addOtherZero(entries *values) {
 	}
 }
 
-// finish completes pages, summary and page index, and returns the metadata of the chunk at an offset of the file.
+// finish completes the pages, the summary and the page index, and returns the chunk's metadata. offset is the chunk's position in the file.
 func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 	c := w.column
 	meta := format.ColumnMetaData{Type: c.element.Type.V, PathInSchema: c.storedPath, Codec: w.layout.codec.CompressionCodec(),

@@ -23,7 +23,7 @@ type slot struct {
 	entry int32
 }
 
-// index sets indexes for values and their keys, and adds new ones to the entries.
+// index stores the dictionary index of each value of v in d.indexes, and adds unknown values to the entries. keys holds the values' keys.
 func (d *dictionary) index(v *values, keys []uint64) {
 	if d.slots == nil {
 		d.slots = make([]slot, 256)
@@ -71,7 +71,7 @@ func (d *dictionary) grow() {
 	}
 }
 
-// close keeps only the first entries. The dictionary can't index values any more.
+// close drops all but the first keep entries. Afterwards, the dictionary can't index values any more.
 func (d *dictionary) close(keep int) {
 	all := d.entries
 	*d = dictionary{}

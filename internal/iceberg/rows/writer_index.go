@@ -5,7 +5,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
-// pageIndex has the place and the statistics of each data page of a chunk. Readers skip pages by them.
+// pageIndex has the position and the statistics of each data page of a chunk. Readers use the index to skip pages.
 type pageIndex struct {
 	offsets format.OffsetIndex
 	columns format.ColumnIndex

@@ -14,7 +14,7 @@ import (
 
 const bloomProperty = "write.parquet.bloom-filter-"
 
-// rewritten returns the only new file of some rows.
+// rewritten rewrites the given rows, and returns the only new file.
 func (f *fixture) rewritten(data []row) *parquet.File {
 	f.t.Helper()
 	f.add(f.fields, data)
@@ -176,7 +176,7 @@ func TestBloomFilterSizes(t *testing.T) {
 	}
 }
 
-// These rows take almost no space in a file, so their compressed size ends no row group.
+// These rows take almost no space in a file, so a limit on the compressed size alone would never end a row group.
 func TestRowGroupsAreLimitedForReaders(t *testing.T) {
 	t.Parallel()
 	data := slices.Repeat([]row{{1: []row{{2: strings.Repeat("a", 1000)}}}}, 2000)

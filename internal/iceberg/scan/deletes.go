@@ -13,7 +13,7 @@ import (
 // Deletes are the delete files of a scan. They are immutable.
 type Deletes struct {
 	files map[deleteScope][]deleteFile // ordered by sequence number
-	// unverified is nil unless UnverifiedDeletes has made the index.
+	// unverified is nil unless this index was returned by UnverifiedDeletes.
 	unverified *Unverified
 }
 
@@ -146,7 +146,7 @@ func (d *Deletes) addTo(t *Task, p *plan, i int) error {
 	return nil
 }
 
-// canApply reports whether equality deletes can match rows of data file i. It is true for other deletes.
+// canApply reports whether the equality deletes in f can match rows of data file i. It always returns true for other kinds of deletes.
 func (f *deleteFile) canApply(m *manifest.Manifest, i int) bool {
 	rows := fileRows{m: m, i: i}
 	for k := range f.equality {

@@ -55,8 +55,7 @@ var byDay = []string{`{"spec-id":0,"fields":[]}`, `{"spec-id":1,"fields":[{"sour
 
 func TestDeletes(t *testing.T) {
 	t.Parallel()
-	// No delete file can have a row with this id. They are still needed: an engine that changes such rows also
-	// rewrites the other rows of the files.
+	// The filter must not rule out any delete file: an engine that changes the matching rows also rewrites the other rows of their data files.
 	s := newScan(t, parse(t, tableDocument([]string{idAndDay}, byDay...)), scan.Request{Filter: []byte(`{"type":"not-eq","term":"id","value":15}`)})
 	one, two := []any{int32(1)}, []any{int32(2)}
 	deletes, err := s.Deletes([]*manifest.Manifest{

@@ -16,8 +16,8 @@ func (s *Scan) bindFilters(r *Request, masked map[int]bool) error {
 			return err
 		}
 		for _, c := range comparisons(nil, f) {
-			// The reader will compare the masked value, which is unknown here. Comparisons with
-			// the original value would reveal it.
+			// The reader will compare the masked value, which is unknown here. Skipping files by the original value would reveal
+			// that value to the client.
 			if masked[c.FieldID] && !s.leaveToClient(c, c.FieldID) {
 				return unsupported("the filter has a masked column by which the table is partitioned")
 			}
@@ -80,8 +80,8 @@ func (s *Scan) bindInAll(r *Request) (*types.Filter, error) {
 	return first, nil
 }
 
-// same reports whether two bindings of a comparison match the same rows. A date that became a
-// timestamp has another unit.
+// same reports whether two bindings of a comparison match the same rows. If a date column was promoted to a timestamp, equal numbers
+// have different units, so the bindings differ.
 func same(a, b *types.Filter) bool {
 	return a.FieldID == b.FieldID && a.Op == b.Op && slices.Equal(a.Values, b.Values) &&
 		(len(a.Values) == 0 || (a.Column.Kind == types.KindDate) == (b.Column.Kind == types.KindDate))

@@ -44,7 +44,7 @@ func asLibrary(c *types.Filter) *types.Filter {
 	return c
 }
 
-// rewrite returns a filter with other comparisons.
+// rewrite returns a copy of f in which each comparison is replaced by the result of change.
 func rewrite(f *types.Filter, change func(*types.Filter) *types.Filter) *types.Filter {
 	if f.Type != nil {
 		return change(f)
@@ -56,8 +56,8 @@ func rewrite(f *types.Filter, change func(*types.Filter) *types.Filter) *types.F
 	return out
 }
 
-// withNames returns the schemas that have the columns that a request names. It ignores names that
-// none of them has, such as those of metadata columns.
+// withNames returns the schemas that contain the columns named in a request. It ignores names that no schema has, such as the names
+// of metadata columns.
 func withNames(schemas []*types.Schema, r *Request) ([]*types.Schema, error) {
 	if len(schemas) == 1 {
 		return schemas, nil
@@ -66,9 +66,9 @@ func withNames(schemas []*types.Schema, r *Request) ([]*types.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The filter comes first: for a DELETE, Spark selects the snapshot's names and filters by the current ones.
+	// Check the filter's names first: for a DELETE, Spark selects columns by the snapshot's names, but filters by the current names.
 	for i, name := range slices.Concat(filtered, r.Select) {
-		// The library takes the selected names from its schema, so their case is right.
+		// The Java library takes the selected names from its own schema, so their letter case is exact.
 		caseSensitive := r.CaseSensitive || i >= len(filtered)
 		var having []*types.Schema
 		for _, schema := range schemas {
@@ -90,7 +90,7 @@ func filterColumns(r *Request) ([]string, error) {
 	return types.FilterColumns(r.Filter)
 }
 
-// groupSchemas groups the schemas of the scan. Within a group, the filter has the same columns.
+// groupSchemas groups the schemas of the scan. Within a group, the filter's names resolve to the same field ids and types.
 func (s *Scan) groupSchemas(r *Request) ([][]*types.Schema, error) {
 	if len(s.schemas) == 1 {
 		return [][]*types.Schema{s.schemas}, nil
@@ -126,8 +126,9 @@ func (s *Scan) groupSchemas(r *Request) ([][]*types.Schema, error) {
 	return groups, nil
 }
 
-// checkDropped refuses the first request of a Java client that reads a dropped column which is the
-// source of an identity partition. The client would take the null of the plan as the column's value.
+// checkDropped refuses a Java client's scan that reads a dropped column, if that column is the source of an identity partition. The
+// plan has null for the partition value, and the client would use that null as the column's value. Only the first request of a scan
+// is checked.
 func (s *Scan) checkDropped(r *Request) error {
 	if !s.java || len(r.SchemaIDs) > 0 {
 		return nil

@@ -61,7 +61,7 @@ func residual(f *types.Filter, r rows) *types.Filter {
 	return f
 }
 
-// named implements rows. With it, residual replaces each comparison that clients can't parse with the constant true.
+// named implements rows. If it is passed to residual, each comparison that clients can't parse is replaced with the constant true.
 type named struct{}
 
 func (named) test(f *types.Filter) (some, all bool) { return true, f.JSON == nil }
@@ -86,8 +86,8 @@ func (c column) transformed(f *types.Filter) column {
 	return c
 }
 
-// test evaluates a comparison. For some readers, a null or NaN matches neither a comparison nor its negation. For others, it matches the negation.
-// So test leaves the result for nulls and NaNs undecided.
+// test evaluates a comparison. For some readers, a null or NaN matches neither a comparison nor its negation. For other readers, a
+// null or NaN matches the negation. So test leaves the result for nulls and NaNs undecided.
 func (c column) test(f *types.Filter) (some, all bool) {
 	switch f.Op {
 	case types.OpIsNull:
@@ -138,9 +138,9 @@ func (r *fileRows) test(f *types.Filter) (some, all bool) {
 	return c.test(f)
 }
 
-// column returns the facts about a column that follow from the statistics. Files that were
-// written before a column was added have no statistics of it. All their rows have its
-// default value, so nothing is known.
+// column returns the facts about a column that follow from the statistics. Files that were written before a column was added have no
+// statistics for that column. Their rows have the column's default value, which need not be null, so missing statistics prove
+// nothing.
 func (r *fileRows) column(id int, t *types.Type) column {
 	c := column{nulls: true, nans: t.IsFloat(), values: true}
 	stats := r.m.Column(id)
@@ -150,8 +150,8 @@ func (r *fileRows) column(id int, t *types.Type) column {
 	nulls, nans := r.m.Count(stats, manifest.NullCount, r.i), r.m.Count(stats, manifest.NaNCount, r.i)
 	c.nulls, c.nans = nulls != 0, c.nans && nans != 0
 	if all := r.m.Count(stats, manifest.ValueCount, r.i); all > 0 {
-		// Engines that order NaN above all numbers find it with x > 0, so a mix of nulls and NaNs
-		// counts as other values. Java's planner does the same.
+		// Engines that order NaN above all numbers match NaN with x > 0, so a mix of nulls and NaNs counts as other values. Java's
+		// planner does the same.
 		c.values = nulls != all && nans != all
 	}
 	c.Range = t.ReadRange(r.m.Bounds(stats, r.i))

@@ -12,7 +12,7 @@ import (
 // Deleted rows count too, until their file is rewritten.
 type Misplaced struct {
 	Files int
-	// File is the first such file, and Column the names from the top level to its partition's source column.
+	// File is the first misplaced file. Column is the source column of its wrong partition value, as a path of names from the top level down.
 	File   string
 	Column []string
 	// HasDays is true if that column is a date or timestamp, and is the misplaced column in all the files.

@@ -95,7 +95,7 @@ func TestSelectedPartitions(t *testing.T) {
 	}
 }
 
-// Without the file, a DELETE of Spark would leave its rows.
+// If the plan omitted the file, a DELETE in Spark would leave the file's rows in the table.
 func TestPartitionOfNaNDecidesBeforeStatistics(t *testing.T) {
 	t.Parallel()
 	raw := manifesttest.Files(2, []manifesttest.PartitionField{{ID: 1000, Name: "p", Type: `"double"`}}, []manifesttest.DataFile{{
@@ -205,7 +205,7 @@ func TestPartitionOfADroppedColumn(t *testing.T) {
 	}
 }
 
-// Java asks for the snapshot's schema also if it means a later one.
+// Java asks for the snapshot's schema even if its column names come from a later schema.
 func TestNamesOfJavaClients(t *testing.T) {
 	t.Parallel()
 	first := column(1, "a", "int") + "," + column(2, "b", "int")
@@ -231,13 +231,13 @@ func TestNamesOfJavaClients(t *testing.T) {
 	}
 }
 
-// A client that asks for an older schema gets no more rows from a policy.
+// A policy must not expose more rows to a client that asks for an older schema.
 func TestPolicyOnAPromotedColumn(t *testing.T) {
 	t.Parallel()
 	policy := func(op, literal string) scan.Request {
 		return scan.Request{UseSnapshotSchema: true, RowFilter: []byte(`{"type":"` + op + `","left":{"type":"reference","id":1},"right":` + literal + `}`)}
 	}
-	// The float 0.1 is greater than the double.
+	// The float 0.1 is greater than the double 0.1.
 	table := partitioned(t, "identity", column(1, "c", "float"), column(1, "c", "double"))
 	if got := plannedPartitions(t, table, policy("lt-eq", `0.1`), `"float"`, float32(0), float32(0.1)); got != "0.0" {
 		t.Errorf("got %s", got)
@@ -248,7 +248,7 @@ func TestPolicyOnAPromotedColumn(t *testing.T) {
 	}
 }
 
-// A comparison with a masked column rules out no file, and Java would not apply it either.
+// A comparison with a masked column rules out no file. Java would not filter the rows by it either, so the scan is refused.
 func TestMaskedPartitionForJava(t *testing.T) {
 	t.Parallel()
 	r := scan.Request{Java: true, Masked: []int{1}, Filter: []byte(`{"type":"is-null","term":"c"}`)}

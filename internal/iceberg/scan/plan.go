@@ -8,14 +8,13 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// plan selects files of a manifest. Neighbours in the same partition share the results that
-// depend on the partition only.
+// plan selects files of a manifest. Consecutive files in the same partition share the results that depend only on the partition.
 type plan struct {
 	partitionRows
 	m                              *manifest.Manifest
 	partition                      int
 	filter, byStatistics, residual *types.Filter
-	// These are made when they are first needed.
+	// The texts and keys describe the current partition. They are computed on first use.
 	residualText, partitionText []byte
 	positionKey, equalityKey    string
 	file                        fileRows
@@ -29,7 +28,7 @@ func (s *Scan) newPlan(m *manifest.Manifest) (*plan, error) {
 	return &plan{partitionRows: partitionRows{spec: p, java: s.java}, m: m, partition: -2, filter: s.filter, byStatistics: s.byStatistics, file: fileRows{m: m}}, nil
 }
 
-// enterPartition selects the partition of file i. It reports whether that can have matching rows.
+// enterPartition makes the partition of file i the current one. It reports whether that partition can have matching rows.
 func (p *plan) enterPartition(i int, roundedUp bool) (bool, error) {
 	if n := int(p.m.Number(manifest.Partition, i)); n != p.partition || roundedUp != p.roundedUp {
 		if err := p.read(p.m, n); err != nil {
@@ -120,7 +119,7 @@ func FileAt(m *manifest.Manifest, i int) *File {
 	return f
 }
 
-// StatsOf returns the statistics that file i of a manifest has of some fields.
+// StatsOf returns the statistics of the given fields for file i of a manifest.
 func StatsOf(m *manifest.Manifest, i int, fieldIDs []int) (stats []Stats) {
 	for _, id := range fieldIDs {
 		if c := m.Column(id); c != nil {

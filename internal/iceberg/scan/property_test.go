@@ -302,7 +302,7 @@ func (d *drawnTable) drawFilter(t *rapid.T, depth int, policy bool) *expr {
 	}
 	e := &expr{column: rapid.IntRange(0, len(d.now)-1).Draw(t, "column")}
 	k, samples := d.now[e.column], finite(d.now[e.column].samples)
-	// The least int has another truncated value once it is a long.
+	// Truncating the lowest int gives a different result once the column is promoted to long.
 	if transform := rapid.SampledFrom(k.transforms).Draw(t, "transform"); !policy && !d.oldWriters && transform != "void" && d.old[e.column] == k && rapid.Bool().Draw(t, "transformed") {
 		e.transform, e.kind = transform, k
 		for i, v := range samples {
@@ -376,8 +376,7 @@ func (d *drawnTable) read(t *rapid.T, s *scan.Scan) (out []*manifest.Manifest) {
 	return out
 }
 
-// No file with a matching row is left out, and the residual means the same as the filter for
-// each row of the others.
+// The plan omits no file with a matching row. For each row of the planned files, the residual gives the same result as the filter.
 func TestPlanLosesNoRow(t *testing.T) {
 	t.Parallel()
 	pruned, kept := 0, 0
@@ -423,8 +422,8 @@ func TestPlanLosesNoRow(t *testing.T) {
 	}
 }
 
-// Spark does not filter rows by a comparison with a partition field. So each row of the plan must match
-// it, with or without statistics.
+// Spark does not filter rows by a comparison with a partition field. So each row of the plan must match that comparison, with or
+// without statistics.
 func TestPartitionsDecideExactly(t *testing.T) {
 	t.Parallel()
 	checked := 0

@@ -208,7 +208,7 @@ func (s *Scan) Keep(snapshotID int64, f *manifest.File) bool {
 	case f.AddedFiles == 0 && (f.ExistingFiles == 0 || s.appended != nil):
 		return false
 	case s.appended != nil && (f.Deletes || f.SnapshotID != snapshotID):
-		// Each snapshot lists the manifests that it added; later ones may list them again.
+		// Read a manifest only for the snapshot that added it. Later snapshots may list the manifest again.
 		return false
 	}
 	p := s.specs[f.SpecID]

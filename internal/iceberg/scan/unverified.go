@@ -5,7 +5,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Unverified has the delete files that a caller must read to match them with data files.
+// Unverified holds delete files that are not yet matched with data files. The caller must read the delete files to match them.
 type Unverified struct {
 	// Positions has the position deletes, except for deletion vectors that name their data file.
 	Positions []PositionFile

@@ -13,7 +13,7 @@ const maxFilterBytes = 1 << 20
 // Op is the operation of a [Filter].
 type Op uint8
 
-// The operations. OpUnknown is a comparison whose result only readers can find.
+// The operations. OpUnknown is a comparison that can't be evaluated here, only by the client that reads the rows.
 const (
 	OpFalse Op = iota
 	OpTrue
@@ -41,8 +41,7 @@ type Filter struct {
 	Operands []*Filter // of OpAnd and OpOr
 	// The other members are those of a comparison.
 	FieldID int
-	// Column is the type of the column. Type is that of the compared values, which are the
-	// results of Transform unless that is nil.
+	// Column is the type of the column. Type is the type of the compared values. If Transform is not nil, the compared values are its results.
 	Column, Type *Type
 	Transform    *Transform
 	Values       []Value // sorted
@@ -235,7 +234,7 @@ func (b *filterBinder) field(p *Predicate) (f *IndexedField, named bool, err err
 	return f, true, nil
 }
 
-// legacyJSON returns a comparison with another operation and column name.
+// legacyJSON returns the comparison p in the legacy JSON form, with the given operation and column name in place of its own.
 func (p *Predicate) legacyJSON(op, column string) []byte {
 	dst := jsonread.AppendStringMember([]byte{'{'}, "type", op)
 	if p.transform == "" {
@@ -253,7 +252,7 @@ func (p *Predicate) legacyJSON(op, column string) []byte {
 	return append(dst, '}')
 }
 
-// AppendJSON appends the filter in the form of its comparisons.
+// AppendJSON appends the filter as JSON. For each comparison, it appends the comparison's JSON field.
 func (f *Filter) AppendJSON(dst []byte) []byte {
 	switch f.Op {
 	case OpFalse:

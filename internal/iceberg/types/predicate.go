@@ -10,7 +10,7 @@ type Predicate struct {
 	column   string       // for all others except true and false
 	values   []literal    // literals to compare the column with
 
-	// Only filters of scans have these; see [Schema.Filter].
+	// Only the filter of a scan sets id and transform; see [Schema.Filter].
 	id        *int   // refers to the column instead of its name
 	transform string // is applied to the column before the comparison, unless it is ""
 }

@@ -2,7 +2,7 @@ package types
 
 import "slices"
 
-// ReadableAs reports whether values of the type in old files can be read as another one.
+// ReadableAs reports whether values that old files store as type t can be read as the type to.
 func (t *Type) ReadableAs(to *Type) bool {
 	switch {
 	case t.Kind == to.Kind && t.Kind >= KindStruct, t.Text == to.Text, t.Kind == KindUnknown:

@@ -65,9 +65,8 @@ func (r *Range) Overlaps(other *Range) bool {
 	return !(other.HasLower && r.above(other.Lower)) && !(r.HasLower && other.above(r.Lower))
 }
 
-// Test compares the values in the range with those of a filter. It returns whether some
-// value can match, and whether all do. It treats the negative operations like the positive
-// ones.
+// Test compares the values in the range with those of a filter. It returns whether some value can match, and whether all do. It
+// ignores the negation in OpNotIn and OpNotStartsWith, and evaluates them like OpIn and OpStartsWith.
 func (r *Range) Test(f *Filter) (some, all bool) {
 	switch f.Op {
 	case OpLess, OpGreaterOrEqual:

@@ -128,7 +128,7 @@ func (s *Schema) IsParsed() bool { return s.isParsed.Load() }
 // KnownIndex returns the index of a schema that was created or parsed without an error.
 func (s *Schema) KnownIndex() *SchemaIndex { return s.body }
 
-// Cost returns the memory that estimate computes from the schema's JSON. It keeps the first result.
+// Cost returns the schema's memory size, as computed from its JSON by the function estimate. It caches the first result.
 func (s *Schema) Cost(estimate func(raw []byte) int64) int64 {
 	cost := s.knownCost.Load()
 	if cost == 0 {

@@ -25,7 +25,7 @@ func (s *Schema) FieldType(id int, others []*Schema) (typ *Type, found bool, err
 	return f.Type, false, nil
 }
 
-// lastField returns a field of the last schema that has it.
+// lastField returns the field with the given id from the last schema that has such a field.
 func lastField(schemas []*Schema, id int) (*IndexedField, error) {
 	for _, s := range slices.Backward(schemas) {
 		b, err := s.Index()

@@ -51,8 +51,7 @@ func ParseSortOrder(raw []byte) (*SortOrder, error) {
 	return o, nil
 }
 
-// RequestedSortOrder parses a sort order of a request. Its order-id may be missing or null,
-// because the order gets another one anyway.
+// RequestedSortOrder parses a sort order of a request. Its order-id may be missing or null, because the order gets a new id anyway.
 func RequestedSortOrder(raw []byte) (*SortOrder, error) {
 	r := jsonread.Object(raw, "sort order")
 	if _, given := r.Optional("order-id"); given {

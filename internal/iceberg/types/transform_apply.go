@@ -67,7 +67,7 @@ func (t Transform) Equal(other Transform) bool { return t.name == other.name && 
 // Identity reports whether the partition value is the column's value.
 func (t Transform) Identity() bool { return t.name == "identity" }
 
-// IsBucket reports whether the transform is a bucket. Sources is useless then.
+// IsBucket reports whether the transform is a bucket. Don't call Sources for a bucket: its values form no range.
 func (t Transform) IsBucket() bool { return t.name == "bucket" }
 
 // Result returns the type of the partition value.
@@ -147,8 +147,8 @@ func (t Transform) length(v Value) int64 {
 	return int64(len(v.text))
 }
 
-// Sources returns the range of the column's values whose partition values are in a range. Set
-// roundedUp if Iceberg 0.10 or older may have written them: it rounded times before 1970 up.
+// Sources returns the range of column values that map to the given range of partition values. Set roundedUp if Iceberg 0.10 or older
+// may have written the partition values, because those versions rounded times before 1970 up.
 func (t Transform) Sources(partitions Range, roundedUp bool) Range {
 	first, last := partitions, partitions
 	switch t.name {
@@ -169,7 +169,7 @@ func (t Transform) Sources(partitions Range, roundedUp bool) Range {
 	return last
 }
 
-// extend adds the values that are truncated to the same value.
+// extend widens r to include all values that truncate to r's upper bound.
 func (t Transform) extend(r *Range) {
 	switch t.source.Kind {
 	case KindString, KindBinary:

@@ -1,7 +1,8 @@
 package types
 
-// Checkable reports whether the bounds of a file's column can contradict its partition value. Only the bounds of integers,
-// dates and timestamps are values of rows: writers shorten those of strings. Readers take an identity column from the partition.
+// Checkable reports whether the bounds of a file's column can contradict the file's partition value. Only the bounds of integers,
+// dates and timestamps are actual values of rows, because writers shorten the bounds of strings. An identity transform is not
+// checkable, because readers take the column's value from the partition.
 func (t Transform) Checkable() bool {
 	switch {
 	case t.Identity():

@@ -150,7 +150,7 @@ func readDecimal(raw string) (Value, bool) {
 	return v, true
 }
 
-// decimalValue returns the nearest value of 128 bits.
+// decimalValue converts n to a 128-bit Value. It clamps a number that is too large for that.
 func decimalValue(n *big.Int) Value {
 	if n.BitLen() > 127 {
 		return Value{high: int64(n.Sign()) * math.MaxInt64}
@@ -185,7 +185,7 @@ func (t *Type) AppendValue(dst []byte, v Value) []byte {
 		case v == NaN:
 			return jsonread.AppendString(dst, text)
 		case math.IsInf(f, 0):
-			// Readers require a number, and round this one to infinity.
+			// Readers require a JSON number, and round 1e999 to infinity.
 			text = strings.Replace(strings.TrimPrefix(text, "+"), "Inf", "1e999", 1)
 		case !strings.ContainsAny(text, ".e"):
 			text += ".0" // Readers require a fraction.
@@ -241,7 +241,7 @@ func floorDiv(a, b int64) int64 {
 	return q
 }
 
-// multiply returns the product, or the nearest int64. The factor b must be positive.
+// multiply returns the product, clamped to the range of int64. The factor b must be positive.
 func multiply(a, b int64) int64 {
 	switch {
 	case a > math.MaxInt64/b:
@@ -252,7 +252,7 @@ func multiply(a, b int64) int64 {
 	return a * b
 }
 
-// add returns the sum, or the nearest int64.
+// add returns the sum, clamped to the range of int64.
 func add(a, b int64) int64 {
 	switch {
 	case b > 0 && a > math.MaxInt64-b:

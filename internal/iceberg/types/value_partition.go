@@ -18,8 +18,8 @@ var avroUnits = map[string]int64{
 	"long/timestamp-nanos": microsPerDay * 1000, "long/local-timestamp-nanos": microsPerDay * 1000,
 }
 
-// ReadPartition decodes a partition value that a manifest has in an Avro type, such as "int" or
-// "long/timestamp-millis". It returns false unless that is exactly a value of t.
+// ReadPartition decodes a manifest's partition value. avro is the value's Avro type, such as "int" or "long/timestamp-millis". It
+// returns false unless the value converts exactly to a value of t.
 func (t *Type) ReadPartition(raw, avro string) (v Value, ok bool) {
 	physical, logical, _ := strings.Cut(avro, "/")
 	switch physical {

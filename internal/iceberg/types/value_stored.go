@@ -24,7 +24,7 @@ func (t *Type) BinaryFromJSON(raw []byte) ([]byte, bool) {
 	case KindDecimal:
 		return v.twosComplement(), true
 	}
-	// parseValue returns the nearest value for a timestamp that is out of range.
+	// parseValue clamps a timestamp that is out of range, so treat the two extreme values as inexact.
 	exact := t.perDay() == 0 || v.high != math.MaxInt64 && v.high != math.MinInt64
 	return t.Bound(v), exact
 }

@@ -23,15 +23,15 @@ const (
 	Dir = "/etc/floeberg"
 )
 
-// Bundle has all that a new machine needs from its cluster. Never log it.
+// Bundle holds everything that a new machine needs from its cluster. It contains secrets, so never log it.
 type Bundle struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id"`
 	// Settings holds the values that differ from the defaults, keyed by WireName. It excludes machine-specific settings.
 	Settings map[string]string `json:"settings"`
-	// Files has the files below Dir that Settings name, by absolute path.
+	// Files maps absolute paths to contents, for the files below Dir that are named in Settings.
 	Files map[string][]byte `json:"files"`
-	// Cluster has the WireNames of the cluster settings. A machine writes neither them nor their files into Dir.
+	// Cluster lists the WireNames of the cluster settings. A machine writes neither these settings nor their files into Dir.
 	Cluster []string `json:"cluster,omitempty"`
 	Members []Member `json:"members,omitempty"`
 	// Warnings name the files and variables that the settings need and the bundle lacks. Show them to the user.

@@ -26,7 +26,7 @@ func (b *Bundle) ClusterValues() map[string]string {
 	return values
 }
 
-// Without returns a copy that lacks some of the cluster settings, and their files.
+// Without returns a copy of b without the cluster settings for which omit returns true. It also omits the files that these settings name.
 func (b *Bundle) Without(omit func(name string) bool) *Bundle {
 	rest := *b
 	rest.Settings, rest.Files, rest.Cluster = maps.Clone(b.Settings), maps.Clone(b.Files), nil

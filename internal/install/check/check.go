@@ -18,7 +18,7 @@ type Finding struct {
 	InUse bool `json:"-"`
 }
 
-// String returns one line.
+// String formats the finding as one line.
 func (f Finding) String() string {
 	if f.Fix == "" {
 		return f.Subject + ": " + f.Problem
@@ -26,7 +26,7 @@ func (f Finding) String() string {
 	return f.Subject + ": " + f.Problem + "; " + f.Fix
 }
 
-// Failed reports whether a finding is more than a warning.
+// Failed reports whether any finding is an error rather than a warning.
 func Failed(findings []Finding) bool {
 	return slices.ContainsFunc(findings, func(f Finding) bool { return !f.Warning })
 }

@@ -56,7 +56,7 @@ func hasOtherCA(files tlsfiles.Files, caFile string) bool {
 	return errors.As(err, &x509.UnknownAuthorityError{})
 }
 
-// Readable checks that a user can read files. It needs root, and finds nothing without it or without that user.
+// Readable checks that a user can read files. It returns no findings unless this process runs as root and the user exists.
 func Readable(ctx context.Context, userName string, paths []string) []Finding {
 	account, unknown := user.Lookup(userName)
 	if unknown != nil || os.Geteuid() != 0 {

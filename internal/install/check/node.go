@@ -62,7 +62,8 @@ func nodeAt(ctx context.Context, cfg *config.Config, address string) string {
 	if err != nil {
 		return ""
 	}
-	// The certificate need not name the address. The request has no secret, and the response only selects a message.
+	// Skip verification, because the certificate need not name the address. This is safe: the request has no secret, and the
+	// response only selects a message.
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
 	response, err := transport.RoundTrip(request)
 	if err != nil {

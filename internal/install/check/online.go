@@ -33,8 +33,8 @@ type Option func(*storage.Config)
 // ReadOnly is the Option to only list objects. STS is not checked then.
 func ReadOnly(c *storage.Config) { c.ReadOnly = func() bool { return true } }
 
-// Online checks the default warehouse, its STS if one is configured, what clients do there, the backup store, and the clock against S3's.
-// It deletes the test objects that it writes.
+// Online checks the default warehouse, its STS if one is configured, the clients' access to that warehouse, and the backup store. It
+// also compares this machine's clock with S3's. It deletes the test objects that it writes.
 func Online(ctx context.Context, cfg *config.Config, options ...Option) []Finding {
 	access := cfg.Storage()
 	access.Timeouts = storage.Timeouts{Attempt: 4 * time.Second, Total: 3 * time.Second, Attempts: 2} // somebody waits

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// helloTimeout is short, because a dead machine never refuses a connection. joinTimeout includes an election.
+	// helloTimeout is short, because a connection to a dead machine hangs instead of being refused. joinTimeout allows for a leader election.
 	helloTimeout, joinTimeout = 5 * time.Second, 20 * time.Second
 	// maxClockOffset is the largest difference between the clocks of a new machine and a member.
 	maxClockOffset = 5 * time.Second
@@ -43,8 +43,8 @@ type Request struct {
 	DryRun bool
 }
 
-// Fetch exchanges a token for the cluster's bundle at the first member that can decide. It changes nothing in the
-// cluster, so it is safe to retry.
+// Fetch exchanges a token for the cluster's bundle at the first member that admits this machine. It tries the next member unless a
+// refusal is final. It changes nothing in the cluster, so it is safe to retry.
 func Fetch(ctx context.Context, t Token, q Request) (*bundle.Bundle, error) {
 	failures := []error{errors.New("no member of the cluster admitted this machine:")} //nolint:staticcheck // a list follows
 	for _, address := range t.Addresses {
@@ -75,8 +75,8 @@ func Fetch(ctx context.Context, t Token, q Request) (*bundle.Bundle, error) {
 	return nil, errors.Join(failures...)
 }
 
-// pinnedRoots downloads the CA, and returns it if it matches the pin. The server is not authenticated yet, so the
-// request has no secret, and the rest of the response can only cause a refusal.
+// pinnedRoots downloads the CA, and returns it if it matches the pin. The server is not authenticated yet, so the request has no
+// secret. The response's other fields are used only to refuse the join.
 func pinnedRoots(ctx context.Context, address string, pin [sha256.Size]byte) (*x509.CertPool, error) {
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()

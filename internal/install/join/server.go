@@ -136,7 +136,7 @@ func (s *Server) CA() (der []byte, err error) {
 	return der, nil
 }
 
-// Admit returns the encoded bundle. If the token is valid, it returns the token too, even with an error.
+// Admit returns the encoded bundle. If the join token is valid, Admit also returns the token, even together with an error.
 func (s *Server) Admit(ctx context.Context, q management.AdmissionRequest) (*management.JoinToken, []byte, error) {
 	v, err := s.Ledger.View(ctx, ledger.Read{Consistency: cluster.Linearizable})
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// CheckPair returns why clients that connect to name would refuse a certificate with its key. Both are in PEM.
+// CheckPair returns an error if clients that connect to name would refuse the certificate, or if key does not belong to it. cert and
+// key are in PEM.
 func CheckPair(name string, cert, key []byte) error {
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {

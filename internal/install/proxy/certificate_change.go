@@ -69,7 +69,7 @@ func readChain(file string) (chain []*x509.Certificate) {
 	return chain
 }
 
-// chainEnd follows the signatures from the first certificate as far as possible. The others may be in any order.
+// chainEnd follows the signatures from the first certificate as far as possible. The other certificates may be in any order.
 func chainEnd(chain []*x509.Certificate) *x509.Certificate {
 	end := chain[0]
 	for range chain {

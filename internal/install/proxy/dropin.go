@@ -13,7 +13,8 @@ func (s service) dropInFile() string {
 	return "/etc/systemd/system/" + s.name + ".service.d/floeberg.conf"
 }
 
-// updateDropIn installs the systemd drop-in that orders a shutdown. A running service needs no restart for it.
+// updateDropIn installs the systemd drop-in that sets the order in which services stop. The drop-in takes effect without a restart
+// of the service.
 func (m Machine) updateDropIn(ctx context.Context, s service) error {
 	path := m.path(s.dropInFile())
 	if old, _ := os.ReadFile(path); string(old) == s.dropIn { // an unreadable file counts as changed

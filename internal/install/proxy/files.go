@@ -115,7 +115,7 @@ func keepalivedText(device string, virtual netip.Addr, self netip.AddrPort, memb
 	).Replace(deploy.Keepalived), unicast)
 }
 
-// generated replaces the first paragraph of a shipped file, which is about manual setups, by a checksum.
+// generated replaces the first paragraph of a shipped file with a checksum of the rest. That paragraph is only about manual setups.
 func generated(text string) []byte {
 	_, body, _ := strings.Cut(text, "\n\n")
 	return []byte(checksumLine(body) + "\n" + body)
@@ -136,7 +136,7 @@ func isEdited(content []byte) bool {
 	return strings.HasPrefix(string(content), generatedBy) && !isGenerated(content)
 }
 
-// addressesOnlyIn returns the IP addresses that one configuration file has outside of comments, and another lacks.
+// addressesOnlyIn returns the IP addresses that occur in file but not in other. It ignores comments.
 func addressesOnlyIn(file, other []byte) []netip.Addr {
 	list := func(content []byte) (all []netip.Addr) {
 		for line := range strings.Lines(string(content)) {

@@ -14,11 +14,11 @@ import (
 
 // Machine is the host of the proxies. The zero value is this machine.
 type Machine struct {
-	// Root is a directory that stands for /. With it, Run is required, and the network is not checked.
+	// Root is a directory that stands for /. If Root is set, Run is required, and the network is not checked.
 	Root string
 	// Run runs a command and returns its output.
 	Run func(ctx context.Context, name string, args ...string) ([]byte, error)
-	// Dial opens the connections of probes. With Root, probes require it.
+	// Dial opens the connections of probes. If Root is set, probes require Dial.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 

@@ -33,7 +33,7 @@ func ReadMembers(path string) (members []netip.Addr, err error) {
 	return members, nil
 }
 
-// Notifier runs in the node, which has no permission to change the proxies, and asks systemd for their update.
+// Notifier asks systemd to update the proxies. It runs in the node, which has no permission to change them itself.
 type Notifier struct {
 	// Config must have a members file.
 	Config *config.Config

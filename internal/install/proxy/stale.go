@@ -17,7 +17,8 @@ import (
 const (
 	// staleReadsSocket is the address of the frontend stale_reads_switch in haproxy.cfg.
 	staleReadsSocket = "/run/haproxy-floeberg.sock"
-	// virtualIPTimeout covers keepalived's two checks and its wait for another holder, on a busy machine.
+	// virtualIPTimeout is long enough, even on a busy machine, for keepalived's two health checks and its wait for another machine
+	// that holds the virtual IP.
 	virtualIPTimeout = 30 * time.Second
 )
 

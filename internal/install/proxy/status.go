@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Service is the name of the service at which nodes before release 0.7 ask for the result of Probe.
+// Service is the service name under which nodes before release 0.7 ask for the result of Probe.
 const Service = "proxy"
 
 var (
@@ -36,8 +36,8 @@ var (
 	})
 )
 
-// AddToStatus adds the results of Probe on the reachable members to the cluster's status, with their effect on the failure
-// tolerance. It returns their problems.
+// AddToStatus adds the reachable members' Probe results to the cluster's status, and adjusts its failure tolerance. It returns the
+// problems that the probes found.
 func (m Machine) AddToStatus(ctx context.Context, probes []peers.Reply[*management.Proxy], s *management.ClusterStatus) []health.Problem {
 	var problems []health.Problem
 	serving := 0

@@ -173,7 +173,7 @@ func (m Machine) writeValid(ctx context.Context, s service, content []byte) erro
 	if err := disk.Write(next, string(content)); err != nil {
 		return err
 	}
-	// keepalived 2.2.7 ends its own --config-test with SIGTERM if the file has a script_user.
+	// Only HAProxy's file is tested: keepalived 2.2.7 ends its own --config-test with SIGTERM if the file has a script_user.
 	if s == haproxy {
 		if err := m.run(ctx, s.name, "-c", "-f", next); err != nil {
 			return errors.Join(err, os.Remove(next))
@@ -186,7 +186,7 @@ func (m Machine) writeValid(ctx context.Context, s service, content []byte) erro
 }
 
 func (m Machine) start(ctx context.Context, s service) error {
-	// SELinux lets neither service connect to the ports 8180 and 8181.
+	// By default, SELinux lets neither HAProxy nor keepalived connect to the ports 8180 and 8181.
 	if m.run(ctx, "selinuxenabled") == nil {
 		if err := m.run(ctx, "setsebool", "-P", s.name+"_connect_any", "on"); err != nil {
 			return err
@@ -195,6 +195,6 @@ func (m Machine) start(ctx context.Context, s service) error {
 	if err := m.Systemctl(ctx, "enable", s.name); err != nil {
 		return err
 	}
-	// Debian has already started HAProxy, with its default configuration.
+	// Restart instead of start, because Debian has already started HAProxy with its default configuration.
 	return m.Systemctl(ctx, "restart", s.name)
 }

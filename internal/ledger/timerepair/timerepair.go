@@ -59,7 +59,8 @@ func (r *Repair) pass(ctx context.Context) (done Result, failed error) {
 // secondPassAfter is long enough for any change that was planned with the wrong time to finish.
 const secondPassAfter = 2 * time.Minute
 
-// KeepRunning repairs all records twice after each request, while this node leads, until the context ends.
+// KeepRunning performs the requested repairs while this node leads, until the context ends. For each request it repairs all records
+// twice; see secondPassAfter.
 func (r *Repair) KeepRunning(ctx context.Context, leads func() bool) {
 	var passed uint64 // the revision of the request at the last pass
 	var second time.Time
