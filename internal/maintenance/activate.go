@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Activate releases the holds of a restore, a recovery or a revert in one transaction, and returns its log index.
-// An operator's own pause of maintenance stays.
+// Activate ends the holds (see deletion.Hold) that a restore, a recovery or a revert has put on deletions. It uses one transaction,
+// and returns that transaction's log index. A pause of maintenance that an operator has requested stays in effect.
 func (s *Schedule) Activate(ctx context.Context, ch ledger.Change) (uint64, error) {
 	key, historyKey := state.MaintenanceSettingsKey(), state.HistorySettingsKey()
 	res, err := s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Adopt confirms that no other catalog uses a registered table, without a run. needed is false if the table was created in
-// this catalog or is adopted already. A dry run only reports that.
+// Adopt records that no other catalog uses a registered table, without starting a maintenance run. needed is false if the table was
+// created in this catalog or is adopted already. A dry run only computes needed.
 func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (needed bool, err error) {
 	if err := catalog.CheckIdentifier(id); err != nil {
 		return false, err
@@ -49,7 +49,7 @@ func (m *maintained) adopt() {
 	m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return codeOf(r) == string(deletion.NotAdopted) })
 }
 
-// requestedTable returns the table with the given name. It makes the transaction require that the name still exists when it commits.
+// requestedTable returns the table with the given name. It adds the precondition that the name still exists when the transaction commits.
 func requestedTable(tx *catalog.Tx, id catalog.Identifier) (m *maintained, err error) {
 	if err := requireMaintenance(tx.View); err != nil {
 		return nil, err

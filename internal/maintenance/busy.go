@@ -38,7 +38,7 @@ func (s *scheduled) busyDue(v *state.View, settings *clusterSettings, nowMs, due
 	if known {
 		beganMs, endedMs = task.CreatedMs, max(endedMs, task.FinishedMs)
 	}
-	// Runs take at most a third of the table's time.
+	// Wait at least twice as long as the last run took, so that a table is under maintenance at most a third of the time.
 	early := max(nowMs, cmp.Or(endedMs, nowMs)+max(settings.intervalMs/busyShare, 2*(endedMs-min(beganMs, endedMs))))
 	if early >= dueMs || !isBusy(v, s.id, int64(beganMs)) {
 		return dueMs, nil
@@ -46,8 +46,8 @@ func (s *scheduled) busyDue(v *state.View, settings *clusterSettings, nowMs, due
 	return early, nil
 }
 
-// recentActivity yields the newest snapshots of main, from its head on. It reads only their summaries, and decodes no table. It ends
-// early in a damaged table, whose regular run reports the damage.
+// recentActivity yields the newest snapshots of main, from its head on. It reads only their summaries, and decodes no table. If the
+// table is damaged, it stops without an error, because the table's regular run reports the damage.
 func recentActivity(v *state.View, tableID []byte) iter.Seq[iceberg.Activity] {
 	return func(yield func(iceberg.Activity) bool) {
 		head, err := metadata.ReadHeadOverview(v, tableID)
@@ -101,7 +101,8 @@ func (s *scheduler) hasten(p *ledger.Plan, settings *clusterSettings, table *sch
 	return early, nil
 }
 
-// isCompacted reports whether compact is switched on for a table. It is false after an error, which the regular run meets too.
+// isCompacted reports whether compaction is switched on for a table. After an error it returns false, because the table's regular
+// run will hit the same error.
 func (s *scheduler) isCompacted(p *ledger.Plan, tableID []byte, name *state.KnownName) bool {
 	tx, errBegin := s.Catalog.Begin(p, name.Warehouse)
 	t, err := metadata.ReadOutline(p.View, tableID, nil)

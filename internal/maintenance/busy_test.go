@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// addSummaries commits a stream's snapshots without files to a branch of a table, whose last snapshot has the id last. It returns the new last id.
+// addSummaries commits snapshots without files to a branch of a table, as a streaming writer would. last is the id of the latest
+// snapshot so far. It returns the id of the last new snapshot.
 func (l *lake) addSummaries(name, branch string, last int64, count int, summary string) int64 {
 	l.t.Helper()
 	list := l.write(fmt.Sprintf("%s/ns/%s/metadata/snap-%d.avro", l.root, name, last), manifesttest.List(last, nil))

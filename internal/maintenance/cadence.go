@@ -15,7 +15,7 @@ const (
 	missedIntervals = 2
 )
 
-// cadence predicts a table's next update from the times of its last ones. Times are in milliseconds.
+// cadence predicts a table's next update from the times of its recent updates. Times are in milliseconds.
 type cadence struct {
 	// pause is the usual time between two jobs. It is 0 if there is no gap to wait for.
 	pause uint64

@@ -19,8 +19,9 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// manyClaimants keeps purges from taking quadratic time if a job has rebuilt its table in one location for months. With
-// more claimants than this, a table is assumed to use another's files only if it has a name mapping or was registered.
+// manyClaimants keeps purges from taking quadratic time if a job has rebuilt its table in one location for months. A claimant is
+// another table with a claim on this table's directories; see package claims. With more claimants than this, a table is assumed to
+// use another's files only if it has a name mapping or was registered.
 const manyClaimants = 50
 
 // claimants protects other tables while one table's files are being deleted. It collects the files in that table's
@@ -36,8 +37,8 @@ type claimants struct {
 	files map[reach.Digest]struct{}
 	// walked has the tables that were read, by id.
 	walked map[string]*walkedTable
-	// unknown is true if another table may need files that can't be determined. alone is true if no other table or view
-	// owns, or has owned, a directory among the searched ones; see catalog.Tx.Claimants.
+	// unknown is true if another table may need files that can't be determined. alone is true if no other table or view owns, or has
+	// owned, any of the searched directories; see catalog.Tx.Claimants.
 	unknown, alone bool
 }
 
@@ -131,7 +132,7 @@ func canonicalUse(location string) (string, error) {
 	return storepath.CanonicalObject(location)
 }
 
-// otherTable is a table that a task reads beside its own.
+// otherTable is a table that a task reads in addition to the task's own table.
 type otherTable struct {
 	record *state.Table
 	meta   *iceberg.Table

@@ -21,7 +21,7 @@ func skipAs[C ~string](code C, reason string) error {
 	return codedRefusal{skip("%s", reason), string(code)}
 }
 
-// refusalCode returns the code of a part that an error has ended.
+// refusalCode returns the result code for a maintenance part that has ended with err.
 func refusalCode(err error) string {
 	if r, ok := errors.AsType[codedRefusal](err); ok {
 		return r.code

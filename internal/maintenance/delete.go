@@ -41,7 +41,7 @@ func (d *deleter) add(ctx context.Context, f reach.File) error {
 	return d.flush(ctx)
 }
 
-// flush deletes the waiting files, the lowest first.
+// flush deletes the waiting files, starting with the lowest height.
 func (d *deleter) flush(ctx context.Context) error {
 	for height, locations := range d.waiting {
 		if len(locations) == 0 {
@@ -77,7 +77,7 @@ func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
 	})
 }
 
-// requireNoHold returns a refusal if a hold blocks the deletion.
+// requireNoHold returns a refusal if a deletion.Hold blocks the deletion.
 func requireNoHold(v *state.View, req deletion.Request) error {
 	hold, err := deletion.Check(v, req)
 	if hold != nil {

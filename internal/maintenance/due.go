@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// notDue is the due time of a part that has nothing to do before the next commit.
+	// notDue is the due time of a maintenance part (see worker.Part) that has nothing to do before the next commit.
 	notDue = uint64(math.MaxUint64)
 	// orphansEveryMs is the time between two searches for orphan files of a table that changes.
 	orphansEveryMs = uint64(7 * 24 * time.Hour / time.Millisecond)
@@ -23,7 +23,7 @@ const (
 	overdueIntervals = 24
 )
 
-// dueTimes returns the scheduled parts of a table, each with the time at which it has work even without a commit.
+// dueTimes returns the scheduled maintenance parts of a table. It maps each part to the time at which the part has work, even without a commit.
 func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Part]uint64, error) {
 	parts, err := m.scheduledParts()
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// maxRounds, maxForks and maxCaveats bound a table's record of erasure.
+// maxRounds, maxForks and maxCaveats limit the lists in a table's erasure record. See state.ErasureRound for rounds, and isFork for forks.
 const maxRounds, maxForks, maxCaveats = 32, 200, 4
 
 const propMinSnapshots = "history.expire.min-snapshots-to-keep"
@@ -53,7 +53,7 @@ func isFork(round *state.ErasureRound, t *iceberg.Table, s iceberg.Snapshot) boo
 	if s.Parent() == round.SnapshotId || covers(round.Checked, s) || round.ExpiredMs != 0 {
 		return false
 	}
-	// A client has expired the parent since the last check, or has replaced the table.
+	// The snapshot has no known parent. Either a client has expired the parent since the last check, or the snapshot replaces the whole table.
 	summary := t.SnapshotSummary(s.ID)
 	replacesTable := s.ParentID == nil && s.ChangesRows() && cmp.Or(summary["added-data-files"], "0") == summary["total-data-files"]
 	return !replacesTable
@@ -177,7 +177,7 @@ func (m *maintained) recordErasure(verified *state.ErasureRound, caveats []strin
 	}
 }
 
-// setDeadline records a deadline, or 0 for none, and reports whether that is a change.
+// setDeadline records the erasure deadline withinMs, or 0 for none. It reports whether the deadline has changed.
 func (s *scheduled) setDeadline(withinMs, nowMs uint64) bool {
 	if s.schedule.Erasure.GetWithinMs() == withinMs {
 		return false

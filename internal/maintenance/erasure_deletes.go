@@ -6,8 +6,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// noticeDeletes restarts the erasure deadline as long as no delete waits for erasure, so that an old tag alone raises no alert.
-// It never changes ThroughMs, the time up to which erasure is verified.
+// noticeDeletes restarts the period of the erasure deadline whenever no deleted data waits for erasure. So an old tag alone raises
+// no alert. It never changes ThroughMs, the time up to which erasure is verified.
 func (m *maintained) noticeDeletes(t *iceberg.Table) {
 	e := m.schedule.Erasure
 	if e.GetWithinMs() == 0 {

@@ -115,7 +115,8 @@ func (d droppedDeadline) problem() health.Problem {
 		catalog.Path(left.Path), left.Warehouse, state.Time(d.dueMs).UTC().Format(time.RFC3339), fix)
 }
 
-// droppedCaveats returns a caveat if dropped tables of a namespace have files. It names no table, which may be hidden from the caller.
+// droppedCaveats returns a caveat if dropped tables of a namespace have files. The caveat names no table, because the tables may be
+// hidden from the caller.
 func (s *Schedule) droppedCaveats(tx *catalog.Tx, namespace catalog.Namespace) ([]string, error) {
 	dropped, err := s.droppedFiles(tx.View, tx.Warehouse.Name)
 	if err != nil || !dropped.namespaces[string(state.NamespaceKey(tx.Warehouse.Name, namespace))] {

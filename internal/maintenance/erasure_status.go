@@ -23,12 +23,12 @@ import (
 
 // Erasure reports up to which time a table's deleted rows have been physically removed from the store.
 type Erasure struct {
-	// Within is the deadline, or 0. Overdue is true if it is missed.
+	// Within is the erasure deadline, or 0 if there is none. Overdue is true if the deadline was missed.
 	Within  time.Duration
 	Overdue bool
 	// Through is the time before which all deletes are erased. It is zero if no erasure has been verified.
 	Through time.Time
-	// BlockedBy is the reason why erasure can't proceed, or "" if it only needs time.
+	// BlockedBy is the reason why erasure can't proceed, or "" if erasure only needs more time.
 	BlockedBy string
 	// Caveats say what Through or Within does not cover. They name no file.
 	Caveats []string
@@ -179,7 +179,8 @@ func (m *maintained) roundBlocker(t *iceberg.Table, unused *unusedFiles, overdue
 	return ""
 }
 
-// reviewDeadlines records the tables that have missed their deadline. The leader does that, because a run may never come.
+// reviewDeadlines records the tables that have missed their deadline. The leader does this itself, because a table's maintenance run
+// may never start.
 func (r *reviewer) reviewDeadlines(ctx context.Context, v *state.View) (failed error) {
 	settings, err := readSettings(v)
 	now := r.Ledger.NowMs()
@@ -201,7 +202,7 @@ func (r *reviewer) reviewDeadlines(ctx context.Context, v *state.View) (failed e
 	return failed
 }
 
-// reviewDeadline writes or deletes the problem of one table.
+// reviewDeadline writes or deletes the problem record that says that a table has missed its erasure deadline.
 func (r *reviewer) reviewDeadline(ctx context.Context, p *ledger.Plan, key []byte, name *state.KnownName) (err error) {
 	id, m := state.TableIDInProblem(key), &maintained{}
 	if m.StoredTable, err = catalog.LocateTable(p.View, name.Warehouse, id, name.Path); err != nil || m.StoredTable == nil || m.Dropped {

@@ -54,7 +54,7 @@ func TestExpiredFilesWaitForHistoryAndBackups(t *testing.T) {
 	})
 }
 
-// A restore to a point in time between two expiries needs the files that both snapshots have.
+// A restore to a point in time between two expiries needs the files that the two expired snapshots share.
 func TestLaterExpiryHoldsSharedFiles(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {

@@ -22,7 +22,7 @@ type writeGaps struct {
 	cadence
 	updates []iceberg.Activity
 	nowMs   uint64
-	// waitedMs and commits count from the first run that was postponed.
+	// waitedMs is the time since the first postponed run, and commits is the number of commits since then.
 	waitedMs uint64
 	commits  int
 }
@@ -56,7 +56,7 @@ func (g writeGaps) next() uint64 {
 
 func (g writeGaps) isOpen() bool { return g.next() == g.nowMs }
 
-// activeUpdates returns the sequence numbers of the last jobs' updates, or nil if no further one is expected.
+// activeUpdates returns the sequence numbers of the updates that recent jobs have made. It returns nil if no further update is expected.
 func (g writeGaps) activeUpdates() (sequences []int64) {
 	for _, a := range g.updates {
 		if g.pause > 0 && uint64(a.TimestampMs)+missedIntervals*g.pause > g.nowMs {

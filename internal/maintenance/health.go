@@ -109,7 +109,7 @@ func checkStuck(v *state.View) ([]health.Problem, error) {
 	})
 }
 
-// describeProblems returns the first problems of a kind. If there are more, it adds the summary with their number in front.
+// describeProblems describes up to maxNamed problems of a kind. If there are more, it appends summary, with the total count before its message.
 func describeProblems(v *state.View, kind state.ProblemKind, summary health.Problem, describe func(table string, p *state.TableProblem) health.Problem) ([]health.Problem, error) {
 	records, err := readProblems(v, kind)
 	if err != nil {

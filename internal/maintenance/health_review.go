@@ -32,12 +32,13 @@ type reviewer struct {
 	*Schedule
 	search *search
 	logger *slog.Logger
-	// holdersRetried is the end of the last retry of the tables that hold deletions.
+	// holdersRetried is when retryHolders last finished rereading the unreadable tables that block deletions.
 	holdersRetried time.Time
 	// index is the log index at the last complete review, and next the earliest time for another one.
 	index uint64
 	next  time.Time
-	// checked maps the key of a damaged table's problem to a revision at the last check: the table's or the problem's, whichever was newer.
+	// checked maps the key of a damaged table's problem record to the revision that was last checked. That is the table's revision
+	// or the record's revision, whichever was newer.
 	checked map[string]uint64
 	// deadlinesMs is the time of the last search for missed deadlines.
 	deadlinesMs uint64
@@ -61,7 +62,7 @@ func (r *reviewer) poll(ctx context.Context) (failed error) {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		// With a store that is down, each table would wait for all retries.
+		// Skip a warehouse whose store is down. Otherwise the check of each table would wait through all retries.
 		if warehouse := e.Record.Name.Warehouse; !unavailable[warehouse] {
 			err = r.review(ctx, &ledger.Plan{View: v}, e, checked)
 			failed, unavailable[warehouse] = cmp.Or(failed, err), errors.Is(err, storage.ErrUnavailable)

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// inReviewedLake has all parts switched on for t, but runs them only on request.
+// inReviewedLake runs a test in a lake in which all maintenance parts are switched on for table t, but run only on request.
 func inReviewedLake(t *testing.T, test func(*testing.T, *lake)) {
 	t.Helper()
 	inLakeWith(t, map[string]string{catalog.PropMaintenance: "all"}, func(t *testing.T, l *lake) {

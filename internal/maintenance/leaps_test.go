@@ -128,7 +128,8 @@ func TestTimesInTheFutureAreRepaired(t *testing.T) {
 	})
 }
 
-// While replicated time has not followed the clocks, writers that share them can commit. The leader repairs their tables once the clocks are back.
+// The clocks jump ahead, and replicated time has not followed yet. Writers with the same wrong clocks can still commit. The leader
+// repairs the writers' tables once the clocks are correct again.
 func TestCommitsWhileTheClocksAreAhead(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -1,5 +1,5 @@
-// Package maintenance compacts tables and deletes their unused files, and those of purged tables. It stands above the catalog,
-// which it reads and changes through catalog.Tx. DESIGN.md has the rules.
+// Package maintenance compacts tables and deletes their unused files, and those of purged tables. It is a layer above the catalog,
+// and reads and changes the catalog through catalog.Tx. DESIGN.md has the rules.
 package maintenance
 
 import (
@@ -42,7 +42,7 @@ func changeIn(ctx context.Context, attempt *tasks.Attempt, l *ledger.Ledger, c *
 	return attempt.Guard(ctx, func(ctx context.Context) error { return transactIn(ctx, l, c, warehouse, plan) })
 }
 
-// transactIn changes records of a warehouse, also if it is read only.
+// transactIn changes records of a warehouse, even if the warehouse is read-only.
 func transactIn(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string, plan func(*catalog.Tx) error) error {
 	_, err := l.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
 		tx, err := c.Begin(p, warehouse)

@@ -150,8 +150,7 @@ func (s *measurement) showProgress() {
 	})
 }
 
-// saveUsage stores a worker's measurement, also in a warehouse that is read only. A failed measurement keeps the
-// earlier statistics.
+// saveUsage stores a worker's measurement, even in a read-only warehouse. A failed measurement keeps the earlier statistics.
 func (r *run) saveUsage(ctx context.Context, usage *state.TableUsage) error {
 	if usage == nil || r.interrupted {
 		return nil
@@ -208,7 +207,8 @@ func (m *maintained) setRemainingBytes(size int64) error {
 	return m.tx.Put(key, tombstone)
 }
 
-// completeForecast adds the settings and the reasons that only the node knows.
+// completeForecast adds to a worker's forecast the facts that only the node knows: the table's maintenance setting, and the reasons
+// to skip the table.
 func (m *maintained) completeForecast(f *state.Forecast) error {
 	t, err := m.metadata()
 	if err != nil {

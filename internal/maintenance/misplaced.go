@@ -17,7 +17,7 @@ import (
 // MisplacedRows describes the data files of main that have rows outside of their partition. Such files don't count as damage, and block no deletion.
 type MisplacedRows struct {
 	Files int
-	// File is one of them, and Column the source of its wrong partition value.
+	// File is one of the misplaced files, and Column is the source column of its wrong partition value.
 	File, Column string
 	// Repairs has a statement for each engine that can safely rewrite the rows.
 	Repairs map[string]string

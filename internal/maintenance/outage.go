@@ -16,8 +16,8 @@ import (
 // outageLasts is how long scheduled runs fail at once after a store was found down.
 const outageLasts = 30 * time.Second
 
-// probeStore returns an error if a warehouse's store is down. It reads a missing object, because a store can also respond with 503
-// for a single damaged one.
+// probeStore returns an error if a warehouse's store is down. It requests an object that does not exist, because a working store can
+// respond with 503 for an existing object that is damaged.
 func probeStore(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string) error {
 	var store metadata.Store
 	var root string
@@ -35,7 +35,8 @@ func probeStore(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, wareh
 	return nil
 }
 
-// outages keeps the tables of a dead store from occupying the workers with timeouts. It is safe for concurrent use.
+// outages remembers which warehouses' stores are down, so that their tables don't occupy the workers with timeouts. It is safe for
+// concurrent use.
 type outages struct {
 	byWarehouse sync.Map
 }

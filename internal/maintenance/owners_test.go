@@ -198,7 +198,7 @@ func TestUseOutlastsARegisterWithOverwrite(t *testing.T) {
 	}
 }
 
-// purgeLender purges t. It checks that the data file of the snapshot lent survives, because another table uses that file.
+// purgeLender purges t. It checks that the data file of the given snapshot survives, because another table uses that file.
 func (l *lake) purgeLender(lent snapshot) {
 	l.t.Helper()
 	unused := l.overwrite("")

@@ -79,10 +79,10 @@ type purging struct {
 	last             reach.File
 	updated, longAgo time.Time
 	kept             uint64
-	// paused is true for the follow-up task of a purge that no client has requested, while maintenance is paused.
+	// paused is true if maintenance is paused and this task is an automatic follow-up of a purge, which no client has requested.
 	paused bool
-	// again is true if a file could not be deleted because another table still refers to it. held then contains the
-	// metadata files through which that file is reachable. They are kept so that a later task can find the file.
+	// again is true if a file could not be deleted because another table still refers to it. held then contains the metadata files
+	// through which that file is reachable. These metadata files are kept so that a later task can find the file.
 	again bool
 	held  map[string]bool
 	// sweepsAgain is true if a later task can delete unreferenced files that this task must leave.
@@ -157,8 +157,8 @@ func (g *purging) allow(_ context.Context, files []string) error {
 	return requireNoHold(v, deletion.Request{Warehouse: g.attempt.Task.Warehouse, Files: files, Directories: g.work.AllFolders()})
 }
 
-// refreshClaimants updates the files that other tables need. It searches for new claims before the first batch, and
-// before each batch of data files.
+// refreshClaimants updates the set of files that other tables need. It searches for new claims (see package claims) before the first
+// batch, and before each batch of data files.
 func (g *purging) refreshClaimants(ctx context.Context, isData bool) error {
 	if isData || g.others.walked == nil {
 		if err := g.search.beforeDeletion(ctx, g.attempt); err != nil {

@@ -157,7 +157,7 @@ func (g *purging) droppedAt() time.Time {
 	return state.Time(cmp.Or(g.tombstone.GetDropped().GetDroppedMs(), g.attempt.Task.CreatedMs))
 }
 
-// mayBeItsOwn reports whether a file in a directory of several tables may have been written for this one.
+// mayBeItsOwn reports whether a file in a directory that several tables share may have been written for the purged table.
 func (g *purging) mayBeItsOwn(o storage.Object, skew time.Duration) bool {
 	if provenance.IsMetadataFile(o.Location) {
 		return g.own.Wrote(o)

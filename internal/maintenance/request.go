@@ -17,7 +17,7 @@ import (
 // Request is a request for a run.
 type Request struct {
 	catalog.Identifier
-	// Parts lists the parts to run. If it is empty, all parts run, including Retain if the table has a retention rule.
+	// Parts lists the parts to run. If the list is empty, all parts run, including Retain if the table has a retention rule.
 	Parts []worker.Part
 	// DryRun, Force and Ignore have the same meaning as in worker.Order.
 	DryRun, Force bool

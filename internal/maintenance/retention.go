@@ -16,7 +16,7 @@ import (
 
 const dayMs = int64(24 * time.Hour / time.Millisecond)
 
-// retention is a table's rule at the present time.
+// retention is a table's row retention rule, evaluated at the present time.
 type retention struct {
 	rule  iceberg.Retention
 	order *worker.Retention
@@ -37,8 +37,8 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	if kind := rule.Column.Type.Kind; kind != types.KindTimestamptz && kind != types.KindTimestamptzNs {
 		ageMs += dayMs / 2 // Local time can be 12 hours behind UTC.
 	}
-	// Time that a clock jump has skipped never counts toward a row's age, not even a jump across downtime of the cluster.
-	// If the nodes' clocks are behind the cluster's time, they may be right, so use the earlier cutoff.
+	// Time that a clock jump has skipped never counts toward a row's age, not even a jump across downtime of the cluster. If the
+	// nodes' clocks are behind the cluster's time, the clocks may be right, so use the earlier cutoff.
 	now, gaps := m.tx.NowMs(), slices.Clone(m.tx.View.Calendar.Gaps)
 	for i := range gaps {
 		gaps[i].Off = false
@@ -53,7 +53,8 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	return &retention{rule, order, now + uint64(cutoffMs+dayMs-oldestMs)}, nil
 }
 
-// retentionDue gives each cutoff one run, so late rows cause no more than one commit a day.
+// retentionDue returns when row retention is due next. Each cutoff day gets only one run, so rows that arrive late cause at most one
+// commit a day.
 func (m *maintained) retentionDue(t *iceberg.Table) uint64 {
 	if r, err := m.retention(t); err == nil && r.order.Last.CutoffDay != nil && *r.order.Last.CutoffDay == r.order.CutoffDay {
 		return r.nextMs

@@ -19,12 +19,12 @@ type Retention struct {
 	Order *worker.Retention
 	// LastRun is the result of the last run with this rule. Problem says why scheduled runs don't apply the rule. Both may be "".
 	LastRun, Problem string
-	// NeedsConfirmation is true if worker.GuardExpiredRows has stopped that run.
+	// NeedsConfirmation is true if worker.GuardExpiredRows has stopped the run that LastRun describes.
 	NeedsConfirmation bool
 }
 
-// Retention returns the status of a table's row retention, or nil if the table has no rule. It reads no file.
-// proposed optionally has properties to try out on the table. If they don't form a valid rule, it returns an error.
+// Retention returns the status of a table's row retention, or nil if the table has no rule. It reads no file. proposed optionally
+// has properties to try out on the table. Retention returns an error if these properties don't form a valid rule.
 func (s *Schedule) Retention(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, proposed map[string]string) (status *Retention, err error) {
 	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
 		m := &maintained{tx: tx}

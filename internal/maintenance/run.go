@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// maxMessageBytes bounds the message of a result and of a step. They are stored.
+// maxMessageBytes limits the message of a result or a step, because these messages are stored in the replicated state.
 const maxMessageBytes = 1500
 
 // Access holds a warehouse's open store, and the settings with which a worker opens the same store.
@@ -28,7 +28,8 @@ type Access struct {
 	OwnCredentials bool
 }
 
-// Maintain runs the maintenance parts of a table: a worker decides, and this node commits and deletes.
+// Maintain runs the maintenance parts of a table (see worker.Part). A worker decides what to do, and this node makes the commits and
+// deletes the files.
 type Maintain struct {
 	// Catalog and Ledger are required.
 	Catalog *catalog.Catalog
@@ -135,8 +136,8 @@ func (r *run) withoutResult(parts []worker.Part) []worker.Part {
 	})
 }
 
-// work starts workers to execute the parts of the order. A failure ends only its part, and the schedule retries it.
-// work returns an error only if the attempt was interrupted, so that this node or another one continues the task.
+// work starts workers to execute the parts of the order. A failure ends only the current part, and a later scheduled run retries
+// that part. work returns an error only if the attempt was interrupted, so that this node or another one continues the task.
 func (r *run) work(ctx context.Context) error {
 	if len(r.order.Parts) == 0 {
 		return nil
@@ -190,7 +191,8 @@ func (r *run) checkForOutage(ctx context.Context) {
 	r.outages.record(warehouse, probeStore(ctx, r.Ledger, r.Catalog, warehouse))
 }
 
-// isInterruption reports whether an error would have stopped the run of any other table too.
+// isInterruption reports whether err interrupts the task for a reason that has nothing to do with the table, such as a shutdown or
+// the lack of a free worker.
 func isInterruption(ctx context.Context, err error) bool {
 	return ctx.Err() != nil || tasks.IsInterruption(err) || errors.Is(err, errNoFreeWorker)
 }
@@ -212,7 +214,7 @@ func (r *run) takesOnePart() bool {
 	return r.order.Engine != "" && slices.Contains(r.order.Parts, worker.Compact)
 }
 
-// startWorker runs one worker and waits for it to exit. If it returns nil, at least one more part has a result.
+// startWorker runs one worker and waits for it to exit. If startWorker returns nil, at least one more part has a result.
 func (r *run) startWorker(ctx context.Context) error {
 	remote, left, mayHandOver, onePart := r.doRemote, len(r.order.Parts), r.mayHandOver(), r.takesOnePart()
 	if r.access.OwnCredentials {

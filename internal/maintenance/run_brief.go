@@ -18,7 +18,8 @@ func (m *maintained) fullRunDue(settings *clusterSettings) uint64 {
 	return m.schedule.Usage.GetMeasuredMs() + fullRunIntervals*settings.intervalMs
 }
 
-// isBrief reports whether a scheduled run reads only new snapshots. One that deletes files must read all of them anyway.
+// isBrief reports whether a scheduled run reads only new snapshots. A run that deletes files is never brief, because it must read
+// all snapshots anyway.
 func (r *run) isBrief(m *maintained, unused *unusedFiles, expiryDueMs uint64) bool {
 	now := m.tx.NowMs()
 	deletesAtOnce := unused.delayMs == 0 && expiryDueMs <= now

@@ -135,8 +135,8 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 	return out, r.closeToUndo(ctx, out.Expired[:out.Due])
 }
 
-// closeToUndo marks the records whose files the worker is about to delete, so that no undo can restore their snapshots.
-// The worker loads the table again before it deletes, and so sees each undo that came before the mark.
+// closeToUndo marks the records whose files the worker is about to delete, so that no undo can restore these records' snapshots. The
+// worker loads the table again before it deletes, and so sees each undo that came before the mark.
 func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error {
 	expires := !r.input.DryRun && len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Expire
 	if !expires || !slices.ContainsFunc(due, func(e *state.ExpiredFiles) bool { return !e.Deleting }) {
@@ -182,7 +182,7 @@ func (r *run) refreshClaimants(ctx context.Context) error {
 		directories, err = m.soleFolders()
 		return err
 	})
-	// A rewrite deletes only its own new files, after a refused commit.
+	// A rewrite needs no search for claims: it deletes only its own new files, after a refused commit.
 	rewrites := len(r.order.Parts) > 0 && !isCleanup(r.order.Parts[0])
 	if err == nil && !r.input.DryRun && !rewrites {
 		err = r.search.beforeDeletion(ctx, r.attempt)

@@ -102,7 +102,8 @@ func isStuck(p *state.UnfinishedPart) bool {
 // Such a record ends as soon as that state is fixed.
 func isRetentionBlocker(p *state.UnfinishedPart) bool { return p.Code == worker.CodeRetentionBlocked }
 
-// changeUnfinished plans a change of the table's unfinished parts. It keeps only scheduled ones, because no run would clear the others.
+// changeUnfinished plans a change of the table's unfinished parts. It keeps only the parts that are scheduled, because no run would
+// ever clear the record of an unscheduled part.
 func (m *maintained) changeUnfinished(change func([]*state.UnfinishedPart) []*state.UnfinishedPart) error {
 	var before []*state.UnfinishedPart
 	var recorded []byte

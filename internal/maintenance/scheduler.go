@@ -18,7 +18,7 @@ import (
 const (
 	// schedulePage is the maximum number of tables that the scheduler handles in one transaction.
 	schedulePage = 500
-	// maxRuns bounds the unfinished tasks. The other due tables are the backlog.
+	// maxRuns limits the number of unfinished maintenance tasks. Further tables that are due wait, and form the backlog.
 	maxRuns = 16
 	// markedShare is how many times per maintenance interval the scheduler processes the tables marked as changed. The
 	// limit prevents a busy table from causing many transactions.
@@ -240,7 +240,7 @@ func (s *scheduler) startRun(m *maintained, settings *clusterSettings) error {
 	if running != nil {
 		return m.save(m.tx.Plan, now+settings.intervalMs)
 	}
-	// The run of a damaged table reports the damage.
+	// If the table can't be read, start its run anyway, so that the run reports the damage.
 	if t, err := metadata.ReadOutline(m.tx.View, m.id, nil); err == nil {
 		maintained, err := m.tx.IsMaintained(m.Name.Namespace, t)
 		if err != nil {

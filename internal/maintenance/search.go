@@ -42,8 +42,8 @@ func newSearch(c *catalog.Catalog, l *ledger.Ledger) *search {
 	return &search{catalog: c, ledger: l, warehouses: map[string]*warehouseSearch{}}
 }
 
-// beforeDeletion searches all commits so far, in all warehouses. It returns errDeletionHeld if an unreadable table may
-// need any file.
+// beforeDeletion searches all commits so far, in all warehouses, for new claims (see package claims). It returns errDeletionHeld if
+// an unreadable table may need any file.
 func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) error {
 	v, err := attempt.View()
 	if err != nil {
@@ -148,8 +148,8 @@ type warehouseSearch struct {
 	holders []holder
 }
 
-// run searches the warehouse's changed tables, and returns the tables that block deletions. With needsStore it fails if
-// the store is down, because the caller could not work anyway.
+// run searches the warehouse's changed tables, and returns the tables that block deletions. If needsStore is true and the store is
+// down, run fails, because the caller could not work anyway.
 func (w *warehouseSearch) run(ctx context.Context, logger *slog.Logger, needsStore bool) ([]holder, error) {
 	asked := time.Now()
 	select {
@@ -213,8 +213,8 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	if replaced { // The table's tombstone or its successor may need the same files.
 		return w.searchChanged(ctx, logger, false, needsStore)
 	}
-	// Don't advance the stored revision while a table blocks deletions. Nodes of release 0.6 don't know this hold. With
-	// the old revision, they read the table themselves, and stop if the store fails.
+	// Don't advance the stored revision while a table blocks deletions. Nodes of release 0.6 don't know that an unreadable table
+	// blocks deletions. With the old revision, they read the table themselves, and stop if the store fails.
 	if len(holders) > 0 {
 		return holders, nil
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// errDeletionHeld is returned if an unreadable table blocks a deletion. It omits that table's name, which users who can
-// see the task may not be allowed to know.
+// errDeletionHeld is returned if an unreadable table blocks a deletion. The error omits that table's name, because the table may be
+// hidden from users who can see the task.
 var errDeletionHeld = errors.New("the manifests of a table can't be read, and it may use these files after add_files; floeberg cluster status names the table")
 
 // holder is an unreadable table that may refer to files of other tables. It blocks all deletions.
@@ -30,7 +30,7 @@ type holder struct {
 	tombstone *state.Tombstone
 }
 
-// advice says how to end the hold.
+// advice says what an operator can do so that the table no longer blocks deletions.
 func (h holder) advice() string {
 	switch {
 	case h.tombstone == nil:
@@ -69,7 +69,7 @@ func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
 	return holders, nil
 }
 
-// usersOfOtherDirectories returns the ids of the tables with a USES claim.
+// usersOfOtherDirectories returns the ids of the tables that use files in directories that they don't own. Such tables have a USES claim.
 func usersOfOtherDirectories(v *state.View) (map[string]bool, error) {
 	return state.Derive(v, "users of other directories", func(v *state.View) (map[string]bool, error) {
 		all, err := claims.In(v, state.SpaceRange(state.SpaceClaim))

@@ -38,7 +38,8 @@ func newUsedFiles(t *catalog.Unsearched, warehouse string, since uint64) *usedFi
 	return &usedFiles{Unsearched: t, warehouse: warehouse, since: since, directories: map[string]bool{}}
 }
 
-// read finds the files that a table has taken. An unreadable table is a result, not an error.
+// read finds the files that a table uses outside of its own directories. If the table is unreadable, read records that in found and
+// returns no error.
 func (s *search) read(ctx context.Context, found *usedFiles) error {
 	since := found.since
 	if found.Whole {
@@ -147,7 +148,7 @@ func (u *usedFiles) store(tx *catalog.Tx) error {
 }
 
 // storeOutcome records whether the table is unreadable. Each failure on new snapshots writes the key again, so that a concurrent
-// search of an older version does not delete it.
+// search of an older table version does not delete the key.
 func (u *usedFiles) storeOutcome(tx *catalog.Tx, hasMetadata bool) error {
 	key := state.UnsearchedKey(u.warehouse, u.Record.Id)
 	value, exists, err := tx.View.Get(key)

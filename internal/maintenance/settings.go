@@ -19,7 +19,8 @@ type clusterSettings struct {
 	// paused is the reason why nothing runs, or "".
 	paused     string
 	intervalMs uint64
-	// delayMs is how long unused files stay at least. Unless it is fixed, they also stay while a backup needs them.
+	// delayMs is the minimum time for which unused files are kept. Unless the delay is configured explicitly, files are also kept
+	// while a backup needs them.
 	delayMs    uint64
 	fixedDelay bool
 }
@@ -44,7 +45,7 @@ func readSettings(v *state.View) (*clusterSettings, error) {
 	return s, err
 }
 
-// checkPaused reports a pause if tables need maintenance.
+// checkPaused reports a problem if maintenance is paused while tables need it.
 func checkPaused(v *state.View) ([]health.Problem, error) {
 	settings, err := readSettings(v)
 	if err != nil || settings.paused == "" {
@@ -57,7 +58,7 @@ func checkPaused(v *state.View) ([]health.Problem, error) {
 	return []health.Problem{kindPaused.Problemf("%s", settings.paused)}, nil
 }
 
-// requireMaintenance refuses a request if not all members of the cluster know maintenance.
+// requireMaintenance refuses a request unless all members of the cluster support maintenance.
 func requireMaintenance(v *state.View) error {
 	return ledger.RequireRelease(v, command.HistoryVersion, "Maintenance")
 }
@@ -67,11 +68,11 @@ type SettingsChange struct {
 	Paused      *bool
 	Interval    time.Duration
 	DeleteDelay *time.Duration
-	// DefaultDelay lets history and backups decide again how long unused files stay.
+	// DefaultDelay removes a configured delete delay. The retention of history and backups then determines how long unused files are kept.
 	DefaultDelay bool
 }
 
-// Configure changes the settings and returns the log index of that.
+// Configure changes the settings, and returns the log index of the change.
 func (s *Schedule) Configure(ctx context.Context, ch ledger.Change, req SettingsChange) (uint64, error) {
 	key := state.MaintenanceSettingsKey()
 	res, err := s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {

@@ -16,7 +16,7 @@ type TableStatus struct {
 	State string
 	// Last and Next are zero if there is no such run.
 	Last, Next time.Time
-	// Incomplete is true if the last result of a part is not done.
+	// Incomplete is true if the last outcome of any maintenance part is not worker.Done.
 	Incomplete bool
 	// CheckFailed is true if the table is known to be damaged, or its last measurement has failed.
 	CheckFailed bool

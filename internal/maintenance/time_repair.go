@@ -32,7 +32,7 @@ func (s *Schedule) RepairTimes(ctx context.Context) (int, error) {
 	})
 }
 
-// repairUnused lets the delay of a table's unused files begin now, if it begins in the future.
+// repairUnused restarts the delete delay of a table's unused files at nowMs, if its recorded start is in the future.
 func repairUnused(p *ledger.Plan, id []byte, nowMs uint64) error {
 	for e, err := range state.All[state.ExpiredFiles](p.View, state.ExpiredFilesOf(id)) {
 		if err != nil {

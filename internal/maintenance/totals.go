@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
 
-// countTime limits how long a slow store delays a page.
+// countTime limits how long a slow store can delay a response that needs snapshot totals.
 const countTime = 2 * time.Second
 
 // SnapshotSummary is the summary of a table's snapshot.
@@ -22,8 +22,8 @@ type SnapshotSummary struct {
 	Summary      map[string]string
 }
 
-// CompleteTotals replaces the totals in each summary without a size by those of its manifests. DuckDB records no size, and counts
-// replaced deletion vectors again. A summary stays as it is if its manifests can't be read in time.
+// CompleteTotals recomputes the totals from the manifests, for each summary that has no total size. DuckDB records no size, and
+// keeps counting deletion vectors that it has replaced. A summary stays unchanged if its snapshot's manifests can't be read in time.
 func (s *Schedule) CompleteTotals(ctx context.Context, read ledger.Read, warehouse string, snapshots ...SnapshotSummary) {
 	incomplete := slices.DeleteFunc(slices.Clone(snapshots), func(snapshot SnapshotSummary) bool {
 		return snapshot.Summary == nil || snapshot.Summary["total-files-size"] != ""

@@ -163,7 +163,7 @@ const (
 	OriginPurging      = "purging"
 	OriginDropped      = "dropped"
 	OriginUnregistered = "unregistered"
-	// originUsed is never reported: a table has added files from the prefix since the listing.
+	// originUsed means that a table has added files from the prefix since the listing. This kind is never reported.
 	originUsed = "used"
 )
 
@@ -207,9 +207,9 @@ func originKind(v *state.View, c claims.Claim) (string, error) {
 	}
 }
 
-// readUnowned reads the stored unowned prefixes. It omits those in which a table has appeared since the listing began,
-// because users delete the reported prefixes. It also leaves out those that a purge has emptied. u must have all tables
-// of the warehouse.
+// readUnowned reads the stored unowned prefixes. It omits the prefixes in which a table has appeared since the listing began,
+// because users delete the reported prefixes. It also omits the prefixes that a purge has emptied. u must have all tables of the
+// warehouse.
 func (u *Usage) readUnowned(tx *catalog.Tx) error {
 	rec, err := tx.View.UnownedFiles(tx.Warehouse.Name)
 	if err != nil {

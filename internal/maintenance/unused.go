@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// maxExpired and maxExpiredRefs bound one transaction.
+// maxExpired and maxExpiredRefs limit the snapshots and the references that one transaction expires.
 const maxExpired, maxExpiredRefs = 5000, 1000
 
 // expire plans the removal of a table's expired snapshots and references, together with the record of their files. It
@@ -58,7 +58,7 @@ func (m *maintained) expire(ctx context.Context, t *iceberg.Table) (int, error) 
 	if err := m.save(m.tx.Plan, m.schedule.DueMs); err != nil {
 		return 0, err
 	}
-	// The revision keeps apart the records of one millisecond.
+	// The key includes the revision, so that records from the same millisecond don't collide.
 	return len(snapshots), m.tx.Put(state.ExpiredFilesKey(m.id, rec.ExpiredMs, m.tx.View.Revision), rec)
 }
 
@@ -143,13 +143,14 @@ func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
 	return u, err
 }
 
-// gatherMs is how long scheduled runs let files that are due accumulate before deleting them, because each deletion reads all manifests of the table.
+// gatherMs is the extra time that scheduled runs wait after the delete delay, to delete files in batches. Each deletion reads all
+// manifests of the table.
 func (s *clusterSettings) gatherMs() uint64 { return s.delayMs / inherit.GatherShare }
 
 // horizon is the time up to which unused files may be deleted.
 type horizon struct {
 	timeMs uint64
-	// backups says why backups hold files whose delay is over.
+	// backups says why backups still block the deletion of files whose delete delay is over.
 	backups string
 }
 

@@ -49,7 +49,7 @@ type TableUsage struct {
 	id           []byte
 	directories  []string
 	dueMs, ranMs uint64
-	// skipped is true if its last run has left a part undone.
+	// skipped is true if the table's last run has left a part undone.
 	skipped bool
 }
 

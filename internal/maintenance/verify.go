@@ -32,7 +32,8 @@ type FileReport struct {
 	More    bool
 	// Refs are the damaged branches and tags.
 	Refs []string
-	// Intact is the newest state without defects. It is nil if the heads are intact, or if there is none.
+	// Intact is the table's newest earlier state without defects. It is nil if the heads of all branches and tags are intact, or if
+	// there is no such state.
 	Intact *catalog.EarlierState
 	// Misplaced is nil unless some rows are in the wrong partition.
 	Misplaced *MisplacedRows
@@ -163,7 +164,7 @@ func (c *fileCheck) newestIntact(ctx context.Context) (*catalog.EarlierState, er
 	})
 }
 
-// record stores whether the table is damaged, unless another check has changed that since this one began.
+// record stores whether the table is damaged, unless another check has changed the stored result since this check began.
 func (c *fileCheck) record(ctx context.Context, l *ledger.Ledger) error {
 	next := &state.TableProblem{Name: &state.KnownName{Warehouse: c.tx.Warehouse.Name, Path: c.table.Name.Path()}}
 	if len(c.defects) > 0 {

@@ -38,8 +38,8 @@ type Workers struct {
 	sessions sync.Map     // by id
 }
 
-// NewWorkers returns the workers of a node. local runs its own worker, and is nil if it has none. yields reports whether
-// other nodes should take tasks first.
+// NewWorkers returns the workers of a node. local runs the node's own worker, and is nil if the node has none. yields reports
+// whether other nodes should take tasks first.
 func NewWorkers(local func(context.Context, worker.Node) error, yields func() bool) *Workers {
 	return &Workers{local: local, yields: yields, busy: make(chan struct{}, 1), offers: make(chan *session)}
 }

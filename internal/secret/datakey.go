@@ -48,8 +48,8 @@ func putDataKey(rec *state.DataKey) ([]*command.Write, error) {
 	}, nil
 }
 
-// ensureDataKey creates the first data key if there is none, and records the kinds of
-// secrets in the state. Only the leader and nodes with a waiting request do this.
+// ensureDataKey creates the first data key if there is none, and records the kinds of secrets in the state. It acts only on the
+// leader, and on nodes where a request waits for a data key.
 func (b *Encrypter) ensureDataKey(ctx context.Context, known *state.DataKeys) {
 	var kinds []string
 	for _, o := range b.opts.Owners {

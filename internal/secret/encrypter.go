@@ -181,8 +181,8 @@ func (b *Encrypter) Open(ctx context.Context, purpose string, sealed []byte) ([]
 	return openWith(key, purpose, sealed)
 }
 
-// Precondition returns the precondition for storing a new secret: its data key is still
-// the active one. Otherwise a rotation could miss the secret and delete its key.
+// Precondition returns the precondition for storing a new secret: the data key that encrypted the secret must still be active.
+// Otherwise a rotation could miss the secret, and delete that data key.
 func (b *Encrypter) Precondition(sealed []byte) (*command.Precondition, error) {
 	id, err := sealedBy(sealed)
 	if err != nil {
@@ -191,8 +191,7 @@ func (b *Encrypter) Precondition(sealed []byte) (*command.Precondition, error) {
 	return command.KeyPresent(state.DataKeySealsKey(id[:])), nil
 }
 
-// waitForKey calls find after each poll until it returns a key or an error. If find
-// returns neither, the next poll may bring the key.
+// waitForKey calls find after each poll until find returns a key or an error. If find returns neither, the next poll may bring the key.
 func (b *Encrypter) waitForKey(ctx context.Context, find func() (cipher.AEAD, error)) (cipher.AEAD, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.opts.KeyTimeout)
 	defer cancel()
@@ -354,7 +353,7 @@ func (b *Encrypter) checkKeys(ctx context.Context, known *state.DataKeys) {
 	}
 }
 
-// forgetOthers removes keys from memory that are no longer in the state.
+// forgetOthers removes from memory the data keys that are no longer in the state.
 func (b *Encrypter) forgetOthers(known *state.DataKeys) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -26,8 +26,9 @@ const (
 	sqlQuery                                 = 1       // of SQL
 )
 
-// sparkStatement returns the call of Iceberg's procedure. Its default strategy would lose a table's order. Without the threshold, it
-// would rewrite no file for the sake of equality deletes, or of position deletes that name several files.
+// sparkStatement returns the statement that calls Iceberg's procedure rewrite_data_files. It sets the strategy, because the default
+// strategy would lose a table's sort order. It also sets delete-file-threshold. Otherwise the procedure would rewrite no file just
+// because of equality deletes, or of position deletes that name several files.
 func (e *Engine) sparkStatement(t Table) string {
 	var parts []string
 	for _, name := range slices.Concat([]string{e.catalog}, t.Namespace, []string{t.Name}) {

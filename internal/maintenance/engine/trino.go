@@ -73,7 +73,7 @@ func (e *Engine) runOnTrino(ctx context.Context, client *http.Client, t Table) e
 		case page.NextURI == "":
 			return nil
 		}
-		// Only the path is followed, so that the password goes to no other host.
+		// Use only the path and query of the next URI, so that the password is never sent to another host.
 		next, err := url.Parse(page.NextURI)
 		if err != nil {
 			return err

@@ -31,7 +31,7 @@ func (w Walker) manifestsIn(ctx context.Context, list string) (manifests []manif
 	return manifests, err
 }
 
-// decodeEach calls visit with the content of each manifest. It ends at the first one that it can't read.
+// decodeEach calls visit with the content of each manifest. It stops at the first manifest that it can't read.
 func (w Walker) decodeEach(ctx context.Context, manifests []manifest.File, visit func(path string, m *manifest.Manifest)) error {
 	files := make([]*index, len(manifests))
 	entries := make(map[*index]*manifest.File, len(manifests))

@@ -34,7 +34,8 @@ const IsMissing = "is missing"
 
 func (d Defect) String() string { return d.Location + " " + d.Problem }
 
-// Checker compares the snapshots of one table with the store. Its calls share one listing, and skip the manifests that were intact.
+// Checker compares the snapshots of one table with the store. Its calls share one listing of the store, and skip the manifests that
+// an earlier call has found intact.
 type Checker struct {
 	// Unchecked is a file that was skipped because of its location, or "".
 	Unchecked string
@@ -76,7 +77,7 @@ func MissingFiles(ctx context.Context, store Finder, folders []string, snapshots
 
 var errEnough = errors.New("enough defects were found")
 
-// Defects returns the first defects of some snapshots, up to a limit. After an error, the Checker must not be used again.
+// Defects returns the first defects of the given snapshots, up to a limit. After an error, the Checker must not be used again.
 func (c *Checker) Defects(ctx context.Context, snapshots []iceberg.Snapshot, limit int) ([]Defect, error) {
 	var found []Defect
 	var suspects []File

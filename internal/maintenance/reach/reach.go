@@ -1,4 +1,5 @@
-// Package reach has the walk from a table's metadata to its files. Each deletion of a table's files follows from it. It only reads.
+// Package reach walks from a table's metadata to the table's files. Every deletion of a table's files is based on such a walk. The
+// package only reads.
 package reach
 
 import (
@@ -21,7 +22,7 @@ type Store interface {
 type File struct {
 	// Location is canonical unless the file is Outside.
 	Location string
-	// Height is greater than that of all files that are reached through this one.
+	// Height is the file's level in the table's tree of files. It is greater than the height of every file that is reached through this file.
 	Height int
 	// Size is 0 if the walk does not know it.
 	Size int64
@@ -78,7 +79,8 @@ type Walker struct {
 	Known Known
 }
 
-// Known maps each manifest list and manifest that a walk has visited completely to the number of its files. Later walks skip them.
+// Known records the manifest lists and manifests that a walk has visited completely, each with its number of files. Later walks skip
+// these lists and manifests.
 type Known map[Digest]int64
 
 // fileAt returns the file at a location as the metadata spells it.

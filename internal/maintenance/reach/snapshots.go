@@ -20,7 +20,7 @@ type Snapshot struct {
 	DataFiles int64
 }
 
-// WithCounts returns some snapshots of a table with the counts of their summaries.
+// WithCounts returns the given snapshots of a table, each with the file count from its summary.
 func WithCounts(t *iceberg.Table, snapshots []iceberg.Snapshot) []Snapshot {
 	totals, counted := t.DataFileTotals(), make([]Snapshot, len(snapshots))
 	for i, s := range snapshots {
@@ -29,7 +29,8 @@ func WithCounts(t *iceberg.Table, snapshots []iceberg.Snapshot) []Snapshot {
 	return counted
 }
 
-// Uncounted returns snapshots whose summaries are not compared with their files. A wrong summary keeps no client from reading.
+// Uncounted returns the snapshots without file counts, so that a walk does not compare their summaries with their files. Clients can
+// read a snapshot even if its summary is wrong.
 func Uncounted(snapshots []iceberg.Snapshot) []Snapshot {
 	all := make([]Snapshot, len(snapshots))
 	for i, s := range snapshots {
@@ -78,16 +79,17 @@ func (s Shortfall) Error() string {
 
 var errEncrypted = errors.New("it is encrypted")
 
-// uncounted stands for a number of files that is not known. It is never too low.
+// uncounted stands for an unknown number of files. It is the highest value, so it never causes a Shortfall.
 const uncounted = math.MaxInt64
 
 // index is a manifest list or a manifest.
 type index struct {
 	File
 	id Digest
-	// counted is the minimum number of files that it must contain. files is the number that it does contain, or the constant uncounted.
+	// counted is the minimum number of files that the list or manifest must contain. files is the number that it does contain, or
+	// the constant uncounted.
 	counted, files int64
-	// snapshot names this manifest list. It is nil for a manifest.
+	// snapshot is the snapshot that refers to this manifest list. It is nil for a manifest.
 	snapshot *Snapshot
 	// below has the manifests of a list that are not known to be complete.
 	below []*index
@@ -144,7 +146,7 @@ func (w *walk) snapshots(ctx context.Context, snapshots []Snapshot) error {
 	if err != nil {
 		return err
 	}
-	// Each manifest follows its files at once, so that a deletion that is often interrupted still comes to an end.
+	// Visit each manifest right after its files, so that a deletion that is often interrupted still makes progress.
 	err = w.readEach(ctx, w.manifests, func(m *index, body []byte) error {
 		if err := w.readManifest(m, body); err != nil {
 			return err
@@ -162,8 +164,7 @@ func (w *walk) snapshots(ctx context.Context, snapshots []Snapshot) error {
 	return nil
 }
 
-// meet adds a list or manifest to those that are to be read, unless the walk has met it. It returns nil if the file is known to
-// be complete.
+// meet adds a manifest list or manifest to toRead, unless the walk has seen it before. It returns nil if the file is known to be complete.
 func (w *walk) meet(toRead *[]*index, file File, counted int64, encrypted bool) *index {
 	id := DigestOf(file.Location)
 	if files, known := w.Known[id]; known && files >= counted {
@@ -187,7 +188,8 @@ func (f *File) isSound() bool { return !f.Outside && !f.Missing && f.Damage == n
 // reads reports whether the walk needs the content of a file, and can get it.
 func (w Walker) reads(f *index) bool { return f.isSound() && (f.Height == HeightList || !w.SkipData) }
 
-// readList counts only data files, because DuckDB's summaries count replaced deletion vectors too.
+// readList decodes a manifest list. It compares only the number of data files with the summary, because DuckDB's summaries also
+// count replaced deletion vectors.
 func (w *walk) readList(list *index, body []byte) {
 	if !w.reads(list) {
 		return

@@ -16,8 +16,9 @@ import (
 // same files many times. Files that are not remembered are visited again.
 const maxSeen = 1 << 20
 
-// Table visits all files of a table that was read from a metadata file, and those of its expired snapshots. It keeps the order of
-// Snapshots, and visits the metadata file last. After a damaged file it visits only the other files of the snapshots.
+// Table visits all files of a table that was read from a metadata file, and those of its expired snapshots. It visits files in the
+// same order as Snapshots does, and the metadata file last. If a file is damaged, it still visits the snapshots' other files, but no
+// statistics or metadata files.
 func (w Walker) Table(ctx context.Context, location string, t *iceberg.Table, expired []*state.ExpiredFiles, visit func(File) error) error {
 	snapshots, err := AllSnapshots(t)
 	named, errNamed := t.StatisticsFiles()

@@ -62,8 +62,8 @@ func (t *Totals) SetIn(summary map[string]string) {
 	}
 }
 
-// Counter computes the totals of snapshots. It caches those of each manifest and list, so a count after a commit or a timeout
-// reads only the others. The zero value is ready for concurrent use.
+// Counter computes the totals of snapshots. It caches the totals of each manifest and manifest list, so a count after a commit or a
+// timeout reads only the files that are not cached yet. The zero value is ready for concurrent use.
 type Counter struct {
 	once     sync.Once
 	slots    *semaphore.Weighted
@@ -71,7 +71,7 @@ type Counter struct {
 	cacheErr error
 }
 
-// Count returns the totals of a manifest list. Tables share no results, because a writer can name another table's files.
+// Count returns the totals of a manifest list. Results are cached per table, because a writer can name another table's files.
 func (c *Counter) Count(ctx context.Context, w Walker, tableID []byte, list string) (Totals, error) {
 	c.once.Do(func() {
 		c.slots = semaphore.NewWeighted(CountsAtOnce)

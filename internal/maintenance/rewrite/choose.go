@@ -11,7 +11,7 @@ import (
 const (
 	// A file is rewritten regardless of its size if at least minDeletedShare of its rows are deleted.
 	minDeletedShare = 0.3
-	// maxGroupBytes and maxGroupFiles limit a group, and so the work that one conflict voids.
+	// maxGroupBytes and maxGroupFiles limit a group, and so the work that is lost in one conflict.
 	maxGroupBytes, maxGroupFiles = 4 << 30, 10_000
 	// minFilesLeft replaces minSmallFiles for a group from which files were taken out.
 	minFilesLeft = 2
@@ -34,7 +34,7 @@ func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 		f.manyDeletes = p.deletedShare(f) >= minDeletedShare || (p.erases && f.hasDeletedData())
 	}
 	files = slices.DeleteFunc(files, func(f *candidate) bool { return !p.isSmall(&f.File) && !f.manyDeletes })
-	// The order of arrival keeps the ranges of time columns narrow.
+	// Sort the files by arrival, so that each new file covers a narrow range of its time columns.
 	slices.SortStableFunc(files, func(a, b *candidate) int { return cmp.Compare(a.sequence, b.sequence) })
 	for len(files) > 0 {
 		n, size := 1, files[0].File.Size
@@ -49,9 +49,9 @@ func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 	return groups
 }
 
-// worthRewriting filters out the files that are much larger than the others, unless their deletes demand the rewrite.
-// So the file that holds a row at least doubles with each rewrite, and a stream of small files does not cause constant rewrites of the same rows.
-// It returns nil if too few files are left.
+// worthRewriting filters out the files that are much larger than the others, unless their deletes demand the rewrite. So each
+// rewrite moves a row into a file of at least twice the size, and a stream of small files does not cause constant rewrites of the
+// same rows. It returns nil if too few files are left.
 func worthRewriting[F member](files []F, minFiles int) []F {
 	var total int64
 	var optional []*scan.File
@@ -90,7 +90,8 @@ func dwarfingRows(files []*scan.File, total int64) (limit int64) {
 	return limit
 }
 
-// deletedShare estimates the deleted rows of a file. Position deletes for several data files are assumed to hit them evenly.
+// deletedShare estimates the fraction of a file's rows that are deleted. If a position delete file applies to several data files,
+// its deletes are assumed to be spread evenly over their rows.
 func (p *planner) deletedShare(f *candidate) (share float64) {
 	if f.matched != nil {
 		share = float64(f.matched.GetCardinality()) / float64(f.File.Records)

@@ -24,7 +24,8 @@ func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
 			leaving[d] = leaving[d] || many
 		}
 	}
-	// Spark could make a second vector for a data file from old position deletes that stay.
+	// Convert all position delete files to deletion vectors. If any stayed, Spark could use them to create a second vector for the
+	// same data file.
 	toVectors := writes && p.table.FormatVersion() > 2
 	for _, f := range files {
 		f.mergesDeletes = f.matched != nil || f.movesDeletes ||

@@ -53,8 +53,8 @@ type Input struct {
 	mergesDeletes, movesDeletes bool
 }
 
-// Without returns the group without the file that Compact has refused, and without the inputs to which that file applies.
-// It returns false if no single file is the cause, or if the other inputs are not worth rewriting.
+// Without returns a copy of the group without the file that Compact has refused. If that file is a delete file, the inputs to which
+// it applies are removed. It returns false if no single file is the cause, or if the other inputs are not worth rewriting.
 func (g Group) Without(refusal error) (Group, bool) {
 	var cause *rows.FileError
 	if !errors.Is(refusal, ErrRefused) || !errors.As(refusal, &cause) {
@@ -67,7 +67,7 @@ func (g Group) Without(refusal error) (Group, bool) {
 	if at < 0 {
 		return g, false
 	}
-	// The files that were not read yet come first. So all failed attempts together read each file once.
+	// Put the files that were not read yet first, so that all failed attempts together read each file only once.
 	if g.Inputs = slices.DeleteFunc(slices.Concat(g.Inputs[at:], g.Inputs[:at]), isAffected); !g.KeepsFiles {
 		g.Inputs = worthRewriting(g.Inputs, minFilesLeft)
 	}

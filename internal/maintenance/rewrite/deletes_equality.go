@@ -10,8 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// equalityIndex has the equality deletes of a snapshot by their scope. A data file gets no list of them, because in a stream
-// each of the n files has up to n. Statistics play no part: the partition and the sequence number decide.
+// equalityIndex holds the equality delete files of a snapshot, by scope. Data files get no lists of their own, because that would be
+// quadratic: with a streaming writer, up to n delete files apply to each of n data files. Only the partition and the sequence number
+// decide whether a delete file applies. Statistics are ignored.
 type equalityIndex map[string]*equalityScope
 
 // everywhere is the scope of the deletes that apply to all partitions.

@@ -27,7 +27,7 @@ type draft struct {
 	unique string // in the names of the new files
 	target int64  // size of a manifest
 	dryRun bool
-	// narrowsSummaries computes the summaries of null partitions anew, because the old ones can have deleted values.
+	// narrowsSummaries makes the draft recompute the summaries of null partitions, because the old summaries can contain deleted values.
 	narrowsSummaries bool
 
 	open     map[manifestKind]*manifest.Writer
@@ -48,8 +48,8 @@ func newDraft(s *source, folder string) *draft {
 	return d
 }
 
-// rewrite replaces manifests, which the caller has grouped by kind. It calls edit with each entry, whose status it sets to existing.
-// edit returns the entries to write instead, which must belong to the same partition.
+// rewrite replaces manifests, which the caller has grouped by kind. It sets each entry's status to existing, and passes the entry to
+// edit. edit returns the entries to write instead, which must belong to the same partition.
 func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit func(*manifest.Record) []*manifest.Record) error {
 	var kind manifestKind
 	err := d.fetch(ctx, slices.Concat(groups...), func(l *manifest.Listed, body []byte) error {

@@ -8,7 +8,7 @@ import (
 // checkDropped refuses a spec if clients disagree on its deletes, because the column of a partition field was dropped.
 //
 // Java reads the values of such a field as null unless the transform has a type of its own, so equality deletes reach other
-// partitions. It can also write null when it copies an entry, so a file and its deletes can get different partitions.
+// partitions. Java can also write null when it copies an entry, so a file and its deletes can get different partitions.
 func (s *source) checkDropped(spec *types.PartitionSpec) error {
 	for position := range spec.Fields {
 		f := &spec.Fields[position]

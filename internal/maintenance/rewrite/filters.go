@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// FilterSensitiveColumn returns a column of a table whose filters can select other rows after a compaction, or nil. Clients
-// prune files by other rules than they filter rows, so their results depend on which rows share a file.
+// FilterSensitiveColumn returns a column for which a filter can select different rows after a compaction, or nil if the table has
+// none. Clients use different rules to skip files and to filter rows, so their results depend on which rows share a file.
 func FilterSensitiveColumn(t *iceberg.Table) (*types.Field, error) {
 	wasInt := map[int]bool{}
 	for _, schema := range t.Schemas() {

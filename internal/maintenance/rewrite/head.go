@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and
-// unlike a compaction, it trusts the manifests to say which deletes apply to a data file. Beyond those, it opens only
-// the delete files of other partition specs.
+// ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and unlike a
+// compaction, it trusts the manifests to say which deletes apply to a data file. Besides those deletes, it opens only the delete
+// files of other partition specs.
 func ReadHead(ctx context.Context, store Store, t *iceberg.Table, maxRows, maxBytes int) (*rows.Head, error) {
 	if err := checkTable(t); err != nil {
 		return nil, err
@@ -83,7 +83,8 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 	return nil
 }
 
-// indexOtherSpecs indexes the position deletes that no scan applies to the data files of a partition spec.
+// indexOtherSpecs indexes the position delete files that belong to partition specs other than specID and name no single data file. A
+// scan does not apply them to the data files of specID.
 func (s *source) indexOtherSpecs(ctx context.Context, specID int, positions []scan.PositionFile) (*positionIndex, error) {
 	others := slices.DeleteFunc(slices.Clone(positions), func(d scan.PositionFile) bool {
 		return d.SpecID == specID || d.ReferencedFile != ""

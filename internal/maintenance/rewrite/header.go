@@ -53,7 +53,8 @@ func (s *source) readHeader(l *manifest.Listed, body []byte) error {
 	return nil
 }
 
-// oldLayout returns nil if the schema is nil, or does not fit the spec. No reader can have used such a header.
+// oldLayout returns the manifest layout for a spec and the old schema in a manifest's header. It returns nil if the schema is nil or
+// does not fit the spec, because no reader can have used such a header.
 func (s *source) oldLayout(specID int, schema *types.Schema) *manifest.Layout {
 	if schema == nil || !s.hasLayout(specID) {
 		return nil

@@ -81,8 +81,8 @@ func listedTwice(path string) error {
 	return unsafely("the snapshot lists %s more than once; delete its rows and insert them again", path)
 }
 
-// mayBeRoundedUp reports whether a partition can have times before 1970, which Iceberg 0.10 put into the next partition.
-// Scans allow for that only in files of format version 1.
+// mayBeRoundedUp reports whether a partition can have times before 1970, which Iceberg 0.10 put into the next partition. Scans
+// compensate for this bug only in files of format version 1.
 func mayBeRoundedUp(spec *types.PartitionSpec, partition []byte) bool {
 	var values []json.RawMessage
 	if spec == nil || json.Unmarshal(partition, &values) != nil {

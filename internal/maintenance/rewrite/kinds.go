@@ -6,10 +6,10 @@ import (
 
 // manifestKind says which files can share a manifest.
 //
-// Java takes a null partition for the lowest value, unless the summaries of its manifest rule the filter out. So
-// "DELETE WHERE p < 2 OR q = 7" also removes the partition (null, 8) if its manifest has p = 1 or q = 7. The rows and deletes
-// of a null partition therefore keep the summaries that they have. So do partitions of UUIDs and floating-point numbers:
-// Java orders UUIDs as signed numbers and -0.0 below 0.0, and others don't, so that no range is right for all clients.
+// Java treats a null partition value as the lowest value, unless the summaries of its manifest rule the filter out. So "DELETE WHERE
+// p < 2 OR q = 7" also removes the partition (null, 8) if its manifest has p = 1 or q = 7. The files of a null partition must
+// therefore stay in manifests with unchanged summaries. The same holds for partitions of UUIDs and floating-point numbers: Java
+// orders UUIDs as signed numbers and -0.0 below 0.0, while other clients don't, so no range is right for all clients.
 type manifestKind struct {
 	specID  int
 	deletes bool
@@ -37,7 +37,7 @@ func (s *source) kindOf(l *manifest.Listed) manifestKind {
 	return kind
 }
 
-// destination returns the kind of the new manifest for an entry that comes from a manifest of some kind.
+// destination returns the kind of the new manifest for the entry r, which comes from a manifest of the given kind.
 func (s *source) destination(kind manifestKind, r *manifest.Record) manifestKind {
 	if r.Status != manifest.FileExisting {
 		kind.old = nil

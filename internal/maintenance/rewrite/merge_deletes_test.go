@@ -12,7 +12,7 @@ func (l *lake) deleteFiles() []file {
 	return slices.DeleteFunc(l.files(), func(f file) bool { return f.Content == 0 })
 }
 
-// The large file of a stream stays, with one delete file that each run replaces.
+// A streaming writer's large data file is not rewritten. It gets one delete file, which each run replaces.
 func TestEqualityDeletesBecomePositions(t *testing.T) {
 	t.Parallel()
 	for version, format := range map[int]string{2: "PARQUET", 3: "PUFFIN"} {
@@ -130,7 +130,8 @@ func TestCommitsDuringAMergeOfDeletes(t *testing.T) {
 	}
 }
 
-// The first commit after an upgrade gives the files row ids, which don't concern their deletes. A vector takes over the position deletes.
+// The first commit after an upgrade to format version 3 gives the data files row ids, which must not affect their deletes. A
+// deletion vector replaces the position deletes.
 func TestDeletesAreMergedAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)
@@ -145,7 +146,7 @@ func TestDeletesAreMergedAfterAnUpgrade(t *testing.T) {
 	}
 }
 
-// Spark's rewrite_position_delete_files would add a second vector from a shared file that stays.
+// If a shared position delete file stayed, Spark's rewrite_position_delete_files would turn it into a second vector for the same data file.
 func TestAVectorEndsThePositionDeletesOfItsPartition(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)

@@ -75,7 +75,7 @@ func (l *lake) storeKeys(f file) {
 	storeRows(l, f, all)
 }
 
-// appendFiles commits each of some new files of ten rows by itself.
+// appendFiles creates count files of ten rows each, and commits each file separately.
 func (l *lake) appendFiles(part, count int) (files []file) {
 	for range count {
 		files = append(files, l.data(part, 10))
@@ -84,7 +84,7 @@ func (l *lake) appendFiles(part, count int) (files []file) {
 	return files
 }
 
-// positionDeletes deletes the same row of some files of a partition.
+// positionDeletes deletes the same row position in each of the given files, which belong to one partition.
 func (l *lake) positionDeletes(row int, of ...file) file {
 	f := l.newFile(1, of[0].part(), len(of))
 	for _, data := range of {
@@ -161,7 +161,7 @@ func (l *lake) compact() []*rewrite.Compacted {
 	return l.rewritten(slices.DeleteFunc(succeeded(l.plan()), func(g rewrite.Group) bool { return g.KeepsFiles }))
 }
 
-// mergeDeletes rewrites the other groups.
+// mergeDeletes rewrites the groups of a plan that keep their data files.
 func (l *lake) mergeDeletes() []*rewrite.Compacted {
 	return l.rewritten(slices.DeleteFunc(succeeded(l.plan()), func(g rewrite.Group) bool { return !g.KeepsFiles }))
 }

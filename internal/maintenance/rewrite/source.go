@@ -25,7 +25,7 @@ type source struct {
 	store    Store
 	table    *iceberg.Table
 	snapshot iceberg.Snapshot
-	// manifests omits the manifests that only record removed files. emptied is their number.
+	// manifests omits the manifests that only record removed files. emptied is the number of omitted manifests.
 	manifests []*manifest.Listed
 	emptied   int
 	layouts   map[int]*manifest.Layout

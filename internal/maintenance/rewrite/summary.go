@@ -23,7 +23,7 @@ func zeroTotals() counts {
 	return c
 }
 
-// totalsOf returns those totals of a snapshot that its summary has.
+// totalsOf returns the totals that are present in a snapshot's summary.
 func totalsOf(t *iceberg.Table, snapshotID int64) counts {
 	c, summary := counts{}, t.SnapshotSummary(snapshotID)
 	for _, name := range totals {

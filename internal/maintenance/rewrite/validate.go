@@ -130,8 +130,8 @@ func (v *validation) visit(m *visited) error {
 	return nil
 }
 
-// compare checks that an input has the rows that were read, except for those that later equality deletes remove. Such
-// deletes apply to the new files too, because these get the sequence number of the snapshot that was read.
+// compare checks that an input still has the rows that the compaction read, except for rows that later equality deletes remove. Such
+// deletes apply to the new files too, because the new files get the sequence number of the snapshot that was read.
 func (v *validation) compare(in *replacedFile, now *liveFile) {
 	g, was, is := &v.done[in.group].Group, &in.File, &now.File
 	hasOtherRowIDs := was.FirstRowID != is.FirstRowID && !g.KeepsFiles

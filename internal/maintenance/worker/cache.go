@@ -11,7 +11,7 @@ import (
 // maxCachedBytes bounds a manifestCache.
 const maxCachedBytes = 8 << 20
 
-// manifestCache is a store that reads manifests and their lists once, because each part of a run begins with the same ones.
+// manifestCache is a store that caches manifests and manifest lists, because each part of a run begins by reading the same files.
 type manifestCache struct {
 	storage.Store
 	mu     sync.Mutex

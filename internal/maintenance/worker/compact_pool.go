@@ -31,7 +31,7 @@ func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compa
 	return &compactPool{worker: w, table: t, groups: groups, ended: make(chan groupAttempt, min(w.parallelism, len(groups)))}
 }
 
-// next returns the result of the next group that ends, or nil if nothing of it was rewritten. If a file is refused, the
+// next returns the result of the next group that ends, or nil if nothing in that group was rewritten. If a file is refused, the
 // group is retried without that file. The most severe such refusal is returned together with the result.
 func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 	for ; p.canStart(); p.started++ {

@@ -7,9 +7,9 @@ import (
 
 // progress counts the files that a compaction has replaced.
 type progress struct {
-	// deletes has the delete files of data files that stay.
+	// data counts the replaced data files. deletes counts the replaced delete files of data files that are not rewritten.
 	data, deletes replaced
-	// keeping has the groups that keep their files, in a dry run.
+	// keeping collects, in a dry run, the groups whose data files would not be rewritten.
 	keeping []rewrite.Group
 }
 

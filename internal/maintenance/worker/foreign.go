@@ -20,7 +20,7 @@ func (w *worker) listMetadata(ctx context.Context, t *table) ([]storage.Object, 
 	return provenance.List(ctx, w.store.store, current)
 }
 
-// predecessors are the other tables that had the table's folder before it, as after a drop without a purge.
+// predecessors are the other tables that used this table's directory earlier, for example tables that were dropped without a purge.
 type predecessors struct {
 	// last is the newest metadata file that any predecessor wrote, or nil.
 	last *storage.Object

@@ -12,7 +12,7 @@ type Guard string
 const (
 	// GuardBranchAhead blocks commits to main while a branch waits to be published.
 	GuardBranchAhead Guard = "branch-ahead"
-	// GuardEqualityDeletes blocks the rewrite of data files whose equality deletes some clients apply wrongly.
+	// GuardEqualityDeletes blocks the rewrite of data files if some clients apply the files' equality deletes wrongly.
 	GuardEqualityDeletes Guard = "equality-deletes"
 	// GuardExpiredRows blocks an unusual removal of expired rows until an owner confirms it. Order.Force does not
 	// override this guard.

@@ -15,8 +15,8 @@ import (
 type liveFiles struct {
 	worker *worker
 	files  map[reach.Digest]struct{}
-	// names holds the base names of the live files outside of the table's directories.
-	// Through a link or another mount point, such a path can refer to a file inside.
+	// names holds the base names of the live files outside of the table's directories. Through a link or another mount point, such a
+	// path can refer to a file inside those directories.
 	names map[reach.Digest]struct{}
 	known reach.Known
 }
@@ -63,7 +63,7 @@ func (l *liveFiles) addTable(ctx context.Context, t *table, visit func(reach.Fil
 	return visitNamed(append(statistics, metadataFiles(t.MetadataLocation, t.meta)...), l.add)
 }
 
-// addExpired adds the files of expired snapshots that still wait.
+// addExpired adds the files of expired snapshots that still wait for their deletion.
 func (l *liveFiles) addExpired(ctx context.Context, expired []*state.ExpiredFiles) error {
 	return l.worker.walkExpired(ctx, expired, l.known, l.add)
 }

@@ -10,10 +10,11 @@ import (
 // CodeMisplaced means that a compaction is done, and that the table has rows in the wrong partition.
 const CodeMisplaced = "misplaced-rows"
 
-// reportMisplaced adds to a compaction's result the files with misplaced rows that its planning has found. It never changes the outcome.
+// reportMisplaced adds to a compaction's result the number of files with misplaced rows, as found during planning. It never changes
+// the result's outcome.
 func (w *worker) reportMisplaced(ctx context.Context, found *scan.Misplaced, result *state.JobResult) {
 	if found.Files > 0 && result.FilesBefore > 0 && !w.DryRun {
-		// A compaction is the last step of the repair. After an error, the earlier finding stands.
+		// Search again, because the compaction may have completed a repair. If the search fails, report the earlier finding.
 		if remaining, err := w.findMisplaced(ctx); err == nil {
 			found = remaining
 		}

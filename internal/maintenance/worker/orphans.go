@@ -18,8 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// OrphanAge is how old an unused file must be to count as an orphan. Younger ones may belong to a commit that is still
-// to come.
+// OrphanAge is how old an unused file must be to count as an orphan. Younger files may belong to a commit that is still to come.
 const OrphanAge = 3 * 24 * time.Hour
 
 const (
@@ -29,8 +28,8 @@ const (
 	fewOrphans = 100
 )
 
-// flinkManifest matches the name of a manifest that a checkpoint of Flink keeps until it is committed: job, operator, subtask,
-// attempt, checkpoint, counter, and the UUID of a dynamic sink.
+// flinkManifest matches the name of a manifest that a Flink checkpoint keeps until its commit. The name consists of the job,
+// operator, subtask, attempt, checkpoint, counter, and the UUID of a dynamic sink.
 var flinkManifest = regexp.MustCompile(`^[0-9a-f]{32}-(.+-)?\d{5,}-\d+-\d+-\d{5,}(-.+)?\.avro$`)
 
 // listing is the result of one listing of a table's location.
@@ -38,7 +37,7 @@ type listing struct {
 	// unused holds the listed files that were not live when the listing began. metadata holds the listed metadata files.
 	unused, metadata []storage.Object
 	used             int
-	// ahead is how far the store's clock was ahead of the catalog's at the last commit. It is negative if it was behind.
+	// ahead is how far the store's clock was ahead of the catalog's at the last commit. It is negative if the store's clock was behind.
 	ahead time.Duration
 }
 
@@ -197,8 +196,8 @@ func partitionNames(t *iceberg.Table) (names []string) {
 	return names
 }
 
-// isHidden reports whether a path below a table's location belongs to other clients, such as the checkpoints of a
-// stream. The folder of a partition, such as _day=1, does not.
+// isHidden reports whether a path below a table's location belongs to other clients, such as the checkpoints of a stream. The
+// directory of a partition, such as _day=1, is not hidden.
 func isHidden(relative string, partitions []string) bool {
 	return path.Base(relative) == "version-hint.text" || slices.ContainsFunc(strings.Split(relative, "/"), func(name string) bool {
 		field, _, hasValue := strings.Cut(name, "=")
@@ -209,8 +208,8 @@ func isHidden(relative string, partitions []string) bool {
 	})
 }
 
-// requireNoCheckpoint returns a skipError if an orphan is the manifest of a Flink checkpoint, or if Flink keeps those
-// elsewhere.
+// requireNoCheckpoint returns a skipError if an orphan is the manifest of a Flink checkpoint, or if Flink keeps its checkpoints'
+// manifests in another location. In that case, any orphan may belong to a checkpoint.
 func (w *worker) requireNoCheckpoint(t *iceberg.Table, orphans []storage.Object) error {
 	if elsewhere, _ := t.Property("flink.manifests.location"); elsewhere != "" && len(orphans) > 0 {
 		return w.guarded(GuardFlinkCheckpoint, "flink.manifests.location hides which files the checkpoints of Flink still need; "+

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// orphanRecord has the orphan files that an earlier run has found, and the guards that it has ignored.
+// orphanRecord holds the orphan files that an earlier run has found, and the guards that the same run has ignored.
 type orphanRecord struct {
 	files   map[reach.Digest]bool
 	ignored []string
@@ -23,7 +23,7 @@ func recordOf(t *table) orphanRecord {
 
 func (r orphanRecord) has(o storage.Object) bool { return r.files[reach.DigestOf(o.Location)] }
 
-// waives reports whether the operator has ignored a guard for a file. A scheduled run can then complete the deletion.
+// waives reports whether the operator ignored guard g in the run that recorded the file o. If so, a scheduled run can complete the deletion.
 func (r orphanRecord) waives(g Guard, o storage.Object) bool {
 	return slices.Contains(r.ignored, string(g)) && r.has(o)
 }

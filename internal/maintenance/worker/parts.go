@@ -19,7 +19,7 @@ const (
 	Retain Part = "retain"
 )
 
-// AllParts returns the parts in the order in which they run: each leaves work for those after it.
+// AllParts returns the parts in the order in which they run. Each part leaves work for the later parts.
 func AllParts() []Part { return []Part{Compact, Manifests, Expire, Orphans} }
 
 // ParseParts parses "all", "off" or a list with commas. It returns the parts in the order in which they run.

@@ -33,7 +33,7 @@ const groupMB = 512
 // maxStderrBytes is how much of a worker's error output is kept.
 const maxStderrBytes = 4096
 
-// Run starts a worker with a low priority, and passes its calls to a node until it ends.
+// Run starts a worker with a low priority, and passes the worker's calls to node until the worker exits.
 func (p Process) Run(ctx context.Context, node Node) error {
 	binary, err := ownBinary()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// ownBinary returns the path of the running binary. An upgrade may have replaced its file.
+// ownBinary returns a path that executes the running binary. On Linux, the path works even if an upgrade has replaced the binary's file.
 func ownBinary() (string, error) {
 	if runtime.GOOS == "linux" {
 		return "/proc/self/exe", nil

@@ -39,7 +39,7 @@ const (
 	// OpOrphans records the result of a search for orphan files. Digests replaces the recorded orphans, unless those
 	// are still waiting for their deletion.
 	OpOrphans Op = "orphans"
-	// OpClaimed returns those of Files that another table may need. OpDelete also skips such files.
+	// OpClaimed returns the files in Call.Files that another table may need. OpDelete also skips such files.
 	OpClaimed Op = "claimed"
 	// OpResult ends the current part and reports its outcome in Call.Result. Call.HandOver is set if the worker has
 	// refused a part that an external engine could do.
@@ -120,7 +120,7 @@ type Order struct {
 	Forecast bool `json:"Forecast,omitempty"`
 	// Brief leaves all work that grows with the number of snapshots to a later run.
 	Brief bool `json:"Brief,omitempty"`
-	// ActiveUpdates are the sequence numbers of recent updates, whose partitions are compacted only if that is urgent.
+	// ActiveUpdates are the sequence numbers of recent updates. The partitions that these updates changed are compacted only if that is urgent.
 	ActiveUpdates []int64 `json:"ActiveUpdates,omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string `json:"Engine"`

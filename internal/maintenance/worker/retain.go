@@ -23,7 +23,7 @@ type Retention struct {
 	CutoffDay int64 `json:"CutoffDay"`
 	// Last is the stored record of the retention rule and its earlier runs.
 	Last *state.RowRetention `json:"Last"`
-	// Registered is true if the rule may have come with a metadata file, and not from an owner.
+	// Registered is true if the retention rule may have come from a registered metadata file, instead of being set by the table's owner.
 	Registered bool `json:"Registered"`
 	// Scheduled is true for a scheduled run. Such a run is also skipped while another branch points at the head of
 	// main, because a job may be about to write to that branch.

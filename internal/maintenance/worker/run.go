@@ -171,8 +171,8 @@ func (w *worker) delete(ctx context.Context, locations []string) error {
 	return nil
 }
 
-// claimed returns the locations that another table may need, and mentions them in result. It does not name that table,
-// which may be hidden from the caller.
+// claimed returns the locations that another table may need, and mentions them in result. It does not name the other table, because
+// that table may be hidden from the caller.
 func (w *worker) claimed(ctx context.Context, locations []string, result *state.JobResult) (map[string]bool, error) {
 	claimed := map[string]bool{}
 	for batch := range slices.Chunk(locations, deleteBatch) {

@@ -9,12 +9,12 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// ownStore restricts access to the table's own folders. Writers choose the paths in a table's metadata, so a compaction
-// could otherwise copy another table's rows into it.
+// ownStore restricts access to the table's own directories. Writers choose the paths in a table's metadata, so a compaction could
+// otherwise copy another table's rows into this table.
 type ownStore struct {
 	store storage.Store
-	// folders lists the folders in which the worker may write and delete. readable also includes Table.AddedFolders,
-	// which it may only read.
+	// folders lists the directories in which the worker may write and delete. readable also includes Table.AddedFolders, which the
+	// worker may only read.
 	folders, readable []string
 	// uploaded lists the locations that Upload has written. It needs no lock, because Upload is not called
 	// concurrently.
