@@ -19,8 +19,8 @@ import (
 // holds only one block in memory.
 const restoreTableBytes = 64 << 20
 
-// Restore replaces the whole state by that of a snapshot stream. It builds the new state beside the old one, checks
-// it, and switches atomically. An error or a crash at any point leaves the old state. Views of the old state stay
+// Restore replaces the whole state with the state in a snapshot stream. It builds the new state beside the old one, checks the
+// new state, and switches atomically. An error or a crash at any point leaves the old state. Views of the old state stay
 // readable. A snapshot that the state already includes changes nothing.
 func (m *Machine) Restore(stream io.ReadCloser) (err error) {
 	defer func() { err = errors.Join(err, stream.Close()) }()
@@ -56,14 +56,14 @@ func (m *Machine) Restore(stream io.ReadCloser) (err error) {
 	if err != nil {
 		err = errors.Join(err, m.folder.remove(name))
 		if errors.Is(err, ErrNewerCommands) {
-			// Otherwise raft would retry the same snapshot forever.
+			// Halt, because raft would otherwise retry the same snapshot forever.
 			m.halt(err)
 		}
 		return err
 	}
 	if err := m.folder.setCurrent(name); err != nil {
-		// CURRENT may or may not have changed on disk. Keep the new state, so that a restart finds a complete one in
-		// either case.
+		// CURRENT may or may not have changed on disk. Keep the new state's directory, so that a restart finds a complete state
+		// in either case.
 		next.release()
 		m.halt(err)
 		return err
@@ -144,7 +144,7 @@ func (m *Machine) replaceStore(old, next *store, pos appliedState) {
 			err = m.folder.remove(old.name)
 		}
 		if err != nil {
-			// The next start removes the old state directory.
+			// Only log the error, because the next start removes the old state directory.
 			m.opts.Logger.Warn("removing the old state failed; the next start retries", "folder", old.name, "error", err)
 		}
 	}
@@ -158,7 +158,7 @@ func (m *Machine) replaceStore(old, next *store, pos appliedState) {
 	m.nextExpiry = 0
 	m.history.add(pos.position)
 	m.waiters.wake(pos.index)
-	// Release the machine's reference. The caller has another one.
+	// Release the machine's reference. The caller still holds its own reference.
 	old.release()
 	m.opts.Restored()
 }

@@ -10,9 +10,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// A restore or a recovery continues from an earlier state. The lost history continued from the same state, and other
-// restores or recoveries may do so too, without this cluster knowing. Clients assume that equal revisions mean equal
-// content. So each continuation skips a random number of revisions. These constants are part of the replicated format.
+// A restore or a recovery continues from an earlier state. Other histories can continue from the same state: the history that
+// was lost, and other restores or recoveries that this cluster knows nothing about. Clients assume that equal revisions mean
+// equal content, so these histories must not share revisions. Each restore or recovery therefore skips a random number of
+// revisions. These constants are part of the replicated format.
 const (
 	// leastSkip is the minimum skip. It exceeds the number of revisions that any history uses, including the fixed skips of
 	// restores before command.RandomSkipVersion.
@@ -31,7 +32,8 @@ func revisionsToSkip(id []byte) uint64 { return leastSkip + xxh3.Hash(id)%skipRa
 // revision that is known to have reached a quorum. Values with later revisions are renumbered too, because the quorum may
 // have dropped their entries and reused these revisions for other changes.
 //
-// It changes the state without a log entry. So no raft instance may be using the machine, and other nodes must get the state from a snapshot.
+// SkipRevisions changes the state without a log entry. So no raft instance may be using the machine, and other nodes must get
+// the state from a snapshot.
 func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 	m.applying.Lock()
 	defer m.applying.Unlock()

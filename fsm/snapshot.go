@@ -15,7 +15,8 @@ import (
 // Snapshot returns a snapshot of the current state, in constant time. Raft writes it later, while the machine applies
 // further entries.
 func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
-	// Raft labels a snapshot with the last index that it passed on, which a halted machine did not apply.
+	// A halted machine must not take a snapshot. Raft would label the snapshot with the last index that it delivered, which the
+	// machine has not applied.
 	if err := m.Failure(); err != nil {
 		return nil, err
 	}
@@ -106,8 +107,8 @@ func (h *pinnedState) write(w io.Writer) (header Header, err error) {
 	return header, out.finish()
 }
 
-// ReadSnapshot reads a whole stream, makes the same checks as Restore and calls row with each stored row in order.
-// The rows are only trustworthy after it has returned nil.
+// ReadSnapshot reads a whole stream, makes the same checks as Restore and calls row with each stored row in order. The rows are
+// only trustworthy after ReadSnapshot has returned a nil error.
 func ReadSnapshot(r io.Reader, row func(key, value []byte) error) (Header, error) {
 	h, err := ReadHeader(r)
 	if err != nil {
@@ -116,7 +117,8 @@ func ReadSnapshot(r io.Reader, row func(key, value []byte) error) (Header, error
 	return h, readRows(r, h, row)
 }
 
-// RowValue returns the value in a row that ReadSnapshot has passed on, if the row is a record of the state.
+// RowValue decodes the value of a row from ReadSnapshot. It works only for rows that hold a record of the state, not for the
+// machine's bookkeeping.
 func RowValue(row []byte) (state.Value, error) {
 	v, err := parseValue(row)
 	return state.Value{Data: v.data, Revision: v.revision}, err

@@ -125,7 +125,8 @@ func TestRestoreReplacesEverything(t *testing.T) {
 	}
 }
 
-// Raft can deliver a snapshot late or twice, when its entries and later ones are applied already.
+// Raft can deliver a snapshot late or twice, after the machine has already applied later entries. Such a snapshot must not roll
+// the state back.
 func TestRestoreNeverGoesBack(t *testing.T) {
 	t.Parallel()
 	m := machineWithHistory(t, "cluster-1")
@@ -139,7 +140,7 @@ func TestRestoreNeverGoesBack(t *testing.T) {
 	}
 	verify(t, m)
 
-	// A node whose entries were never committed has another state at the same index.
+	// A node that has applied entries that were never committed has a different state, so it must still restore the snapshot.
 	other := open(t, vfs.NewMem())
 	for i := uint64(1); i <= 8; i++ {
 		applyTransaction(t, other, i, 9_000, transaction(i, put("lost", "1")))

@@ -45,7 +45,7 @@ func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 	}
 	b.pos.revision = max(b.pos.revision, pos.revision) + skip
 	b.pos.events, b.pos.past = pos.events, pos.past
-	// The expiry index of the new store has not been read yet.
+	// Reset nextExpiry, because the expiry index of the new store has not been read yet.
 	b.nextExpiry = 0
 	err = errors.Join(b.continueTime(pos), b.continueHistory(pos, t.GetId()), b.keepIdentities(rows))
 	if e := rows.Close(); e != nil {

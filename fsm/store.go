@@ -8,11 +8,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// store is an open database. Restore replaces it while views of the old one are still in use, so it counts its
-// references and closes with the last one.
+// store is an open database. Restore replaces the store while views of it may still be in use. So a store counts its
+// references, and closes when the last reference is released.
 type store struct {
 	db *pebble.DB
-	// name is the name of its folder inside the machine's.
+	// name is the name of the store's subdirectory in the machine's directory.
 	name string
 	refs atomic.Int64
 	// closed is called with the result of closing the database.
@@ -25,7 +25,7 @@ func (m *Machine) openStore(name string) (*store, error) {
 	dir := m.opts.FS.PathJoin(m.opts.Dir, name)
 	opts := m.engineOptions()
 	if opts.FS == vfs.Default {
-		// If FS is set, Pebble does not add its own detection of slow disks.
+		// Leave FS unset, because Pebble adds its own detection of slow disks only in that case.
 		opts.FS = nil
 	}
 	db, err := openEngine(dir, opts)
@@ -45,7 +45,7 @@ func (m *Machine) openError(dir string, err error) error {
 	return fmt.Errorf("fsm: open the state in %s: %w; if a file there is missing or damaged, %s", dir, err, rebuildHint(m.opts.Dir))
 }
 
-// retain adds a reference. The caller must ensure that the store still has at least one.
+// retain adds a reference. The caller must ensure that the store still has at least one reference.
 func (s *store) retain() { s.refs.Add(1) }
 
 func (s *store) release() {

@@ -44,7 +44,7 @@ const StreamFormat = 1
 type Header struct {
 	// ClusterID is empty if the cluster had no identity yet.
 	ClusterID string
-	// Index and Term are those of the last included entry.
+	// Index and Term identify the last log entry that the snapshot includes.
 	Index, Term uint64
 	// TimeMs is replicated time at that entry.
 	TimeMs uint64

@@ -11,7 +11,7 @@ import (
 // transaction applies one transaction as a whole or not at all, and remembers the outcome.
 func (b *batch) transaction(t *command.Transaction) (command.Result, error) {
 	if len(t.GetId()) != command.IDBytes {
-		// Without a valid identity it can't be remembered or repeated.
+		// Reject a transaction without a valid id, because its outcome could not be stored for a retry.
 		return command.Result{Outcome: command.Rejected, Failed: command.Malformed, Index: b.pos.index}, nil
 	}
 	known, result, err := b.findOutcome(t.GetId())
@@ -204,7 +204,7 @@ func (b *batch) deleteRange(r *command.Range) error {
 	return nil
 }
 
-// appendEvent appends an event and removes the oldest one.
+// appendEvent appends an event and removes the oldest event if there are more than keepEvents.
 func (b *batch) appendEvent(e *command.Event) error {
 	b.pos.events++
 	b.key = appendEventKey(b.key[:0], b.pos.events)

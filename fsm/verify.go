@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 )
 
-// VerifyDisk reads the whole state from disk, including cached blocks, and compares the rows with the checksum that
-// the writes kept up to date. ErrCorrupt names the damaged part. It does not block writes.
+// VerifyDisk reads the whole state from disk, even the blocks that are cached, and compares the rows with the checksum that the
+// writes kept up to date. ErrCorrupt names the damaged part. It does not block writes.
 func (m *Machine) VerifyDisk(ctx context.Context) (sum [16]byte, index uint64, err error) {
 	if err := m.verifyTables(ctx); err != nil {
 		return sum, m.pos.Load().index, err
@@ -40,7 +40,7 @@ func (m *Machine) verifyTables(ctx context.Context) error {
 	done := make(map[string]bool)
 	for _, tables := range levels {
 		for _, table := range tables {
-			// Several tables may share one file.
+			// Check each file only once: several SSTables may share a file.
 			name := fmt.Sprintf("%s.sst", table.BackingSSTNum)
 			if done[name] {
 				continue

@@ -12,9 +12,9 @@ import (
 // the additional time that it may take on a healthy disk.
 type Watch func(bytes int64, timeout time.Duration, do func() error) error
 
-// WatchedFS returns the operating system's file system for Options.FS, with each access passed through w. It watches
-// single system calls, so a flush or a restore may take any time while it makes progress. Pebble's own detection of
-// slow disks checks only every two seconds, and does not report the end of a hang.
+// WatchedFS returns the operating system's file system for Options.FS, with each access passed through w. It watches single
+// system calls, so a flush or a restore may take arbitrarily long as long as it makes progress. Pebble's own detection of slow
+// disks checks only every two seconds, and does not report the end of a hang.
 func WatchedFS(w Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
 
 type watchedFS struct {

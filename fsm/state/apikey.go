@@ -5,7 +5,7 @@ import "time"
 // keyIDEntry is the second byte of each KeyIDKey. It distinguishes these keys from KeysChangedKey.
 const keyIDEntry = 0x01
 
-// APIKeyKept is how long an API key's record is kept after the key has ended.
+// APIKeyKept is how long an API key's record is kept after the key has expired or was revoked.
 const APIKeyKept = 30 * 24 * time.Hour
 
 // KeyIDKey returns the state key of the index entry that maps an API key's id to its record.
@@ -32,12 +32,12 @@ func KeyID(key []byte) (string, error) {
 // all API keys uses it as a precondition.
 func KeysChangedKey() []byte { return []byte{byte(SpaceKeyID)} }
 
-// KeyUseKey returns the key of the time when an API key was last used.
+// KeyUseKey returns the state key that stores when an API key was last used.
 func KeyUseKey(id string) []byte {
 	return appendName([]byte{byte(SpaceKeyUse)}, id)
 }
 
-// KeyEntry returns the entry of an API key's id and its revision.
+// KeyEntry returns the index entry for an API key's id, and the entry's revision.
 func (v *View) KeyEntry(id string) (*KeyEntry, uint64, bool, error) {
 	rec := &KeyEntry{}
 	rev, ok, err := load(v, KeyIDKey(id), rec)
@@ -59,7 +59,7 @@ func (k *APIKey) PrincipalID() string {
 	return k.GetId()
 }
 
-// EndedMs returns the time from which the key is invalid, or 0 if it has no end.
+// EndedMs returns the time from which the key is invalid, or 0 if the key neither expires nor was revoked.
 func (k *APIKey) EndedMs() uint64 {
 	revoked, expires := k.GetRevokedMs(), k.GetExpiresMs()
 	switch {

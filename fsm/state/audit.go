@@ -1,6 +1,6 @@
 package state
 
-// AuditHeadsKey returns the key of the confirmed position of a node's audit log in a sink.
+// AuditHeadsKey returns the key of an AuditHeads record, which says how far a node's audit log has been written to a sink.
 func AuditHeadsKey(node, sink string) []byte {
 	return appendName(appendName([]byte{byte(SpaceAudit)}, node), sink)
 }

@@ -11,8 +11,8 @@ func ClaimsAt(directory string) KeyRange { return rangeInSpace(SpaceClaim, Purge
 // ClaimsBelow returns the range of the claims on a directory and on all below it.
 func ClaimsBelow(directory string) KeyRange { return rangeInSpace(SpaceClaim, PurgesBelow(directory)) }
 
-// WaitingPurgeKey returns the key that marks a directory whose purge has not begun. Such keys are written before
-// command version 7.
+// WaitingPurgeKey returns the key that marks a directory whose purge has not begun. Only clusters below command version 7 write
+// such keys.
 func WaitingPurgeKey(directory string, tableID []byte) []byte {
 	return inSpace(SpaceWaitingPurge, PurgeKey(directory, tableID))
 }
@@ -55,8 +55,8 @@ func ClaimSearchKey(warehouse string) []byte { return KeyIn(SpaceRange(SpaceClai
 // ClaimSearchOf returns the range of ClaimSearchKey and of each UnsearchedKey of a warehouse.
 func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKey(warehouse)) }
 
-// UnsearchedKey returns the key that asks the claim search to read all snapshots of a table. A nonempty value means
-// that reading them has failed.
+// UnsearchedKey returns the key that marks a table whose snapshots the claim search (see ClaimSearch) must all read. A nonempty
+// value means that reading the snapshots has failed.
 func UnsearchedKey(warehouse string, tableID []byte) []byte {
 	return append(ClaimSearchKey(warehouse), tableID...)
 }

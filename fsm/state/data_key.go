@@ -30,8 +30,8 @@ func DataKeySealsKey(id []byte) []byte {
 // DataKeysThatSeal returns the key range that contains the marker of the active data key.
 func DataKeysThatSeal() KeyRange { return prefixRange([]byte{byte(SpaceDataKey), dataKeySeals}) }
 
-// SealedKindKey returns the key that marks a kind of secret as in use. The mark is never deleted. A binary that finds a
-// mark of an unknown kind must not delete data keys, because it can't see which of them those secrets need.
+// SealedKindKey returns the key that marks a kind of secret as in use. The mark is never deleted. A binary that finds a mark of
+// an unknown kind must not delete data keys, because it can't tell which data keys the secrets of that kind need.
 func SealedKindKey(kind string) []byte {
 	return appendName([]byte{byte(SpaceDataKey), dataKeyKind}, kind)
 }
@@ -55,7 +55,7 @@ func (k *DataKeys) Find(id []byte) (*DataKey, bool) {
 	return k.Keys[i], true
 }
 
-// DataKeys returns all data keys. There are few.
+// DataKeys returns all data keys. There are only a few, so it reads them all at once.
 func (v *View) DataKeys() (*DataKeys, error) {
 	out := &DataKeys{}
 	var failed error

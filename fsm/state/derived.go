@@ -148,7 +148,7 @@ func (d *Derived) Refresh(ctx context.Context, v *View) {
 // never waits while Derived checks its cached values.
 type changedKeys struct {
 	mu sync.Mutex
-	// last maps each key to the log index of its last change. It is nil before the first call of take, and after it has
+	// last maps each key to the log index of its last change. It is nil before the first call of take, and after the map has
 	// reached maxChangedKeys.
 	last map[string]uint64
 	// missed is the highest log index of a change that is not recorded in the map.

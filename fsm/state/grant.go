@@ -1,7 +1,7 @@
 package state
 
-// GrantName is the key of a record of grants. The keys of a holder sort like a tree: a namespace, its tables and
-// views, and then the namespaces in it.
+// GrantName identifies the record with one holder's grants on one object. A holder's keys sort like a tree: first a namespace,
+// then its tables and views, then its child namespaces.
 type GrantName struct {
 	Warehouse, Holder string
 	// Namespace is empty for the whole warehouse.
@@ -79,7 +79,7 @@ func (v *View) Grants(n GrantName) (*Grants, uint64, error) {
 	return rec, rev, err
 }
 
-// GrantCount returns the number of a warehouse's records of grants, and its revision.
+// GrantCount returns how many grant records a warehouse has, and the revision of that count.
 func (v *View) GrantCount(warehouse string) (records, revision uint64, err error) {
 	rec := &GrantCount{}
 	revision, _, err = load(v, GrantCountKey(warehouse), rec)

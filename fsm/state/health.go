@@ -9,7 +9,7 @@ const (
 	ProblemDamaged ProblemKind = 1
 	// ProblemStuck is maintenance that needs an operator.
 	ProblemStuck ProblemKind = 2
-	// ProblemRetrying is unfinished maintenance that is not reported yet.
+	// ProblemRetrying is unfinished maintenance that is being retried, and is not reported to operators yet.
 	ProblemRetrying ProblemKind = 3
 	// ProblemErasure is a missed deadline of floeberg.erase-within.
 	ProblemErasure ProblemKind = 4

@@ -56,8 +56,8 @@ func cutName(key []byte) (name string, rest []byte, err error) {
 	}
 }
 
-// appendPath writes the depth before the names, so that the direct children of a namespace are adjacent, without
-// deeper entries between them.
+// appendPath appends a warehouse and a path to key. It writes the depth before the names, so that the direct children of a
+// namespace are adjacent, without deeper entries between them.
 func appendPath(key []byte, warehouse string, depth int, path []string) []byte {
 	key = appendName(slices.Grow(key, 64), warehouse) // enough for most keys
 	key = binary.BigEndian.AppendUint16(key, uint16(depth))
@@ -100,8 +100,8 @@ type KeyRange struct {
 	Start, End []byte
 }
 
-// prefixRange returns the range of all keys with a prefix. A prefix never consists of 0xFF alone, because it starts
-// with a keyspace.
+// prefixRange returns the range of all keys with a prefix. The range always has an end, because a prefix starts with a keyspace
+// byte and so never consists only of 0xFF.
 func prefixRange(prefix []byte) KeyRange {
 	end := append([]byte(nil), prefix...)
 	for end[len(end)-1] == 0xFF {
@@ -274,7 +274,7 @@ func ViewName(key []byte) (warehouse string, namespace []string, name string, er
 	return entryName(key, SpaceView)
 }
 
-// HeadKey returns the key of the head of a table's metadata.
+// HeadKey returns the key of a table's metadata head; see "Head and parts" in internal/iceberg/DESIGN.md.
 func HeadKey(tableID []byte) []byte {
 	return append([]byte{byte(SpaceHead)}, tableID...)
 }
@@ -337,7 +337,7 @@ func UploadLeaseKey(id []byte) []byte {
 	return append(append([]byte{byte(SpaceUpload)}, id...), uploadLease)
 }
 
-// UploadID returns the id in an upload's key. ok is false for the key of its lease.
+// UploadID returns the id in an upload's key. ok is false for an UploadLeaseKey.
 func UploadID(key []byte) (id []byte, ok bool) {
 	if len(key) < 3 || key[0] != byte(SpaceUpload) || key[len(key)-1] != uploadItself {
 		return nil, false
@@ -364,8 +364,8 @@ func PurgeTaskID(key []byte) (id []byte, ok bool) {
 // also rewrites it, to trigger a new backup. The key lies outside the range of every location.
 func PurgesEndedKey() []byte { return []byte{byte(SpacePurge)} }
 
-// purgesAt returns the key prefix of the purges at a location. It ends in a byte that no location has, which separates
-// the purges at a location from those below it.
+// purgesAt returns the key prefix of the purges at a location. The prefix ends in a byte that no location contains, so it does
+// not match the purges of subdirectories.
 func purgesAt(location string) []byte {
 	key := append([]byte{byte(SpacePurge)}, location...)
 	return append(key, '/', escape)

@@ -14,8 +14,8 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// anyNames generates names of arbitrary bytes, favoring the bytes that are special in the encoding. Each test needs its
-// own generator: it caches its label without a lock, so parallel tests can't share one.
+// anyNames generates names of arbitrary bytes, favoring the bytes that are special in the encoding. Each test needs its own
+// generator, because a generator caches its label without a lock, so parallel tests would race.
 func anyNames() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.String(),

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// LabelsKey returns the key of the labels of a name. Tables and views share their names.
+// LabelsKey returns the key of the labels that are attached to a table or view name. The key has no kind, because a table and a
+// view can't have the same name.
 func LabelsKey(warehouse string, namespace []string, name string) []byte {
 	return entryKey(SpaceLabels, warehouse, namespace, name)
 }

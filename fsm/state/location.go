@@ -25,8 +25,8 @@ func FolderKey(folder string, tableID []byte) []byte {
 	return append(append(LocationKey(folder), escape), tableID...)
 }
 
-// SharedFolderKey returns the key that marks a table's folder as possibly shared, so that finding the shared folders
-// takes no scan of all locations.
+// SharedFolderKey returns the key that marks a table's folder as possibly shared. With these keys, the shared folders can be
+// found without a scan of all locations.
 func SharedFolderKey(folder string, tableID []byte) []byte {
 	key := FolderKey(folder, tableID)
 	key[0] = byte(SpaceSharedFolder)

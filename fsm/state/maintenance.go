@@ -44,12 +44,12 @@ func TableChangedKey(tableID []byte) []byte {
 // TableIDIn returns the id in a MaintenanceKey or a TableChangedKey.
 func TableIDIn(key []byte) []byte { return bytes.Clone(key[1:]) }
 
-// MaintenanceDueKey returns the key of a table's entry in the schedule.
+// MaintenanceDueKey returns the key of a table's entry in the maintenance schedule.
 func MaintenanceDueKey(dueMs uint64, tableID []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{byte(SpaceMaintenanceDue)}, dueMs), tableID...)
 }
 
-// MaintenanceDueBy returns the range of the entries of the schedule up to a time.
+// MaintenanceDueBy returns the range of the schedule's entries that are due by timeMs.
 func MaintenanceDueBy(timeMs uint64) KeyRange {
 	return KeyRange{Start: []byte{byte(SpaceMaintenanceDue)}, End: MaintenanceDueKey(timeMs+1, nil)}
 }

@@ -35,8 +35,8 @@ func (v *View) At(revision uint64) *View {
 	return &then
 }
 
-// ReplacedAfter finds the old values of a key that were replaced or deleted after a revision. It returns the revisions
-// at which they were written.
+// ReplacedAfter finds the old values of a key that were replaced or deleted after a revision. It returns the revisions at which
+// those old values were written.
 func (v *View) ReplacedAfter(key []byte, revision uint64) (written []uint64, err error) {
 	later := KeyRange{Start: AppendOldValueKey(nil, key, revision+1), End: AppendOldValueKey(nil, key, math.MaxUint64)}
 	err = v.Scan(later, func(_ []byte, old Value) bool {
@@ -142,7 +142,7 @@ func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
 	return errors.Join(err, failed)
 }
 
-// seekAfter is how many old values of one key a scan steps over before it seeks instead, which is faster from then on.
+// seekAfter is how many old values of one key a scan steps over one by one. After that many, it seeks past the rest, which is faster.
 const seekAfter = 16
 
 // OldValuesOf returns the range of the old values of the keys in a range.

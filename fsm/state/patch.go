@@ -13,7 +13,8 @@ import (
 // patchBlock is the minimum length of a byte range that a patch copies from its base.
 const patchBlock = 32
 
-// MakePatch encodes value as a delta against base. The result is part of the replicated format and must never change, so no library can be used:
+// MakePatch encodes value as a delta against base. The result is part of the replicated format and must never change, so no
+// library can be used. The layout is:
 //
 //	xxh3 of the value 8 | steps
 //	step: length of a text, offset in the base, length in the base (each a uvarint) | the text
@@ -92,7 +93,8 @@ type patchChain struct {
 	missing []piece
 }
 
-// add must be called first with the value's patch, and then with each newer value in order. It reports whether it needs another value.
+// add must be called first with the value's patch, and then with each newer value in order. It reports whether the chain needs
+// another value.
 func (c *patchChain) add(v Value) bool {
 	pieces := []piece{{end: len(v.Data), text: v.Data}}
 	if v.Patch {

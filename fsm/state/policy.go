@@ -2,13 +2,13 @@ package state
 
 import "encoding/binary"
 
-// PolicySetKey returns the key of the head of a scope's policies. The scope is the name of a warehouse, or "" for the
-// whole cluster.
+// PolicySetKey returns the key of a scope's PolicySet record, which names the active version of its policies. The scope is the
+// name of a warehouse, or "" for the whole cluster.
 func PolicySetKey(scope string) []byte {
 	return appendName([]byte{byte(SpacePolicySet)}, scope)
 }
 
-// PolicyScope returns the scope in the key of a set's head.
+// PolicyScope returns the scope in a PolicySetKey.
 func PolicyScope(key []byte) (string, error) {
 	if len(key) == 0 || key[0] != byte(SpacePolicySet) {
 		return "", ErrBadKey
@@ -31,7 +31,8 @@ func PolicyVersionsOf(scope string) KeyRange {
 	return prefixRange(appendName([]byte{byte(SpacePolicyVersion)}, scope))
 }
 
-// PolicySet returns the head of a scope's policies and its revision. ok is false if the scope never had policies.
+// PolicySet returns the record that names the active version of a scope's policies, and the record's revision. ok is false if
+// the scope never had policies.
 func (v *View) PolicySet(scope string) (*PolicySet, uint64, bool, error) {
 	rec := &PolicySet{}
 	rev, ok, err := load(v, PolicySetKey(scope), rec)

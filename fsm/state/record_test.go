@@ -41,7 +41,8 @@ func TestSpacesAreUnique(t *testing.T) {
 	}
 }
 
-// TestFieldsAreKept fails if a field of a record was removed, renumbered or got another type. Stored records would lose it.
+// TestFieldsAreKept fails if a field of a record was removed, renumbered or got another type. Stored records would lose that
+// field's value.
 func TestFieldsAreKept(t *testing.T) {
 	t.Parallel()
 	const path = "testdata/fields.txt"

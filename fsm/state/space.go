@@ -4,7 +4,7 @@ package state
 // renumbered.
 type Space byte
 
-// The keyspaces. A new one gets a number above all others.
+// The keyspaces. A new keyspace gets a higher number than all existing ones.
 const (
 	// SpaceMeta is the machine's own bookkeeping. The checksum does not cover it, and snapshots don't contain it.
 	SpaceMeta Space = 0x01
@@ -34,7 +34,7 @@ const (
 	SpaceTable Space = 0x13
 	// SpaceView has views by warehouse, namespace and name.
 	SpaceView Space = 0x14
-	// SpaceHead has the heads of tables' metadata, by table id.
+	// SpaceHead has the heads of tables' metadata (see HeadKey), by table id.
 	SpaceHead Space = 0x15
 	// SpacePart has the parts of tables' metadata, by table id, list and ordinal.
 	SpacePart Space = 0x16
@@ -86,7 +86,7 @@ const (
 	SpaceDroppedDue Space = 0x42
 	// SpaceLastName has the most recent names of tables and views that were renamed or no longer exist, by id.
 	SpaceLastName Space = 0x43
-	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun, before command version 7.
+	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun. Only clusters below command version 7 write it.
 	SpaceWaitingPurge Space = 0x44
 	// SpaceEnded has the ids of tables and views that no longer exist but still appear in history, by time.
 	SpaceEnded Space = 0x45
@@ -105,8 +105,8 @@ const (
 	SpaceTimeRepair Space = 0x50
 	// SpaceGrant has grants by warehouse, holder and name, and their number in each warehouse.
 	SpaceGrant Space = 0x51
-	// SpaceAddedFolders has the folders that were added to tables that have since left the catalog, by table UUID. It
-	// is written before command version 7.
+	// SpaceAddedFolders has the folders that were added to tables that have since left the catalog, by table UUID. Only
+	// clusters below command version 7 write it.
 	SpaceAddedFolders Space = 0x52
 	// SpaceTableProblem has the damaged tables, and those with unfinished maintenance, by kind and id.
 	SpaceTableProblem Space = 0x58
@@ -122,7 +122,8 @@ const (
 	SpaceLoginCode Space = 0x65
 	// SpaceLoginToken has the login tokens by their hash.
 	SpaceLoginToken Space = 0x66
-	// SpaceLoginCutoff has the revocations of all tokens of a person, by the id of a principal or of a verified name.
+	// SpaceLoginCutoff has the records that revoke all of a person's tokens. They are keyed by the id of a principal or of a
+	// verified name.
 	SpaceLoginCutoff Space = 0x67
 	// SpaceClaim has the directories that contain files of a table but are not owned by that table, by path and table
 	// id.

@@ -13,7 +13,7 @@ type History struct {
 	Oldest, OldestMs, OldestID uint64
 	// Bytes is the size of the timeline and the old values, before compression.
 	Bytes uint64
-	// Continued is the revision after the last restore or recovery, or 0.
+	// Continued is the revision at which the history continued after the last restore or recovery, or 0 if there was none.
 	Continued uint64
 	// Warehouse names the warehouse if its history is shorter than the cluster's. Oldest is then its horizon; see View.In.
 	Warehouse string
@@ -23,7 +23,7 @@ type History struct {
 //
 //	layout 1 | time_ms 8 | id 8 | lost_from 8 | old_bytes 8 | events | replaced keys
 //
-// A list is its length and its elements, each with its length. Lengths have four bytes.
+// A list is encoded as its number of elements, followed by each element's length and bytes. Counts and lengths have four bytes.
 type TimelineEntry struct {
 	Revision, TimeMs uint64
 	// ID is a part of the transaction's id. It distinguishes this entry from entries of other histories.
@@ -128,7 +128,7 @@ func (v *View) Timeline(after uint64, fn func(*TimelineEntry) bool) error {
 	return errors.Join(err, failed)
 }
 
-// EntryAfter returns the first timeline entry after a revision without its lists, or nil if there is none.
+// EntryAfter returns the first timeline entry after a revision, or nil if there is none. The result has no Events and no Replaced.
 func (v *View) EntryAfter(revision uint64) (first *TimelineEntry, err error) {
 	err = v.Timeline(revision, func(e *TimelineEntry) bool {
 		e.Events, e.Replaced, first = nil, nil, e
@@ -137,8 +137,8 @@ func (v *View) EntryAfter(revision uint64) (first *TimelineEntry, err error) {
 	return first, err
 }
 
-// RevisionAt returns the revision that was current at timeMs, which must not be before History.OldestMs. It ignores
-// revisions that have no timeline entry, which changed no record with a history.
+// RevisionAt returns the revision that was current at timeMs, which must not be before History.OldestMs. It ignores revisions
+// that have no timeline entry, because such revisions changed no record with a history.
 func (v *View) RevisionAt(timeMs uint64) (uint64, error) {
 	low, high := v.History.Oldest, v.Present().Revision
 	for low < high {

@@ -39,7 +39,7 @@ type Reader interface {
 // View is a fixed state and its position in the log.
 type View struct {
 	Reader
-	// Index is the last applied log entry.
+	// Index is the index of the last applied log entry.
 	Index uint64
 	// TimeMs is the replicated time at that entry, in milliseconds since the Unix epoch.
 	TimeMs uint64
@@ -137,8 +137,8 @@ func (v *View) Namespace(warehouse string, path []string) (*Namespace, uint64, b
 	return rec, rev, ok, err
 }
 
-// Table returns a table's entry and its revision. The revision changes with every commit: it is the table's
-// generation.
+// Table returns a table's entry and its revision. The revision changes with every commit, so it identifies a version
+// (generation) of the table.
 func (v *View) Table(warehouse string, namespace []string, name string) (*Table, uint64, bool, error) {
 	rec := &Table{}
 	rev, ok, err := load(v, TableKey(warehouse, namespace, name), rec)
@@ -212,7 +212,7 @@ type Record[R any] interface {
 //
 //	for e, err := range state.All[state.Task](v, state.SpaceRange(state.SpaceTask)) {
 //
-// An error is the last element.
+// The iteration ends after an error.
 func All[R any, P Record[R]](v *View, r KeyRange) iter.Seq2[Entry[P], error] {
 	return func(yield func(Entry[P], error) bool) {
 		more := true

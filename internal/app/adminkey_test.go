@@ -56,7 +56,7 @@ func TestGeneratedAdminKey(t *testing.T) {
 	}
 }
 
-// The nodes are not started, so nothing listens.
+// The test does not start the nodes, so nothing listens on these addresses.
 func TestWarnsOfPlainHTTP(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -180,7 +180,7 @@ func TestSameBootstrapKeyOnAllNodes(t *testing.T) {
 	}
 }
 
-// A node that crashed between generating a key and learning whether the cluster accepted it still
+// A node crashes after it has generated an admin key, but before it learns whether the cluster accepted the key. The node still
 // has the key in a file.
 func TestAdminKeyAfterACrash(t *testing.T) {
 	t.Parallel()
@@ -260,8 +260,8 @@ func TestBootstrapKeyWithoutACluster(t *testing.T) {
 
 const keysPath = "/management/v1/keys"
 
-// If no admin has a key any more, a node with a new --bootstrap-key creates one. A revoked key
-// stays revoked, even if nodes still start with it.
+// If no admin has a key any more, a node with a new --bootstrap-key creates an admin key. A revoked key stays revoked, even if
+// nodes still have it as their --bootstrap-key.
 func TestNewBootstrapKeyAfterLockout(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

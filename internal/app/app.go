@@ -129,9 +129,8 @@ func New(opts Options) (*App, error) {
 	return a, nil
 }
 
-// Start starts the node. It returns when the node accepts clients, or when the context ends during the last step, the
-// wait to accept clients. The node is not ready before there is a leader. If a step fails, Start stops the parts that
-// it has started.
+// Start starts the node. Its last step waits until the node accepts clients; Start also returns if the context ends during that
+// wait. The node is not ready before there is a leader. If a step fails, Start stops the parts that it has started.
 func (a *App) Start(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {

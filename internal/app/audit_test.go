@@ -120,8 +120,8 @@ func TestAlteredAuditLog(t *testing.T) {
 	}
 }
 
-// After a node's data directory was emptied, the verification reports a new log. The verification fails if only the log
-// was deleted.
+// After a node's data directory was emptied, the verification reports that a new audit log has begun. But if the audit log
+// alone was deleted, the verification fails.
 func TestEmptiedDataFolder(t *testing.T) {
 	t.Parallel()
 	gossip, root := port.Address(t), t.TempDir()

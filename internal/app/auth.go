@@ -37,8 +37,9 @@ func (a *services) newAuthorizer() (*authorizer.Authorizer, error) {
 	})
 }
 
-// newAuthenticator returns an authenticator that identifies clients by API keys, tokens of identity providers and
-// certificates, as configured. The grants exchange API keys for tokens; they are nil if authentication is off.
+// newAuthenticator returns an authenticator that identifies clients by API keys, tokens of identity providers and certificates,
+// as configured. The result grants implements the OAuth grants that exchange API keys for tokens. It is nil if authentication
+// is off.
 func (a *services) newAuthenticator() (out authn.Authenticator, grants *identity.Grants, err error) {
 	if a.config.Auth {
 		out, grants, err = a.acceptKeys()

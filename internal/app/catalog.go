@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/ops"
 )
 
-// appendService is the name of the service by which the leader combines the appends to a table. Binaries that support
-// command versions up to 2 call oldAppendService.
+// appendService is the name of the service by which the leader combines the appends to a table. Binaries that support command
+// versions up to 2 call oldAppendService instead.
 const appendService, oldAppendService = "append/2", "append"
 
 // openCatalog opens the catalog, and the queue of its tasks.

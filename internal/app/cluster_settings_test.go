@@ -128,7 +128,8 @@ func TestClusterSettingsChangeWithoutAFailedRequest(t *testing.T) {
 	nodes[0].changeConfig(t, 200, "/rollback", `{"version":1}`)
 	nodes[0].awaitConfig(t, 3, 3, "")
 
-	// The checks pass, because a node creates a missing directory. But this one is a broken link.
+	// The change passes the checks, because a node would create a missing directory. But this path is a broken link, so
+	// applying the change fails.
 	broken := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink("/nowhere/at/all", broken); err != nil {
 		t.Fatal(err)

@@ -16,7 +16,8 @@ import (
 
 // listen opens the HTTP port and serves probes while the node starts.
 func (a *App) listen(ctx context.Context) error {
-	// A node with a Raft directory is rejoining its cluster. A new node with --join may replace a node that clients know.
+	// Clients may already know this address in two cases: a node with a Raft directory is rejoining its cluster, and a new node
+	// with --join may be replacing an old node.
 	_, err := os.Stat(a.dir.Join(datadir.Raft))
 	opts := listener.Options{
 		Address:   a.config.HTTP.Listen,
@@ -45,9 +46,9 @@ func (a *App) listen(ctx context.Context) error {
 	return nil
 }
 
-// acceptClients accepts connections once the node is ready, or if it makes no progress. A new node that finds no
-// cluster accepts them at once, so that operators can ask it why it waits. A node of a superseded cluster also accepts
-// them at once.
+// acceptClients starts to accept connections once the node is ready, or once the node stops making progress. A new node that
+// finds no cluster accepts connections at once, so that operators can ask why it is waiting. So does a node whose cluster was
+// superseded by another.
 func (a *App) acceptClients(ctx context.Context) error {
 	ready := func() error {
 		if a.node.FoundNoCluster() || a.node.Successor() != "" {

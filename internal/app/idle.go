@@ -11,7 +11,8 @@ import (
 const (
 	// idlePeriod is how long a node must be idle before it returns memory.
 	idlePeriod = 10 * time.Second
-	// idleBytes is the most that an idle node allocates in that time. Its calls to the other nodes need about 6 MB.
+	// idleBytes is the most that an idle node allocates during idlePeriod. An idle node's calls to the other nodes allocate
+	// about 6 MB.
 	idleBytes = 16 << 20
 )
 

@@ -145,7 +145,8 @@ func (n *node) must(t *testing.T, want int, method, path, body string) string {
 func (n *node) sendHalf(t *testing.T, path, body string) net.Conn {
 	t.Helper()
 	n.client.CloseIdleConnections()
-	// The probe keeps its connection, because a closing one would be counted as the new one.
+	// The probe reuses one connection. Otherwise a probe connection that is still closing could be mistaken for the request's
+	// connection.
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
 	probe := &node{App: n.App, client: &http.Client{Transport: transport}}

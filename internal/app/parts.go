@@ -94,8 +94,8 @@ func (a *App) watchState(bytes int64, timeout time.Duration, do func() error) er
 	return a.disk.Do(disk.Access{Part: disk.State, Bytes: bytes, Timeout: timeout}, do)
 }
 
-// stateReplaced is called after a snapshot from another node has replaced the whole state, which
-// may have another default warehouse, or be a drill.
+// stateReplaced is called after a snapshot from another node has replaced the whole state. The new state may have a different
+// default warehouse, or may belong to a restore drill.
 func (a *App) stateReplaced() {
 	a.isDrill()
 	setup := a.setup.Load()
@@ -205,7 +205,7 @@ func (a *App) openSecrets(context.Context) error {
 			Google: identity.GoogleToken,
 			Azure:  identity.AzureToken,
 		},
-		// A key rotation finds only the secrets of these owners.
+		// List every owner of secrets here, because a key rotation finds no other secrets.
 		Owners: []secret.Owner{warehouse.Sealed{}, settings.Sealed{}},
 		Peers:  cluster.ServicePeers{Node: a.node, Service: secretService, MembersOnly: true},
 	})

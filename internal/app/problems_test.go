@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
-// awaitProblems waits until the status has all codes, and none of those that begin with a minus.
+// awaitProblems waits until the status has a problem with each of the given codes. A code with the prefix "-" must be absent instead.
 func (n *node) awaitProblems(t *testing.T, codes ...string) (status management.ClusterStatus) {
 	t.Helper()
 	await.Success(t, fmt.Sprintf("the problems %q", codes), func() error {

@@ -140,7 +140,7 @@ func TestIdentityProviderRotatesItsKeys(t *testing.T) {
 	provider.Restart(t)
 	third := provider.Login(t)
 	for i, n := range nodes {
-		// The node limits how often it fetches an issuer's keys.
+		// Poll, because the node limits how often it fetches an issuer's keys.
 		await.True(t, "the key of a provider that began anew", func() bool { return code(n, third) == 200 })
 		if a, b := code(n, second), code(n, first); a != 401 || b != 401 {
 			t.Errorf("node %d: %d and %d for keys that are gone", i, a, b)

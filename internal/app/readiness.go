@@ -25,7 +25,7 @@ func (a *services) startRotation() {
 	a.cleanup.background("comparing this node's problems with those of others", a.logger, a.rotation.Run)
 }
 
-// readyWithVote returns nil if every kind of load balancer would use this node. Kubernetes also waits until the node is a voter.
+// readyWithVote is like Ready, but also returns an error while the node waits to become a voter. Kubernetes uses this stricter check.
 func (a *App) readyWithVote() error {
 	if err := a.Ready(); err != nil {
 		return err

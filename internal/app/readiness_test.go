@@ -25,7 +25,8 @@ func (n *node) awaitResponse(t *testing.T, path string, status int, text string)
 	return body
 }
 
-// The other nodes have not seen a token yet, so they must test the provider on request.
+// One node can't reach the identity provider. The other nodes have not seen a token yet, so they must test the provider when
+// that node asks them.
 func TestNodeWithoutProviderLeavesTheRotation(t *testing.T) {
 	t.Parallel()
 	ca, right, wrong := newTestCA(t), filepath.Join(t.TempDir(), "ca"), filepath.Join(t.TempDir(), "ca")

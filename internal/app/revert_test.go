@@ -22,8 +22,8 @@ func (n *node) decode(t *testing.T, path string, into any) {
 	}
 }
 
-// awaitArchived waits until the newest backup belongs to the given backup line, and all later log entries are archived. It
-// returns the backups.
+// awaitArchived waits until the newest backup belongs to the given series of backups (see backup.Revert), and all later log
+// entries are archived. It returns the backups.
 func (n *node) awaitArchived(t *testing.T, line uint64) []*management.Backup {
 	t.Helper()
 	var list management.BackupList

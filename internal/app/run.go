@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// drainGrace limits a stop, because supervisors kill a process after about 30 s. Few requests
-	// take so long; the listener ends those that do.
+	// drainGrace limits the duration of a graceful stop, because supervisors kill a process after about 30 s. Few requests take
+	// that long, and the listener aborts them.
 	drainGrace = 25 * time.Second
-	// haltGrace limits the stop after a fatal error. It is short, because the other nodes can only
-	// replace this one when it has stopped.
+	// haltGrace limits the stop after a fatal error. It is short, because the other nodes can replace this node only after it
+	// has stopped.
 	haltGrace = 3 * time.Second
 	// hangGrace is how long a stop waits for one access to the disk.
 	hangGrace = 10 * time.Second
@@ -65,9 +65,8 @@ func (a *App) Run(ctx context.Context, signals <-chan os.Signal) error {
 	}
 }
 
-// begin starts the node. done means that the node has ended already. A signal or a fatal error
-// cancels the start and waits for its end, because a node that is half started can't be stopped.
-// A second signal does not wait.
+// begin starts the node. done is true if the node has already ended. A signal or a fatal error cancels the start; begin then
+// waits for Start to return, because a half-started node can't be stopped. After a second signal, begin returns at once.
 func (a *App) begin(ctx context.Context, signals <-chan os.Signal) (done bool, err error) {
 	startCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -146,7 +145,7 @@ func (a *App) drain(signals <-chan os.Signal) error {
 			}
 			return err
 		case reason = <-a.Halted():
-			// The part that failed may never stop.
+			// Wait only for haltGrace from now on, because the part that failed may never stop.
 			a.logger.Error("fatal error during shutdown; exiting without finishing it", "reason", reason)
 			late = time.After(a.haltGrace)
 		case <-late:
@@ -171,7 +170,7 @@ func (a *App) afterHalt(reason error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), a.haltGrace)
 	defer cancel()
 	stopped := make(chan error, 1)
-	// In the background, because the part that failed may never stop.
+	// Stop in a goroutine, because the part that failed may never stop.
 	go func() { stopped <- a.Stop(ctx) }()
 	select {
 	case err := <-stopped:

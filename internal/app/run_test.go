@@ -152,7 +152,7 @@ func TestStopWhileStarting(t *testing.T) {
 			signals := make(chan os.Signal, 1)
 			test.end(n.App, cancel, signals)
 			err := n.Run(ctx, signals)
-			// The start may have finished before it noticed the end of its context.
+			// Accept a nil error too, because the start may have finished before it noticed that its context was cancelled.
 			if test.want != nil && (!errors.Is(err, test.want) || errors.Is(err, context.Canceled)) ||
 				err != nil && test.want == nil && !errors.Is(err, context.Canceled) && !errors.Is(err, app.ErrInterrupted) {
 				t.Errorf("it ended with %v", err)

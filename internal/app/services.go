@@ -84,7 +84,8 @@ func (a *App) startServices(ctx context.Context) error {
 // runServices starts services with the configuration c, and routes all new requests to them.
 func (a *App) runServices(ctx context.Context, c *config.Config) error {
 	s := &services{App: a, config: c, alarm: rotation.NewAlarm()}
-	// The services stop in reverse order, so another node takes over the tasks while this one completes its requests.
+	// The services stop in reverse order. So the tasks stop first, and another node takes them over while this node completes
+	// its requests.
 	for _, step := range []func(context.Context) error{
 		s.openStores, s.startSnapshots, s.watchSuccessors, s.startRestorer, s.openCatalog, s.startMaintenance, s.serveAPI, s.startTasks,
 	} {
@@ -116,8 +117,8 @@ func (a *App) replaceServices(ctx context.Context, next *config.Config) error {
 	return err
 }
 
-// restartServices stops the background work of the services, and starts new ones. The old ones serve requests until the
-// new ones have started, and then finish those in progress.
+// restartServices stops the background work of the current services, and starts new services. The old services keep serving
+// requests until the new services have started, and then finish their requests in progress.
 func (a *App) restartServices(ctx context.Context, c *config.Config) error {
 	old := a.current.Load()
 	ctx = context.WithoutCancel(ctx) // finish even during a shutdown, which can only stop fully started services
@@ -154,7 +155,8 @@ func (a *services) awaitBackupStore(ctx context.Context, old *services) error {
 
 // retire closes replaced services after their last request.
 func (a *services) retire(ctx context.Context) {
-	// The first pause covers calls from other nodes, which are short, and requests that are not counted yet.
+	// Always pause at least once, because inProgress misses two kinds of work: calls from other nodes, which are short, and
+	// requests that are not counted yet.
 	for idle := false; !idle; idle = a.inProgress.Load() == 0 {
 		time.Sleep(retirePoll)
 	}

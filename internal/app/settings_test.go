@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// tested has the directory and the name of the test that shows the effect of each setting.
+// tested maps each setting to the directory and the name of the test that shows its effect.
 var tested = map[string]string{
 	"node-id":           "internal/datadir TestDataFolderBelongsToOneNode",
 	"data-dir":          "internal/app TestRestart",

@@ -51,7 +51,7 @@ func TestSettingsThatDiffer(t *testing.T) {
 			"--warehouse-name differs (n1: default; n2: default; n3: south; fixed in the cluster: default)",
 			"--read-restrictions differs (n1: off; n2: off; n3: on)", "--s3-endpoint differs (n1: http://(hidden)@127.0.0.1:1; n2: http://(hidden)@127.0.0.1:1; n3",
 		} {
-			// A node that does not respond in time is missing in a status.
+			// Poll, because the status omits a node that does not respond in time.
 			await.True(t, want+" in the status", func() bool { return strings.Contains(status(i), want) })
 			await.True(t, want+" in the log", func() bool { return strings.Contains(n.log.String(), want) })
 		}

@@ -123,7 +123,7 @@ func TestSignInTakesClaimsFromUserInfo(t *testing.T) {
 	} {
 		wantTexts(t, s.browser(t).signIn(200, claims, info).must(t, 200, "GET", namespaces, ""), want)
 	}
-	// A sign-in must not give the bare ID token more permissions than it had before.
+	// After a sign-in, the same ID token on its own must not have more permissions than before.
 	claims := map[string]any{"exp": time.Now().Add(time.Hour).Unix()}
 	s.browser(t).signIn(200, claims, info)
 	(&node{App: s.App, client: s.client, key: s.providers[0].token(t, "console", "s1")}).must(t, 404, "GET", namespaces+"/a", "")

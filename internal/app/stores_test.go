@@ -10,8 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// A node whose credentials the object store refuses is ready, and reports the problem before a
-// client meets it.
+// If the object store refuses a node's credentials, the node is still ready. It reports the problem before any client runs into it.
 func TestRefusingStore(t *testing.T) {
 	t.Parallel()
 	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -20,8 +20,8 @@ const (
 	clusterIDPoll      = 100 * time.Millisecond
 )
 
-// watchSuccessors stops this cluster if the backup store names a successor. Clients wait briefly for the first check.
-// Tasks, which delete files, wait until it has succeeded.
+// watchSuccessors stops this cluster if the backup store names a successor, a restored or recovered cluster that has replaced
+// this one. Clients wait briefly for the first check. Tasks wait until a check has succeeded, because they delete files.
 func (a *services) watchSuccessors(ctx context.Context) error {
 	if a.backups == nil {
 		return nil

@@ -19,8 +19,8 @@ type archivedLog struct {
 	writes func() bool
 }
 
-// Leads implements archive.Log. The first leader of a cluster starts archiving only once the cluster has an id, which
-// names the archive.
+// Leads implements archive.Log. The first leader of a cluster starts archiving only once the cluster has an id, because the
+// archive is named after that id.
 func (l archivedLog) Leads() bool { return l.writes() && l.ClusterID() != "" }
 
 // startArchiver starts the archiver, which copies the Raft log to the backup store while this node is the leader.
@@ -43,8 +43,8 @@ func (s *Store) startArchiver() error {
 	return nil
 }
 
-// openArchive compares the backup store with the Raft log to detect a revert, and opens the log archive of the current
-// backup line.
+// openArchive compares the backup store with the Raft log to detect a revert, and opens the log archive of the current series
+// of backups (see backup.Revert).
 func (s *Store) openArchive(ctx context.Context) (*archive.Archive, error) {
 	repository, err := s.Repository()
 	if err != nil {
@@ -74,8 +74,8 @@ func (s *Store) Bases(ctx context.Context) (oldest, newest archive.Position, ok 
 // requestTimeout limits the start of a snapshot, not its duration.
 const requestTimeout = 10 * time.Second
 
-// Request implements archive.Bases. It does nothing if a snapshot is being written, or if no snapshot exists yet, because
-// the first one is then due anyway.
+// Request implements archive.Bases. It does nothing if a snapshot is being written, or if no snapshot exists yet, because the
+// first snapshot is then due anyway.
 func (s *Store) Request(reason string) {
 	if status := s.Status(); status.Writing || status.Newest == nil || s.requesting.Swap(true) {
 		return

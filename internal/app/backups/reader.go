@@ -23,8 +23,7 @@ type Reader struct {
 	clusters []string
 }
 
-// OpenReader opens the snapshot store in the settings. clusterID selects the snapshots of one
-// cluster; "" is all.
+// OpenReader opens the snapshot store that c names. clusterID selects the snapshots of one cluster, or of all clusters if it is "".
 func OpenReader(ctx context.Context, c *config.Config, clusterID string) (_ *Reader, err error) {
 	keys, err := ReadKeys(c.SnapshotKey)
 	if err != nil {

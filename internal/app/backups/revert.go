@@ -36,7 +36,7 @@ func (s *Store) recordRevert(ctx context.Context, found backup.Revert) error {
 	}
 }
 
-// planRevert returns the transaction that records a revert; nil if it is recorded already.
+// planRevert returns the transaction that records a revert, or nil if the revert is already recorded.
 func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.Transaction, *state.Revert, error) {
 	v, err := s.opts.Node.View(ctx, cluster.Linearizable, 0)
 	if err != nil {
@@ -53,7 +53,7 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 		return nil, nil, err
 	case last != nil && s.recordedRevert.Load():
 		// This process has already recorded a revert, and a second real revert would have ended the process. So another cluster
-		// must be writing to the store. Without this error, the two clusters would start new backup lines forever.
+		// must be writing to the store. Without this error, the two clusters would keep starting new series of backups forever.
 		return nil, nil, errTwin
 	}
 	settings.Paused = true
@@ -64,14 +64,15 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	key := state.MaintenanceSettingsKey()
 	return &command.Transaction{
 		Preconditions: []*command.Precondition{command.KeyUnchanged(key, revision), command.KeyUnchanged(state.ClusterKey(), own.Revision)},
-		// Planned deletions depend on the cluster's record, so rewriting that record makes them fail.
+		// Rewrite the cluster's record unchanged. Deletions that are already planned depend on that record's revision, so they
+		// then fail.
 		Writes:        []*command.Write{command.PutValue(key, value), command.PutValue(state.ClusterKey(), append([]byte(nil), own.Data...))},
 		SkipRevisions: v.CommandVersion >= command.SkipVersion,
 	}, settings.Revert, err
 }
 
-// revertIn returns this cluster's revert unless an operator has resumed maintenance since. Older versions resume without
-// deleting the record.
+// revertIn returns this cluster's revert record from settings, or nil if an operator has resumed maintenance since. The record
+// alone is not enough, because older versions resume without deleting it.
 func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
 	if revert := settings.GetRevert(); settings.GetPaused() && revert.GetClusterId() == s.opts.Node.ClusterID() {
 		return revert
@@ -97,7 +98,7 @@ func (s *Store) keepsAbandoned() bool {
 	return revert != nil || err != nil
 }
 
-// knownRevert returns the recorded revert, or the previous result if the disk is slow, because metrics must not wait
+// knownRevert returns the recorded revert. If the disk is slow, it returns its previous result, because metrics must not wait
 // for the disk.
 func (s *Store) knownRevert() *state.Revert {
 	revert, _ := s.lastRevert.Get(time.Second, s.revert) // RevertProblems reports a state that can't be read

@@ -126,7 +126,7 @@ func (s *Store) Stop(ctx context.Context) error {
 	return errors.Join(append(errs, s.store.Close())...)
 }
 
-// about describes this node and its cluster in the manifests of snapshots.
+// about returns the description of this node and its cluster that goes into each snapshot's manifest.
 func (s *Store) about() backup.About {
 	about := backup.About{Node: s.opts.Node.ID(), Version: s.opts.Version}
 	for _, p := range s.opts.Node.Status().Peers {

@@ -23,14 +23,14 @@ type keyFile struct {
 
 func (f keyFile) pendingPath() string { return f.path + datadir.PendingSuffix }
 
-// proposal returns the key to propose. It is the pending key, if there is one, as the outcome
-// of its proposal may be unknown.
+// proposal returns the key to propose. It reuses the pending key if there is one, because the cluster may already have accepted
+// that key.
 func (f keyFile) proposal() (string, error) {
 	key, err := f.pending()
 	if err != nil {
 		return "", err
 	}
-	// A crash during the write leaves an invalid key. It was never proposed.
+	// A crash during the write leaves an invalid key in the file. Such a key was never proposed, so it is safe to replace.
 	if authn.CheckKey(key) == nil {
 		return key, nil
 	}
@@ -61,8 +61,8 @@ func (f keyFile) accept() error {
 	return nil
 }
 
-// announce prints the admin key on a terminal. Other output often ends in a log that many people
-// can read, so it gets only the name of the file.
+// announce prints the admin key if out is a terminal. Otherwise it prints only the name of the key's file, because the output
+// often ends up in a log that many people can read.
 func (f keyFile) announce(out io.Writer, terminal bool, key string) error {
 	text := fmt.Sprintf("The admin key of the new cluster is in %s\n", f.path)
 	if f.inImage {

@@ -42,7 +42,7 @@ func (s *Setup) recoverAccess(ctx context.Context) error {
 	return disk.Write(s.SeenKeysFile, string(raw)+line)
 }
 
-// admitKey creates an admin key, or logs why it does not.
+// admitKey makes key an admin key, or logs why it refuses to.
 func (s *Setup) admitKey(ctx context.Context, key string, changed bool) error {
 	var rec *state.APIKey
 	var known bool
@@ -71,7 +71,8 @@ func (s *Setup) admitKey(ctx context.Context, key string, changed bool) error {
 	return nil
 }
 
-// addAdminKey creates a key with audit records. No policy decides here, so the records have no action.
+// addAdminKey creates an admin key, and writes audit records for it. The records have no action, because no policy authorizes
+// this change.
 func (s *Setup) addAdminKey(ctx context.Context, key string) error {
 	writes, err := identity.BootstrapKey(key, s.Ledger.NowMs())
 	if err != nil {

@@ -54,8 +54,8 @@ type Options struct {
 	Terminal bool
 }
 
-// Setup creates the default warehouse and the first admin key of a new cluster. All nodes
-// try. Each change is a transaction that applies only if the record is missing, so one wins.
+// Setup creates the default warehouse and the first admin key of a new cluster. Every node tries to create both. Each change is
+// a transaction that applies only if the record is missing, so only one node succeeds.
 type Setup struct {
 	Options
 	key     keyFile
@@ -69,7 +69,7 @@ type Setup struct {
 	ended  sync.WaitGroup
 }
 
-// New checks the settings of the default warehouse.
+// New returns a Setup. It fails if the settings of the default warehouse are invalid.
 func New(opts Options) (*Setup, error) {
 	s := &Setup{Options: opts, key: keyFile{path: opts.KeyFile, inImage: opts.Config.InImage()}, cancel: func() {}}
 	var err error
@@ -183,7 +183,7 @@ func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
 	return nil
 }
 
-// Start sets the cluster up in the background: it may have no leader for a long time.
+// Start sets the cluster up in the background, because the cluster may have no leader for a long time.
 func (s *Setup) Start(ctx context.Context) {
 	ctx, s.cancel = context.WithCancel(ctx)
 	s.ended.Go(func() { background.Run(ctx, s.Logger, s.run) })
@@ -297,7 +297,7 @@ func (s *Setup) createKey(ctx context.Context) error {
 	}
 	given := s.Config.BootstrapKey
 	if given == "" && !s.Config.Auth {
-		// The key is generated when authentication is switched on.
+		// No key is needed without authentication. A node generates the key later, once authentication is enabled.
 		return nil
 	}
 	all := state.SpaceRange(state.SpaceAPIKey)
@@ -332,7 +332,7 @@ func (s *Setup) createKey(ctx context.Context) error {
 	return s.settlePendingKey(ctx)
 }
 
-// indexKeys adds missing entries to the index from ids to keys: old versions did not write it.
+// indexKeys adds missing entries to the index that maps ids to API keys, because old versions did not write that index.
 func (s *Setup) indexKeys(ctx context.Context) error {
 	var missing []*command.Transaction
 	err := s.read(ctx, func(v *state.View) (err error) {

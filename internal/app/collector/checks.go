@@ -39,14 +39,14 @@ var (
 // Checks are health checks by their subject, such as "the API keys".
 type Checks map[string]health.Check
 
-// runner runs one check, at most once at a time.
+// runner runs one check. It never runs the check concurrently with itself.
 type runner struct {
 	node, subject string
 	check         health.Check
 	logger        *slog.Logger
 
 	result disk.Gauge[[]health.Problem]
-	// began is nil between runs.
+	// began is the start time of the current run, or nil between runs.
 	began atomic.Pointer[time.Time]
 }
 
@@ -69,7 +69,7 @@ func (r *runner) run() (_ []health.Problem, err error) {
 	return r.check(ctx)
 }
 
-// problems returns the result of the check, and its failure as a further problem.
+// problems returns the problems that the check has found. If the check has failed or hangs, it adds a problem that says so.
 func (r *runner) problems() []health.Problem {
 	problems, err := r.result.Get(checkWait, r.run)
 	if began := r.began.Load(); began != nil && time.Since(*began) > checkTimeout {

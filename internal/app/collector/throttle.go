@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	// cheapCheck is the duration up to which a result is never reused.
+	// cheapCheck is the duration up to which a check counts as cheap. The result of a cheap check is never reused.
 	cheapCheck = 20 * time.Millisecond
 	// A result is reused for reuseFactor times the duration of its check, up to maxReuse.
 	reuseFactor, maxReuse = 500, 10 * time.Minute
 )
 
-// Throttle reuses the result of a check whose cost grows with the catalog, so that it takes little CPU time.
-// The returned check must not run concurrently, which a Collector ensures.
+// Throttle reuses the result of a check whose cost grows with the catalog, so that the check uses little CPU time. The returned
+// check is not safe for concurrent use; a Collector never calls it concurrently.
 func Throttle(check health.Check) health.Check {
 	var problems []health.Problem
 	var err error
@@ -28,7 +28,7 @@ func Throttle(check health.Check) health.Check {
 		}
 		problems, err = check(ctx)
 		took := time.Since(began)
-		// One slow run may only show that the machine was busy.
+		// Use the faster of the last two runs, because a single slow run may only mean that the machine was busy.
 		if cost := min(took, previous); cost > cheapCheck {
 			until = time.Now().Add(min(reuseFactor*cost, maxReuse))
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/dev/demo"
 )
 
-// awaitDemo loads the demo. It returns stopped if a signal came first.
+// awaitDemo loads the demo. stopped is true if a signal arrived before the demo was loaded.
 func (c *cluster) awaitDemo(ctx context.Context, signals <-chan os.Signal) (stopped bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -24,7 +24,7 @@ type Options struct {
 	Nodes int
 	// Dir is the directory for all data. Default: a temporary directory, which is removed at the end.
 	Dir string
-	// Demo fills a new cluster with sample tables. Settings must not choose the warehouse.
+	// Demo fills a new cluster with sample tables. If it is true, the Settings field must not set the warehouse.
 	Demo bool
 	// Binary is the path of floeberg. Required.
 	Binary string
@@ -114,7 +114,7 @@ type cluster struct {
 	nodes  []*node
 }
 
-// waitReady waits until all nodes are ready. It returns stopped if a signal came first.
+// waitReady waits until all nodes are ready. stopped is true if a signal arrived first.
 func (c *cluster) waitReady(ctx context.Context, signals <-chan os.Signal) (stopped bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.ReadyWithin)
 	defer cancel()

@@ -31,7 +31,7 @@ import (
 const (
 	asNode = "PLAY_NODE"
 	broken = "broken"
-	// foreign is a node of another cluster.
+	// foreign is the value of asNode that makes the process act as a node of another cluster.
 	foreign = "foreign"
 )
 
@@ -371,7 +371,7 @@ func TestTakenPort(t *testing.T) {
 	if err := <-s.ended; err == nil || !strings.Contains(err.Error(), fmt.Sprintf("uses port %d: choose others with --port", first+1)) {
 		t.Errorf("got %v", err)
 	}
-	// Nothing was left in the directory, so that it can be used at once.
+	// The previous run left nothing that blocks the directory, so a new run can use it at once.
 	again := start(t, dev.Options{Nodes: 1, Dir: dir, Port: port.Row(t, rowLength)})
 	again.await(t, `Ctrl-C stops the nodes\.`)
 	again.stop(t)

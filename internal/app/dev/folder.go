@@ -129,8 +129,8 @@ func (f *folder) reopen(raw []byte, opts Options) error {
 	return nil
 }
 
-// choose selects the proxy's address, and those of the nodes if the folder has none. If ports are
-// taken, it selects free ones, unless the user chose the ports.
+// choose selects the proxy's address, and the nodes' addresses unless an earlier run has saved them. If a port is taken, it
+// selects a free port instead, or fails if the user chose the ports.
 func (f *folder) choose(opts Options) error {
 	var taken []string
 	pick := func(a addresses) (addresses, error) {

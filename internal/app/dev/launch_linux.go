@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// launcher starts processes from one thread that never ends. Linux sends Pdeathsig when the thread
-// that started a process ends, not only when its process does.
+// launcher starts processes from one thread that never ends. Linux sends Pdeathsig when the thread that started a process ends,
+// even if the parent process keeps running.
 var launcher = sync.OnceValue(func() chan<- func() {
 	work := make(chan func())
 	go func() {

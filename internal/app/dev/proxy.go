@@ -20,7 +20,8 @@ import (
 const (
 	// maxBody is one byte more than a node accepts, so that the node refuses larger bodies.
 	maxBody = 64<<20 + 1
-	// retryFor limits the time until a node responds. retryEvery is the pause after all nodes have failed.
+	// retryFor is how long the proxy keeps retrying a request until a node responds. retryEvery is the pause after all nodes
+	// have failed.
 	retryFor, retryEvery = 30 * time.Second, 50 * time.Millisecond
 )
 
@@ -57,8 +58,8 @@ func isChange(r *http.Request) bool {
 	return r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
 }
 
-// undecided lists the statuses of a retry that don't reveal whether the first attempt was applied. A client would treat
-// them as a failure, and delete the files of a commit that the lost node may have applied.
+// undecided lists the statuses of a retry that don't reveal whether the first attempt was applied. A client would treat these
+// statuses as a failure, and delete the files of a commit that the lost node may have applied.
 var undecided = []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests, http.StatusServiceUnavailable}
 
 // RoundTrip implements http.RoundTripper.
@@ -117,8 +118,8 @@ func (p *proxy) order() []*node {
 	return append(ready, others...)
 }
 
-// respondUnavailable responds as deploy/haproxy does if no node has responded. Clients retry after a 503, but they must
-// not retry a change that may have been made.
+// respondUnavailable responds as deploy/haproxy does if no node has responded. Clients retry after a 503, so it responds with
+// 500 instead if the lost node may have applied the change.
 func respondUnavailable(w http.ResponseWriter, _ *http.Request, err error) {
 	status, kind, message := http.StatusServiceUnavailable, "ServiceUnavailableException", "No node of the cluster can be reached; try again"
 	if errors.Is(err, errLost) {

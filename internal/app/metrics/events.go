@@ -91,7 +91,7 @@ func tableReported(m *ops.Metrics, r *catalog.Report) {
 	case catalog.ScanReport:
 		m.ScanReported(ops.ScanReport{
 			Planning: timer("total-planning-duration"), DataFiles: counter("result-data-files"),
-			// The name that Iceberg's clients write, and the one in its specification.
+			// Accept both names: Iceberg's clients write the first, but the specification has the second.
 			FileBytes: counter("total-file-size-in-bytes", "total-file-size-bytes"),
 		})
 	case catalog.CommitReport:

@@ -152,7 +152,8 @@ func (n *Node) stateAge() ops.Gauges {
 	return ops.Gauges{ops.StateAge: age}
 }
 
-// succession returns the gauges that report a second cluster after a recovery.
+// succession returns the gauges that reveal a split brain after a recovery: whether this cluster was superseded, and how many
+// hosts of its predecessor clusters have recently called this node.
 func (n *Node) succession() ops.Gauges {
 	out := ops.Gauges{ops.ClusterSuperseded: 0, ops.ClusterPredecessorHosts: float64(len(n.Cluster.Predecessors()))}
 	if n.Cluster.Successor() != "" {

@@ -14,8 +14,8 @@ import (
 // statusPause is the minimum time between two reads of the cluster's status.
 const statusPause = 2 * time.Second
 
-// ClusterStatus summarizes the status of the cluster for scrapes. To read the status, a node asks all members, which
-// takes a second if one does not respond. So a scrape gets the last summary and starts the next read.
+// ClusterStatus summarizes the status of the cluster for scrapes. To read the status, a node asks all members, which takes a
+// second if a member does not respond. So a scrape does not wait: it gets the last summary and triggers the next read.
 type ClusterStatus struct {
 	self   string
 	read   func(context.Context) (*management.ClusterStatus, error)

@@ -55,7 +55,7 @@ func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error)
 	return status, nil
 }
 
-// optional returns nil for "", which is null in JSON.
+// optional returns a pointer to text, or nil if text is empty, so that it is encoded as null in JSON.
 func optional(text string) *string {
 	if text == "" {
 		return nil

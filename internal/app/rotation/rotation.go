@@ -18,14 +18,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// A node with a problem polls the other nodes, with pauses that grow from firstPause to longestPause. It polls often at
-// first, because their checks finish only after a short delay.
+// A node with a problem polls the other nodes, with pauses that grow from firstPause to longestPause. It polls often at first,
+// because the other nodes need a short time to check the dependency.
 const firstPause, longestPause = 50 * time.Millisecond, time.Second
 
-// errLeft names no dependency, because anybody can read it through /ready.
+// errLeft is the error of a node that has left the rotation. It names no dependency, because anybody can read it through /ready.
 var errLeft = errors.New("this node can't use an object store or identity provider that another node can use: see floeberg cluster status")
 
-// Kind is a kind of dependency. Nodes exchange its values.
+// Kind is a type of dependency. Its values are sent between nodes, so they must not change.
 type Kind string
 
 // The kinds of dependencies.

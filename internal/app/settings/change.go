@@ -144,8 +144,8 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 	if base.GetClusterId() != s.opts.ClusterID() { // as in adopt, the local copy wins; undecryptable values are discarded
 		return base, s.withOwn(values), nil
 	}
-	// If the secret key was lost, the stored values can't be decrypted, so start from this node's local copy. This is
-	// safe if only this node has a wrong key, because it then fails to encrypt the change.
+	// If the secret key was lost, the stored values can't be decrypted, so start from this node's local copy. This is also safe
+	// if the key was not lost and only this node has a wrong key, because the node then fails to encrypt the change.
 	hasNewestCopy := s.running.Load().ClusterSettings().Version == base.GetVersion()
 	if errors.Is(err, secret.ErrWrongKey) && hasNewestCopy {
 		return base, s.withOwn(nil), nil

@@ -28,8 +28,8 @@ func hasLineWithinItem(list string) bool {
 	return false
 }
 
-// applyEdits returns a copy of before with the edits applied. An empty value in edits unsets the setting. If the STS endpoint is
-// at the S3 endpoint's URL, it follows a change of that URL, because "init" sets both from one flag.
+// applyEdits returns a copy of before with the edits applied. An empty value in edits unsets the setting. If the STS endpoint
+// has the same URL as the S3 endpoint, a change of the S3 endpoint changes both, because "init" sets both from one flag.
 func applyEdits(before, edits map[string]string) map[string]string {
 	values := maps.Clone(before)
 	oldStore := strings.TrimSuffix(before["s3-endpoint"], "/")

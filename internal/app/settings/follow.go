@@ -26,7 +26,8 @@ const (
 	retryInterval = time.Minute
 )
 
-// errBehind names no setting, because anybody can read it through /ready.
+// errBehind is the error of a node that has not applied the cluster settings yet. It names no setting, because anybody can read
+// it through /ready.
 var errBehind = errors.New("this node does not have the cluster settings yet; if that lasts, floeberg cluster status says why")
 
 // Ready returns an error until the node runs with the cluster's settings, or has failed to apply them and runs with older
@@ -173,7 +174,7 @@ func (f *follower) adopt(ctx context.Context, restored *state.SettingsVersion) e
 func (f *follower) isNextInRollout(ctx context.Context, rec *state.SettingsVersion) bool {
 	earlier := slices.DeleteFunc(f.opts.Peers.Nodes(), func(id string) bool { return id >= f.opts.Config.NodeID })
 	for _, r := range f.ask(ctx, earlier) {
-		// A node that has checked the version rolls it back if it fails to apply it.
+		// Keep waiting for a failed node that has checked the version, because that node will roll the version back.
 		gaveUp := r.Response.Problem != "" && !slices.Contains(rec.GetCheckedBy(), r.Node)
 		if r.Err == nil && r.Response.ID != rec.GetId() && !gaveUp {
 			return false
@@ -221,8 +222,8 @@ func (f *follower) saveCopy(c *config.Config) {
 	}
 }
 
-// takeBack rolls all nodes back to the values before a version. Only a node that has validated the version before it
-// was stored may do that. A node that returns after a week must not change settings that work for the others.
+// takeBack rolls all nodes back to the values before a version. A node may do that only if it validated the version before the
+// version was stored. Otherwise a node that returns after a week could undo settings that work for the others.
 func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
 	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxRolloutWait
 	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {

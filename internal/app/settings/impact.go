@@ -69,7 +69,8 @@ func (i *impact) compareCertificates() {
 	}
 }
 
-// requireForce refuses a change with breakages, unless it is forced. It returns a warning for each effect.
+// requireForce returns an error if a change has breakages and force is false. Otherwise it returns one warning for each
+// distinct effect.
 func requireForce(found []breakage, changed []string, force bool) (warnings []string, _ error) {
 	seen := make(map[string]bool)
 	for _, b := range found {

@@ -76,7 +76,8 @@ func scopes(c config.OIDC) []string {
 	return c.Scopes
 }
 
-// comparePublicURL finds a move of the console. Its address is also in the redirect URI that the identity provider knows.
+// comparePublicURL reports a breakage if the console's address changes. That address is also part of the redirect URI that is
+// registered at the identity provider.
 func (i *impact) comparePublicURL() {
 	before, after := urlText(i.running.Limits.PublicURL), urlText(i.next.Limits.PublicURL)
 	if before != "" || i.running.OIDC.ClientID != "" {
@@ -91,7 +92,8 @@ func urlText(u *url.URL) string {
 	return u.String()
 }
 
-// compareOtherAccess covers client certificates, Trino, browsers and restricted tables.
+// compareOtherAccess finds the changes that break access for client certificates, Trino or browsers, or access to tables with
+// masks or filters.
 func (i *impact) compareOtherAccess() {
 	before, after := i.running, i.next
 	i.compareLists("http-cors-origins", before.Limits.CORSOrigins, after.Limits.CORSOrigins, "browsers would block the requests of a web origin")

@@ -13,7 +13,7 @@ import (
 )
 
 // compareSTSHost reports a breakage if the S3 endpoint moves to a new host while the STS endpoint stays on the old one. A probe
-// can't detect this, because it succeeds until the old host is retired.
+// can't detect this, because the probe succeeds until the old host is retired.
 func (i *impact) compareSTSHost() {
 	oldHost := hostName(i.running.S3.Endpoint)
 	storeMoves := oldHost != "" && hostName(i.next.S3.Endpoint) != oldHost
@@ -22,7 +22,7 @@ func (i *impact) compareSTSHost() {
 	}
 }
 
-// hostName returns "" for an invalid URL.
+// hostName returns the lowercase host name of a URL, or "" if the URL is invalid.
 func hostName(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -40,11 +40,11 @@ type warehouseRoot struct {
 // rootFailure is a probe that fails with the next configuration.
 type rootFailure struct {
 	breakage
-	// failsAlready is true if it also fails with the running one.
+	// failsAlready is true if the probe also fails with the running configuration.
 	failsAlready bool
 }
 
-// probeStores tries the writes of the nodes and of clients in each warehouse that the change concerns.
+// probeStores tests whether nodes and clients could still write to each warehouse that the change affects.
 func (s *Settings) probeStores(ctx context.Context, i *impact) error {
 	if !i.changes("s3-", "gcs-", "azure-") {
 		return nil
@@ -108,7 +108,8 @@ func (s *Settings) concernedRoots(i *impact) (roots []warehouseRoot, _ error) {
 	return roots, nil
 }
 
-// probe returns the first failure, or nil. It calls the present store only after a failure, because that store may be lost.
+// probe tests writes and vended credentials with the next configuration, and returns the first failure, or nil. It tests the
+// running configuration only after a failure, because the current store may be lost.
 func (r warehouseRoot) probe(ctx context.Context, before, after *warehouse.Stores) *rootFailure {
 	if err := after.CheckWrites(ctx, r.record, r.location); err != nil {
 		errBefore := before.CheckWrites(ctx, r.record, r.location)

@@ -35,7 +35,8 @@ func (s *Settings) Rollback(ctx context.Context, ch ledger.Change, q management.
 	return s.propose(ctx, ch, draft{base: base, before: before, values: values, note: fmt.Sprintf("rollback to version %d", version), force: q.Force})
 }
 
-// requireUndoable refuses a version that is not the newest one, or that a node has written.
+// requireUndoable returns an error unless version is the newest version, and an admin has written it. Versions that a node
+// writes itself, after an installation, a restore or a failed rollout, can't be undone.
 func requireUndoable(newest *state.SettingsVersion, version uint64) error {
 	var reason string
 	switch {

@@ -115,7 +115,7 @@ func (s *Settings) open(ctx context.Context, sealed []byte) (map[string]string, 
 	return values, json.Unmarshal(plain, &values)
 }
 
-// write stores values as the version after base, and fills in next. It refuses if base is no longer the newest.
+// write stores values as the version after base, and fills in the fields of next. It fails if base is no longer the newest version.
 func (s *Settings) write(ctx context.Context, ch ledger.Change, base, next *state.SettingsVersion, values map[string]string) error {
 	next.Version, next.Id, next.ClusterId = base.GetVersion()+1, uuid.NewString(), s.opts.ClusterID()
 	key := state.SettingsKey(next.Version)

@@ -22,7 +22,7 @@ const (
 
 var panics atomic.Uint64
 
-// Panics returns how many panics Recover has ended in this process.
+// Panics returns how many panics Recover has caught in this process.
 func Panics() uint64 { return panics.Load() }
 
 // Run calls f, which works until ctx ends. After a panic it calls f again.

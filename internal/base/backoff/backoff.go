@@ -1,4 +1,4 @@
-// Package backoff has the pauses between the attempts of something that fails.
+// Package backoff provides growing pauses between the retries of a failing operation.
 package backoff
 
 import (

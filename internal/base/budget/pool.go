@@ -12,8 +12,8 @@ type Owner struct {
 	Address   netip.Prefix
 }
 
-// Pool divides a resource among owners. A quarter of the pool is the reserve. It has one rule: an owner may acquire more only
-// if the amount that stays free is at least min(that owner's new share, the reserve). So the first busy owner gets three
+// Pool divides a resource among owners. A quarter of the pool is the reserve. The pool has one rule: an owner may acquire more
+// only if the amount that stays free is at least min(that owner's new share, the reserve). So the first busy owner gets three
 // quarters, the second an eighth, the third a sixteenth, and some of the resource is always left for a new owner.
 type Pool struct {
 	reserve int64

@@ -29,8 +29,8 @@ func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release fun
 	switch {
 	case force:
 		m.pool.add(o, added)
-	// An owner that is over its limit may not share another owner's piece. It could inherit the charge later, and its
-	// total would grow without bound.
+	// An owner that is over its limit may not share another owner's piece. Otherwise it would inherit the charge when the other
+	// owner releases the piece, and its total could grow without bound.
 	case joins && m.pool.overdrawn(o), added > 0 && !m.pool.Acquire(o, added):
 		return nil, m.busy()
 	}

@@ -47,8 +47,8 @@ type CAOptions struct {
 	Now time.Time
 }
 
-// CA signs the certificates of one cluster's nodes. It must not sign others, because
-// every holder of such a certificate is accepted as a node.
+// CA signs the certificates of one cluster's nodes. It must not sign any other certificate, because the cluster accepts every
+// holder of a certificate from this CA as a node.
 type CA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -139,7 +139,8 @@ func OpenCA(dir string, now time.Time) (*CA, error) {
 	return a, nil
 }
 
-// checkName returns an error if other software might not read the name in a certificate.
+// checkName returns an error if name is blank, too long or not printable ASCII, because other software might fail to read such
+// a name in a certificate.
 func checkName(what, name string) error {
 	if len(name) > maxName {
 		return fmt.Errorf("the %s is %w: it has %d bytes, at most %d are allowed", what, ErrInput, len(name), maxName)

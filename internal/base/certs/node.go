@@ -158,7 +158,7 @@ func hostName(text string) bool {
 	if text == "" || len(text) > maxHostName {
 		return false
 	}
-	// A name that ends with a number is a misspelled address.
+	// Reject a name whose last label is a number, because it is a mistyped IP address.
 	if top := text[strings.LastIndexByte(text, '.')+1:]; top != "" && strings.Trim(top, "0123456789") == "" && top != text {
 		return false
 	}

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// Placeholder stands for that host name in the client setting Setting.
+// Placeholder stands for the host name at which the client reaches the catalog. It is valid in the client setting that Setting names.
 const Placeholder = "{host}"
 
 // Setting is the client setting with the address of an S3 store.
 const Setting = "s3.endpoint"
 
-// Expand replaces the placeholder in a client's settings. hostHeader is the Host header of the client's request.
-// The client chooses that header, so the result must only be sent back to it.
+// Expand replaces the placeholder in a client's settings. hostHeader is the Host header of the client's request. The client
+// chooses that header, so the result must be sent only to that same client.
 func Expand(settings map[string]string, hostHeader string) {
 	endpoint := settings[Setting]
 	if !strings.Contains(endpoint, Placeholder) {

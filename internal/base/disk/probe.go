@@ -6,9 +6,10 @@ import (
 	"path/filepath"
 )
 
-// Probe writes to a disk only to see how long that takes. Its file has no name, so no copy or backup of the folder has it.
+// Probe writes to a disk only to see how long that takes. Its file has no name, so the file appears in no copy or backup of the
+// directory.
 type Probe struct {
-	// Folder is on the disk.
+	// Folder is a directory on the disk to probe.
 	Folder string
 
 	file *os.File

@@ -21,7 +21,7 @@ const (
 	Level = 2
 )
 
-// Stream is a gzip stream without its end.
+// Stream is a gzip stream without its final block and trailer; see End.
 type Stream struct {
 	Blocks [][]byte
 	// Sum is the CRC-32 of the uncompressed bytes, and Size their number.
@@ -44,7 +44,7 @@ func New(pieces [][]byte) (Stream, error) {
 	return s, nil
 }
 
-// End returns the end of a stream.
+// End returns the final block and the trailer of a stream with the given CRC-32 and uncompressed size.
 func End(sum, size uint32) []byte {
 	end := []byte{1, 0, 0, 0xff, 0xff} // The last block is empty.
 	end = binary.LittleEndian.AppendUint32(end, sum)
@@ -67,7 +67,7 @@ type key struct {
 // compressed maps a key to its *piece. An entry is removed when the uncompressed text is garbage collected.
 var compressed sync.Map
 
-// minKept is the size from which a piece is kept. Smaller ones are rarely shared.
+// minKept is the minimum size of a piece whose compressed form is cached. Smaller pieces are rarely shared.
 const minKept = 4 << 10
 
 func compressOnce(text []byte) (*piece, error) {
@@ -88,7 +88,7 @@ func compressOnce(text []byte) (*piece, error) {
 	return p, nil
 }
 
-// compressors has *flate.Writer. Each takes a megabyte.
+// compressors is a pool of *flate.Writer, because each writer takes a megabyte.
 var compressors sync.Pool
 
 func compress(text []byte) (*piece, error) {

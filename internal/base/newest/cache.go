@@ -1,5 +1,4 @@
-// Package newest is a cache that keeps the newest generation of each object, within a
-// memory limit.
+// Package newest is a cache that keeps the newest version (generation) of each object, within a memory limit.
 package newest
 
 import (
@@ -47,8 +46,8 @@ func (c *Cache[T]) Get(name string, revision uint64) (value T, ok bool) {
 // Remove removes an object that no longer exists.
 func (c *Cache[T]) Remove(name string) { c.generations.Invalidate(name) }
 
-// Keep stores a generation of the given size, unless the cache has a newer one. So a reader of an
-// old state does not evict the generation that the others use.
+// Keep stores a generation of the given size, unless the cache has a newer one. So a reader of an old state does not evict the
+// generation that other readers use.
 func (c *Cache[T]) Keep(name string, revision uint64, value T, bytes int) {
 	const overhead = 128 // bytes that the cache itself needs for each entry
 	next := generation{revision, value, uint32(min(len(name)+bytes+overhead, 1<<31))}

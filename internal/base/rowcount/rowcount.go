@@ -12,7 +12,7 @@ type Estimate struct {
 	AtMost bool
 }
 
-// Of returns the estimate for a summary, or nil if that has no valid number of records.
+// Of returns the estimate for a summary, or nil if the summary has no valid number of records.
 func Of(summary map[string]string) *Estimate {
 	records, err := strconv.ParseInt(summary["total-records"], 10, 64)
 	if err != nil || records < 0 {

@@ -4,8 +4,8 @@ package spelling
 // maxBytes bounds the work of a comparison.
 const maxBytes = 64
 
-// Distance returns the number of edits that turn one word into another. An edit adds, removes or
-// replaces a byte, or swaps two neighbors. Different words of more than 64 bytes are far apart.
+// Distance returns the number of edits that turn one word into another. An edit adds, removes or replaces a byte, or swaps two
+// neighbors. If the words differ and either is longer than 64 bytes, it returns the sum of their lengths.
 func Distance(a, b string) int {
 	switch {
 	case a == b:

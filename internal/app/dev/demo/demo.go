@@ -33,7 +33,7 @@ type loader struct {
 	clients   map[string]*client.Client // by the key's name
 }
 
-// Load fills the default warehouse of a new cluster. Workers compact one table and measure all tables after it has returned.
+// Load fills the default warehouse of a new cluster. After Load has returned, workers compact one table and measure all tables.
 func Load(ctx context.Context, addresses []string, adminKey string) (*Keys, error) {
 	l := &loader{addresses: addresses, now: time.Now(), secrets: map[string]string{}, clients: map[string]*client.Client{}}
 	defer func() {
@@ -62,8 +62,8 @@ func (l *loader) connect(name, secret string) error {
 
 func (l *loader) createNamespaces(ctx context.Context) error {
 	for name, comment := range namespaces {
-		// A compaction would conflict with the demo's commits, so startTasks switches maintenance on. With the default retention, it
-		// would expire most of the history.
+		// Maintenance stays off until startTasks, because a compaction would conflict with the demo's commits. The retention is
+		// long, because the default would expire most of the demo's snapshots.
 		retention := fmt.Sprint((90 * oneDay).Milliseconds())
 		properties := object{"comment": comment, "owner": "data-platform", "floeberg.maintenance": "off", "history.expire.max-snapshot-age-ms": retention}
 		if err := l.clients[admin].PostCatalog(ctx, object{"namespace": []string{name}, "properties": properties}, nil); err != nil {
@@ -135,7 +135,8 @@ func (l *loader) createView(ctx context.Context) error {
 	}, []string{"reports"}, "views")
 }
 
-// createMask restricts only the analysts. A mask for everyone would refuse the admin's PyIceberg and DuckDB.
+// createMask creates a column mask that applies only to the analysts. With a mask for everyone, the catalog would refuse to
+// serve the table to the admin's PyIceberg and DuckDB.
 func (l *loader) createMask(ctx context.Context) error {
 	_, err := client.Send(ctx, l.clients[owner], management.OpCreateRestriction, management.ChangeRestriction{
 		Type: management.TypeMask, Path: []string{"shop", "customers"}, Column: "email", For: []string{"group:analysts"},
@@ -143,7 +144,8 @@ func (l *loader) createMask(ctx context.Context) error {
 	return err
 }
 
-// startTasks does not wait for the tasks, because nodes with little memory have no worker.
+// startTasks switches maintenance on and starts the demo's tasks. It does not wait for them, because nodes with little memory
+// have no worker.
 func (l *loader) startTasks(ctx context.Context) error {
 	for name := range namespaces {
 		if err := l.clients[owner].PostCatalog(ctx, object{"updates": object{"floeberg.maintenance": "all"}}, []string{name}, "properties"); err != nil {
