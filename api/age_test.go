@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// confirmingLedger counts the waits for changes, and records when a view has renewed the read index.
+// confirmingLedger counts the calls of AwaitAcknowledged. Its View method updates currentAt, as if the node had renewed its read index.
 type confirmingLedger struct {
 	serve.Ledger
 	waits     int

@@ -31,7 +31,7 @@ func TestHiddenByLabelsLooksMissing(t *testing.T) {
 			for _, body := range sent {
 				inPath := strings.Contains(r.Path, "{table}") || strings.Contains(r.Path, "{view}")
 				inBody := strings.Contains(body, `"source":{"namespace":["NS"]`) || strings.Contains(body, `{"namespace":["NS"],"name":"t"},"requirements"`)
-				// Skip a writer's request to create the table. It reveals that the name is taken, as the manual documents.
+				// Skip a writer's request to create the table. The response reveals that the name is taken, as the manual documents.
 				if (inPath || inBody) && (as == "acme" || !strings.Contains(body, "assert-create")) {
 					asks = append(asks, s.ask(as, r.Method, fill.Replace(r.Path), fill.Replace(body)))
 				}

@@ -23,7 +23,7 @@ import (
 )
 
 // scannedRevisions reads the whole timeline, and returns a revision for each event at or below a name. If follow is true, it also
-// includes the earlier events of objects that a rename or an undrop has moved there.
+// includes the earlier events of objects that a rename or an undrop has moved to or below the name.
 func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
 	l.t.Helper()
 	v, err := l.Log.State()
@@ -70,7 +70,7 @@ func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
 	return revisions
 }
 
-// The index is first built in the middle of a history, as after a restart, an upgrade or on a new node.
+// The index is first built in the middle of a history, as happens after a restart, after an upgrade, or on a new node.
 func TestIndexedHistoryEqualsAFullScan(t *testing.T) {
 	t.Parallel()
 	l, r := newLakeAt(t, command.HoldsVersion), rand.New(rand.NewPCG(1, 80))

@@ -20,7 +20,8 @@ func (l *lake) touch(name string) string {
 	return l.tableIn(l.do(200, "POST", tableAt(name), commitOf(client.SetProperty("a", uuid.NewString())))).MetadataLocation
 }
 
-// loseCommit simulates a lost commit: its metadata file exists, but the state does not refer to it. It returns the file.
+// loseCommit simulates a lost commit: its metadata file exists, but the state does not refer to that file. loseCommit returns the
+// file's location.
 func (l *lake) loseCommit(name string) string {
 	l.t.Helper()
 	v, err := l.Log.State()
@@ -51,7 +52,7 @@ func (l *lake) commitElsewhere(file string) {
 	}
 }
 
-// becomeRestored gives the cluster a new id, and the record of a restore that began at the given time.
+// becomeRestored simulates a restore that began at the given time. It gives the cluster a new id and writes the restore's record.
 func (l *lake) becomeRestored(at time.Time) {
 	l.Log.Put(l.t, state.ClusterKey(), &state.Cluster{Id: uuid.NewString()})
 	l.Log.Put(l.t, state.RestoreKey(), &state.Restore{Status: state.RestoreStatus_RESTORE_STATUS_DONE, StartedMs: uint64(at.UnixMilli())})

@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// shortcuts is an authorizer that counts decisions. While it is off, it uses neither prefilters nor caches.
+// shortcuts is an authorizer that counts decisions. While its field off is true, it uses neither prefilters nor caches.
 type shortcuts struct {
 	serve.Authorizer
 	uncached  serve.Authorizer

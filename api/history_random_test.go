@@ -26,7 +26,7 @@ var (
 	fewNames      = []string{"n.x", "n.y", "n.a.x", "n.a.y", "n.a.b.x"}
 )
 
-// change makes a random change. Many are refused.
+// change attempts a random change. The catalog refuses many of these attempts.
 func (l *lake) change(r *rand.Rand) {
 	name, other, namespace := fewNames[r.IntN(len(fewNames))], fewNames[r.IntN(len(fewNames))], fewNamespaces[1+r.IntN(2)]
 	last := name[len(name)-1:]
@@ -127,7 +127,7 @@ func content(t *testing.T, responses map[string]string) map[string]string {
 			continue
 		}
 		if id := string(loaded.Metadata["current-snapshot-id"]); regexp.MustCompile(`\{"snapshot-id":` + id + `,"manifest-list":"[^"]*/snap-empty-`).MatchString(response) {
-			// An empty snapshot counts as no snapshot.
+			// Treat a branch that points to an empty snapshot like a branch that does not exist.
 			var refs map[string]json.RawMessage
 			if err := json.Unmarshal(loaded.Metadata["refs"], &refs); err != nil {
 				t.Fatal(err)

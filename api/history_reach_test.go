@@ -75,7 +75,7 @@ func TestHistoryDoesNotCopyWhatIsUnchanged(t *testing.T) {
 	}
 }
 
-// crowdedLake has a limit of 1 MB, the table n.t in its default warehouse, and another one in the warehouse "busy".
+// crowdedLake returns a lake whose history is limited to 1 MB. The default warehouse and the warehouse "busy" each have a table n.t.
 func crowdedLake(t *testing.T) *lake {
 	t.Helper()
 	l := newLake(t)
@@ -87,7 +87,7 @@ func crowdedLake(t *testing.T) *lake {
 	return l
 }
 
-// flood adds 100 KB of history with each commit, and returns the point in time after each.
+// flood adds 100 KB of history with each commit, and returns the point in time after each commit.
 func (l *lake) flood(warehouse string, commits int) (times []string) {
 	for i := range commits {
 		l.do(200, "POST", pathOf(warehouse, "table", "n.t"), commitOf(client.SetProperty("p", noise(i, 100_000))))

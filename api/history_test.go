@@ -363,8 +363,8 @@ func TestLargeUndoTakesSteps(t *testing.T) {
 	l.do(404, "GET", "/v1/default/namespaces/n%1Fmany", nil)
 }
 
-// A caller that may not read a table today learns nothing about it from past states, the feed, the history or the list
-// of dropped tables.
+// A caller that may not read a table today learns nothing about that table from past states, the feed, the history or the list of
+// dropped tables.
 func TestThePastHidesWhatIsHiddenToday(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
@@ -522,7 +522,7 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 	l.create("n.other", "")
 	l.rename("n.t", "n.u")
 	l.label("n.u", "a")
-	// The feed begins with the objects of newTenants.
+	// The feed begins with the events for the namespaces and tables that newTenants has created.
 	tenantNamespaces, tenantTables := strings.Repeat("create-namespace ", 4), strings.Repeat("create-table ", 2)
 	for query, want := range map[*client.Object]string{
 		{"catalog-objects-by-name": [][]string{levels("n.t")}}:       "create-table rename-table",

@@ -26,7 +26,7 @@ const (
 	inN = "/v1/default/namespaces/n"
 )
 
-// labelFixture has policiesByLabel, and the table n.t with the columns id and email. A plain writer makes its changes.
+// labelFixture has policiesByLabel, and the table n.t with the columns id and email. The fixture makes its changes as an ordinary writer.
 type labelFixture struct{ *lake }
 
 func newLabelFixture(t *testing.T) labelFixture {
@@ -117,7 +117,7 @@ func (f labelFixture) wantRead(name, want string) {
 	}
 }
 
-// rebuilds replace n.t by a table with other columns.
+// rebuilds lists the ways to replace n.t by a table with other columns.
 var rebuilds = map[string]func(f labelFixture, columns ...string){
 	"drop and create": func(f labelFixture, columns ...string) {
 		f.drop("t")
@@ -363,7 +363,7 @@ func TestLabelsOfAbsentColumnsAndVacantNames(t *testing.T) {
 	f.wantRead("t", "masked:")
 }
 
-// A reader that could move the namespace would choose the directory in which the labeled table is rebuilt.
+// A reader must not change the namespace's location. Otherwise it could choose the directory in which the labeled table is rebuilt.
 func TestLabelsGuardTheLocationOfTheirNamespace(t *testing.T) {
 	t.Parallel()
 	f := newLabelFixture(t)

@@ -140,7 +140,7 @@ func (d *document) describe(r serve.Route, derived *schemas) (object, error) {
 	return out, nil
 }
 
-// usualErrors names the responses for the statuses that follow from a route's declaration.
+// usualErrors returns the error statuses that a route's declaration implies, each with the name of its OpenAPI response component.
 func usualErrors(r serve.Route) map[int]string {
 	out := map[int]string{
 		400: "invalid", 401: "unauthorized", 403: "forbidden", 406: "notAcceptable", 429: "tooOften", 500: "failed", 503: "unavailable",
@@ -219,7 +219,8 @@ func queryParameter(p management.Parameter) (object, error) {
 
 func ref(kind, name string) object { return object{"$ref": "#/components/" + kind + "/" + name} }
 
-// merge returns base with the members of more. Objects of the same name are merged, other values are replaced.
+// merge returns a copy of base to which the members of more are added. If both have a member of the same name, two objects are
+// merged recursively, and any other value in more wins.
 func merge(base, more object) object {
 	out := object{}
 	maps.Copy(out, base)

@@ -16,7 +16,7 @@ import (
 )
 
 // schemaNames maps each type that gets a named schema to that name. These types are the request and response bodies, and some of
-// their parts. All other types are described inline. Generated clients use the names, so they must not change.
+// their parts. All other types are described inline. Generated clients use the names, so the names must not change.
 func schemaNames(routes []serve.Route) map[reflect.Type]string {
 	names := map[reflect.Type]string{}
 	for _, r := range routes {
@@ -54,7 +54,7 @@ const inRequest, inResponse direction = true, false
 // schemas derives JSON schemas from Go types. DESIGN.md lists the rules and the tags of fields.
 type schemas struct {
 	names map[reflect.Type]string
-	// named has the schemas that were referred to.
+	// named collects the named schemas that have been referenced so far.
 	named object
 	// err is the first error.
 	err error

@@ -1,4 +1,4 @@
-// Package admin serves the management API. It collects the routes of its sub-packages, which have the handlers by subject.
+// Package admin serves the management API. It collects the routes of its sub-packages, each of which has the handlers for one subject.
 package admin
 
 import (
@@ -49,9 +49,9 @@ type Options struct {
 	JoinTokens operate.JoinTokens
 	// Config may be nil.
 	Config operate.Config
-	// Logins handles logins. Its zero value refuses all of them.
+	// Logins handles logins. Its zero value refuses every login.
 	Logins login.Logins
-	// Workers handles the messages of remote workers. It is nil if this node has no work for them.
+	// Workers handles the messages of remote workers. It is nil if this node hands out no work to remote workers.
 	Workers func(context.Context, *worker.Message) (*worker.Response, error)
 	// Previews reads the first rows of tables. It may be nil.
 	Previews *maintenance.Previews
@@ -59,7 +59,7 @@ type Options struct {
 	Traffic peers.Peers
 	// StoreProblems returns the reason for each node that can't use a warehouse's store. It may be nil.
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string
-	// Supersede stops the clusters from which this one was restored or recovered. Optional.
+	// Supersede stops this cluster's predecessors, which are the clusters that it was restored or recovered from. Optional.
 	Supersede func(context.Context) error
 }
 
@@ -96,8 +96,9 @@ func allRoutes(o Options) []serve.Route {
 	return routes
 }
 
-// recheckPermissions wraps the handler of a change that runs no transaction. A transaction would have the authorization's read set as its
-// precondition. Instead, the wrapper waits until the node has applied all acknowledged changes, and then validates the read set.
+// recheckPermissions wraps the handler of a change that runs no transaction. Other changes detect a revoked permission because
+// their transaction has the authorization's read set as a precondition. The wrapper replaces that check: it waits until the node
+// has applied all acknowledged changes, and then validates the read set.
 func recheckPermissions(cluster operate.Cluster, change serve.Handler) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		if err := cluster.CatchUp(ctx); err != nil {

@@ -51,7 +51,7 @@ func TestEachDeclarationHasOneRoute(t *testing.T) {
 	}
 }
 
-// Package management spells out some names, because it must not import the server's packages.
+// Package management has its own copies of names that the server defines, because it must not import the server's packages.
 func TestWireNamesMatchTheServer(t *testing.T) {
 	t.Parallel()
 	if got, want := fmt.Sprint(management.MaintenanceGuards()), fmt.Sprint(worker.AllGuards()); got != want {

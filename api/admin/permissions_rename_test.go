@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// The restrictions apply only to others, so ann may read and change everything.
+// The restrictions apply only to other principals, so ann may read and change everything.
 func TestNewNameLiftsOnlyDroppableRestrictions(t *testing.T) {
 	t.Parallel()
 	const (

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// Each route is open only to the groups that are listed for it.
+// Each route admits only the groups that this test lists for the route.
 func TestPermissions(t *testing.T) {
 	t.Parallel()
 	s, h := admintest.NewNode(t)

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/admintest"
 )
 
-// Each request is refused if the table has a mask that the caller may not drop. It succeeds if the mask is on another
-// column. It also succeeds if the caller may drop the mask, unless the response contains the table's metadata.
+// Each request is refused if the table has a mask that the caller may not drop. The request succeeds if the mask is on another
+// column. The request also succeeds if the caller may drop the mask, unless the response contains the table's metadata.
 func TestRulesCannotBeLifted(t *testing.T) {
 	t.Parallel()
 	const table = "GET " + admintest.WarehousesPath + "/default/namespaces/a/tables/t"

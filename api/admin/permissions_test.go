@@ -15,7 +15,7 @@ import (
 
 const permitAll = `permit (principal, action, resource);`
 
-// actionOfChange returns the permission that a changing route must require.
+// actionOfChange returns the permission that a write route must require.
 func actionOfChange(r serve.Route) string {
 	for action, operations := range map[string]string{
 		"CommitTable":     "AddFolders",
@@ -40,7 +40,7 @@ func actionOfChange(r serve.Route) string {
 	return r.Operation
 }
 
-// Each changing route refuses a principal that has all permissions but the route's own.
+// Each write route refuses a principal that has every permission except the one that the route requires.
 func TestEveryChangeNeedsItsPermission(t *testing.T) {
 	t.Parallel()
 	s := apitest.NewSite(t)

@@ -30,7 +30,7 @@ var (
 	gossipID     = cluster.GossipKeyID([]byte("0123456789abcdef"))
 )
 
-// recordedChanges has requests to each route that changes state, in an order in which most of them succeed.
+// recordedChanges has requests to each route that changes state. The requests are ordered so that most of them succeed.
 var recordedChanges = []struct {
 	route, query, body string
 	status             int
@@ -125,8 +125,8 @@ var recordedChanges = []struct {
 	{"POST /management/v1/tasks/{task}/cancel", "", "", 404, "CancelTask task 7"},
 }
 
-// fillPath fills in the parameters of a route's path. It omits the prefix, because audit records must name the default
-// warehouse even then.
+// fillPath fills in the parameters of a route's path. It omits the warehouse prefix, to check that audit records still name the
+// default warehouse.
 var fillPath = strings.NewReplacer("/{prefix}", "", "{warehouse}", "default", "{namespace}", "a", "{table}", "t", "{view}", "v",
 	"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7", "{code}", "BCDF-GHJK", "{token}", "3f9a1c07be42")
 
@@ -151,7 +151,7 @@ func auditedRoutes(t *testing.T, s *apitest.Site) (http.Handler, []serve.Route, 
 	return s.Handler(opts, routes), routes, log
 }
 
-// changesOf returns the verbs and objects in the list of changes of a request.
+// changesOf returns the verbs and objects that the audit log lists as the changes of one request.
 func changesOf(t *testing.T, log *audit.Log, requestID string) string {
 	t.Helper()
 	var out []string
@@ -207,7 +207,7 @@ func TestChangesRecordVerbAndObject(t *testing.T) {
 	}
 }
 
-// A key that a client sends in place of its id does not get into the audit log.
+// If a client sends a secret API key instead of the key's id, the secret does not reach the audit log.
 func TestKeyInPathIsNotRecorded(t *testing.T) {
 	t.Parallel()
 	h, _, log := auditedRoutes(t, apitest.NewSite(t))

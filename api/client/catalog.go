@@ -73,8 +73,7 @@ func pages[T any](ctx context.Context, c *Client, path string, query url.Values,
 	}
 }
 
-// Pages yields the pages of a listing under /management. Next returns the token of the
-// next page.
+// Pages yields the pages of a listing under /management. The function next extracts the next page's token from a page.
 func Pages[T any](ctx context.Context, c *Client, path string, query url.Values, next func(*T) string) iter.Seq2[*T, error] {
 	return pages(ctx, c, path, query, "page_token", next)
 }
@@ -127,7 +126,7 @@ func (c *Client) names(ctx context.Context, query url.Values, namespace []string
 	}
 }
 
-// Namespaces yields the direct children of a namespace, or the top level.
+// Namespaces yields the direct children of parent, or the top-level namespaces if parent is empty.
 func (c *Client) Namespaces(ctx context.Context, parent []string) iter.Seq2[Name, error] {
 	return func(yield func(Name, error) bool) {
 		cfg, err := c.configured(ctx)
@@ -140,7 +139,7 @@ func (c *Client) Namespaces(ctx context.Context, parent []string) iter.Seq2[Name
 			query.Set("parent", strings.Join(parent, cfg.separator))
 		}
 		for name, err := range c.names(ctx, query, nil) {
-			// Some servers also list the parent or its neighbours.
+			// Skip names that are not below the parent. Some servers also list the parent itself or its siblings.
 			if err == nil && (len(name) <= len(parent) || !slices.Equal(name[:len(parent)], parent)) {
 				continue
 			}
@@ -151,8 +150,8 @@ func (c *Client) Namespaces(ctx context.Context, parent []string) iter.Seq2[Name
 	}
 }
 
-// Page returns one page of the direct children of a namespace, and the token of the next page. An
-// empty token requests the first page, and is returned with the last one.
+// Page returns one page of the direct children of a namespace, and the token of the next page. Pass an empty token for the first
+// page. On the last page, the returned token is empty.
 func (c *Client) Page(ctx context.Context, kind Kind, namespace []string, token string, size int) ([]Name, string, error) {
 	cfg, err := c.configured(ctx)
 	if err != nil {
@@ -172,8 +171,8 @@ func (c *Client) Page(ctx context.Context, kind Kind, namespace []string, token 
 	return page.names(), page.next(), nil
 }
 
-// AllNamespaces yields all namespaces below one, or all of the warehouse, parents
-// first.
+// AllNamespaces yields all namespaces below parent, or all namespaces of the warehouse if parent is empty. Parents come before
+// their children.
 func (c *Client) AllNamespaces(ctx context.Context, parent []string) iter.Seq2[Name, error] {
 	return func(yield func(Name, error) bool) {
 		c.descend(ctx, parent, false, yield)
@@ -185,7 +184,7 @@ func (c *Client) AllNamespaces(ctx context.Context, parent []string) iter.Seq2[N
 func (c *Client) descend(ctx context.Context, parent []string, listed bool, yield func(Name, error) bool) bool {
 	for child, err := range c.Namespaces(ctx, parent) {
 		if err != nil {
-			// Dropped since it was listed, or the server has no nested namespaces.
+			// This is not an error: the parent was dropped after it was listed, or the server has no nested namespaces.
 			if listed && IsUnsupported(err) {
 				return true
 			}

@@ -20,7 +20,7 @@ func (c *Client) PostCatalog(ctx context.Context, body any, namespace []string, 
 	return c.Post(ctx, path, body, nil)
 }
 
-// Register creates a table or a view from its metadata file. Only a table can overwrite another.
+// Register creates a table or a view from its metadata file. The argument overwrite is ignored for a view.
 func (c *Client) Register(ctx context.Context, kind Kind, name Name, metadataLocation string, overwrite bool) error {
 	namespace, last := name.Split()
 	body := map[string]any{"name": last, "metadata-location": metadataLocation}
@@ -42,8 +42,9 @@ func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation st
 	return last.MetadataLocation, err
 }
 
-// Rename renames a table or a view, or moves it to another namespace of its warehouse. Masks and filters may not apply under the new
-// name. The server allows that if the caller may drop them. management.OpPreviewRename lists the affected masks and filters.
+// Rename renames a table or a view, or moves it to another namespace of its warehouse. Masks and filters may not apply under the
+// new name. The server allows such a rename if the caller may drop these masks and filters. management.OpPreviewRename lists the
+// affected masks and filters.
 func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 	cfg, err := c.configured(ctx)
 	if err != nil {

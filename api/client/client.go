@@ -48,8 +48,8 @@ type Options struct {
 	// MaxAnswer limits the bytes of a response that a call keeps in memory. A larger one fails with
 	// *http.MaxBytesError. Optional.
 	MaxAnswer int64
-	// Description returns this binary's OpenAPI description as JSON. If it is set, a management request fails when an
-	// older node would ignore a part of it. Optional.
+	// Description returns this binary's OpenAPI description as JSON. If Description is set, the client refuses a management
+	// request with a parameter or field that an older node would ignore. Optional.
 	Description func() ([]byte, error)
 }
 
@@ -63,7 +63,7 @@ const (
 	minPause, defaultMaxPause = time.Second, 5 * time.Second
 	// maxResponse is larger than any metadata document.
 	maxResponse = 512 << 20
-	// maxErrorText limits how much of a response an error shows if the response is not from a catalog.
+	// maxErrorText limits how much of a response body is quoted in an error. It applies to responses that are not from a catalog.
 	maxErrorText = 200
 )
 
@@ -122,8 +122,8 @@ func (c *Client) NewHTTP(idle int) *http.Client {
 	}
 }
 
-// Each returns a client for each node by its address, for data that nodes do not share.
-// The caller must close them.
+// Each returns a separate client for each node, keyed by the node's address. Use these clients to read data that nodes do not
+// share. The caller must close the clients.
 func (c *Client) Each() map[string]*Client {
 	each := make(map[string]*Client, len(c.bases))
 	for _, base := range c.bases {
@@ -165,7 +165,7 @@ func (c *Client) Get(ctx context.Context, path string, query url.Values, into an
 	return c.call(ctx, &request{method: http.MethodGet, path: path, query: query}, into)
 }
 
-// Post sends a change with a new Idempotency-Key and parses the response into a value, unless that is nil.
+// Post sends a change with a new Idempotency-Key, and parses the response into the last argument unless that is nil.
 func (c *Client) Post(ctx context.Context, path string, body, into any) error {
 	return c.change(ctx, http.MethodPost, path, body, into)
 }
@@ -216,8 +216,7 @@ type request struct {
 	body   []byte
 	key    string // the Idempotency-Key of a change
 	header http.Header
-	// stream, if set, consumes the body of a successful response, so that the body is not buffered. Each retry calls it
-	// again.
+	// stream, if set, consumes the body of a successful response, so that the body is not buffered. Each retry calls stream again.
 	stream func(body io.Reader) error
 	// trim removes parts of a response before it is parsed. Optional.
 	trim func(response []byte) []byte
@@ -245,8 +244,8 @@ func (c *Client) call(ctx context.Context, r *request, into any) error {
 	return c.checkResponse(r, raw, into)
 }
 
-// send tries the nodes in turn until one gives a final response. If none does, it returns the last refusal of a node,
-// or else why each node did not respond.
+// send tries the nodes in turn until a node gives a response that needs no retry. If no node does, send returns the last error
+// response. If there was no response at all, the error has the reason for each node.
 func (c *Client) send(ctx context.Context, r *request) ([]byte, error) {
 	var before *Error // the last refusal in the previous round
 	for round := 1; ; round++ {
@@ -320,8 +319,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// mayRepeat reports whether a request without a response may go to another node: always for a read, but for a change
-// only if it was certainly not sent.
+// mayRepeat reports whether a request that got no response may be sent to another node. A read always may. A change may only if
+// it was certainly not sent.
 func mayRepeat(r *request, err error) bool {
 	if _, notSent := errors.AsType[*notSentError](err); notSent || !r.change() {
 		return true
@@ -411,7 +410,7 @@ func ReadAnswer(address string, res *http.Response) ([]byte, error) {
 	return nil, refusal(address, res, raw)
 }
 
-// describeNoResponse adds the node's address to an error, and a hint for common ones.
+// describeNoResponse adds the node's address to an error. For common errors it also adds a hint.
 func describeNoResponse(base string, r *request, err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {

@@ -98,8 +98,8 @@ func (c *Client) FollowConfig(ctx context.Context) (ignored string, err error) {
 
 var defaultPorts = map[string]string{"http": "80", "https": "443"}
 
-// sharesCredentials reports whether credentials for one address may be sent to another: to the
-// same scheme, host and port, or from HTTP to HTTPS at the default ports.
+// sharesCredentials reports whether the credentials for the address from may be sent to the address to. Both addresses must have
+// the same host. They must also have the same scheme and port, except for an upgrade from HTTP to HTTPS at the default ports.
 func sharesCredentials(from, to string) bool {
 	a, errA := url.Parse(from)
 	b, errB := url.Parse(to)

@@ -27,7 +27,7 @@ type bodySchema struct {
 	AllOf, AnyOf, OneOf []bodySchema
 }
 
-// maxSchemaDepth ends a cycle of references.
+// maxSchemaDepth limits how deeply schema references are followed, because they can form a cycle.
 const maxSchemaDepth = 8
 
 // inputs returns the names of an operation's query parameters and of the top-level fields of its body.

@@ -52,8 +52,8 @@ func (e *Error) Error() string {
 	return text
 }
 
-// retryable reports whether another attempt may succeed. A change is only repeated if
-// the server's Retry-After guarantees that nothing was done.
+// retryable reports whether another attempt may succeed. A change is retried only if the response has a Retry-After header, by
+// which the server guarantees that the change had no effect.
 func (e *Error) retryable(r *request) bool {
 	switch e.Status {
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
@@ -95,9 +95,9 @@ func IsForbidden(err error) bool {
 	return errors.As(err, &e) && e.Status == http.StatusForbidden && e.Type != ""
 }
 
-// IsUnsupported reports whether a listing was refused because its subject or the feature is missing. Catalogs without
-// views or nested namespaces respond with one of these statuses. Only the first page counts: a later refusal means that
-// the listing is incomplete.
+// IsUnsupported reports whether a server refused a listing because the namespace does not exist, or because the server lacks the
+// feature. It accepts each status that catalogs without views or nested namespaces send. Only a refusal of the first page counts:
+// a later refusal means that the listing is incomplete.
 func IsUnsupported(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Page <= 1 && slices.Contains([]int{http.StatusNotFound, http.StatusBadRequest,

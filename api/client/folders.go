@@ -55,7 +55,7 @@ func (c *Client) Origin(ctx context.Context, kind Kind, name Name, into any) err
 	return c.Get(ctx, path+"/"+string(kind)+"s/"+Segment(last)+"/origin", nil, into)
 }
 
-// AddFolders adds folders to a table: all or none.
+// AddFolders adds directories to a table. It adds either all of them or none.
 func (c *Client) AddFolders(ctx context.Context, name Name, folders []string) error {
 	path, err := c.TablePath(ctx, name)
 	if err != nil {

@@ -14,8 +14,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// HistoryEntry is a snapshot with a few fields of its summary. It is small, because a table can
-// have hundreds of thousands.
+// HistoryEntry is a snapshot with a few fields of its summary. It is small, because a table can have hundreds of thousands of snapshots.
 type HistoryEntry struct {
 	ID          int64   `json:"snapshot-id"`
 	ParentID    int64   `json:"parent-snapshot-id"` // 0 if there is none
@@ -53,8 +52,8 @@ func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]Hist
 	if err != nil {
 		return nil, err
 	}
-	// Writers' clocks differ, so timestamps only order the snapshots without a sequence number. Snapshots with the same timestamp are
-	// ordered by when they were added.
+	// Writers' clocks differ, so timestamps are used only for snapshots that have no sequence number. Snapshots with the same
+	// timestamp are ordered by when they were added.
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b HistoryEntry) int {
 		return cmp.Or(cmp.Compare(b.Sequence, a.Sequence), cmp.Compare(b.TimestampMs, a.TimestampMs))

@@ -28,7 +28,8 @@ func (c *Client) checksInputs(r *request) bool {
 	return c.opts.Description != nil && strings.HasPrefix(r.path, managementPrefix)
 }
 
-// checkBeforeSending refuses a request with an input that is in this binary's description of the API, but not in the node's.
+// checkBeforeSending refuses a request if the node would ignore one of its parameters or fields. Such an input appears in this
+// binary's description of the API, but not in the node's description.
 func (c *Client) checkBeforeSending(ctx context.Context, base string, r *request) error {
 	if !c.checksInputs(r) {
 		return nil
@@ -44,7 +45,7 @@ func (c *Client) checkBeforeSending(ctx context.Context, base string, r *request
 	if err != nil {
 		return err
 	}
-	// A node refuses an unknown operation by itself.
+	// If the node does not know the operation at all, send the request anyway, because the node will refuse it.
 	known, ok := theirs.inputs(r.method, path)
 	if sent = slices.DeleteFunc(sent, func(name string) bool { return known[name] }); !ok || len(sent) == 0 {
 		return nil
@@ -62,7 +63,8 @@ func (c *Client) checkBeforeSending(ctx context.Context, base string, r *request
 		base, quoted(sent))}
 }
 
-// descriptionOf returns a node's description of the API. It is empty if the node has none, or if a proxy hides it.
+// descriptionOf returns a node's description of the API. The result is empty if the node serves no description, or if a proxy
+// hides the description.
 func (c *Client) descriptionOf(ctx context.Context, base string) (*description, error) {
 	if kept, ok := c.descriptions.Load(base); ok {
 		return kept.(*description), nil

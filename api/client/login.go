@@ -31,7 +31,7 @@ func (c *Client) StartLogin(ctx context.Context) (Login, error) {
 	return out, err
 }
 
-// PollLogin returns the token of a confirmed login, once. It returns nil while the login is pending.
+// PollLogin returns the token of a confirmed login, or nil while the login is pending. The server hands out the token only once.
 func (c *Client) PollLogin(ctx context.Context, deviceCode string) (*LoginToken, error) {
 	var out LoginToken
 	if err := c.Post(ctx, LoginPollPath, map[string]string{"device_code": deviceCode}, &out); err != nil || out.Token == "" {

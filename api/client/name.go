@@ -30,7 +30,7 @@ func ParseName(text string) (Name, error) {
 	}
 }
 
-// cutLevel parses one level. Rest is empty or begins with the dot after it.
+// cutLevel parses the first level of a name. The result rest is empty, or begins with the dot that follows the level.
 func cutLevel(text string) (level, rest string, err error) {
 	if !strings.HasPrefix(text, `"`) {
 		end := strings.IndexByte(text, '.')

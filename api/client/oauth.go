@@ -12,9 +12,9 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 )
 
-// UseOAuth makes the client authorize its requests with tokens that it gets for a credential,
-// the ID:SECRET of an OAuth client. The token endpoint defaults to the first node's. It gets
-// Options.Header only if it is on that node's host. Call UseOAuth before the first request.
+// UseOAuth makes the client authorize its requests with OAuth tokens. The argument credential is the ID:SECRET of an OAuth
+// client. tokenURL defaults to the first node's token endpoint. Options.Header is sent to the token endpoint only if the endpoint
+// is on the first node's host. Call UseOAuth before the first request.
 func (c *Client) UseOAuth(ctx context.Context, credential, tokenURL, scope string) error {
 	id, secret, ok := strings.Cut(credential, ":")
 	if !ok {

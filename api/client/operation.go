@@ -101,7 +101,7 @@ func (c *Client) operationPath(ctx context.Context, d *management.Declaration, a
 		}
 		segments[i] = Segment(value)
 	}
-	// An ignored argument could make a change apply to more than the caller means.
+	// Refuse an unused argument. If it were ignored, a change could affect more objects than the caller intends.
 	if unused.Warehouse != nil || len(unused.Name) > 0 || unused.ID != "" {
 		return "", fmt.Errorf("%s: the path %s has no parameter for an argument of In, Of or At", d.ID, d.Path)
 	}

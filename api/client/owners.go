@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// LastOwnerWarning returns a warning if revoking a grant would leave a namespace without an owner, and otherwise "".
-// It ignores errors, because the revocation reports them.
+// LastOwnerWarning returns a warning if revoking a grant would leave a namespace without an owner, and otherwise "". It ignores
+// errors, because the revocation that follows will report them.
 func (c *Client) LastOwnerWarning(ctx context.Context, warehouse string, revoke management.ChangeGrant) string {
 	if revoke.Level != "own" || len(revoke.Path) == 0 || revoke.Kind != "" && revoke.Kind != string(KindNamespace) {
 		return ""

@@ -17,7 +17,7 @@ func (c *Client) PreviewRows(ctx context.Context, name Name, limit int, into any
 		return err
 	}
 	err = c.Get(ctx, path+"/rows", url.Values{"limit": {strconv.Itoa(limit)}}, into)
-	// The management API does not know the warehouse NAME@TIME.
+	// The management API does not support warehouse names of the form NAME@TIME, so replace its misleading error.
 	if e, ok := errors.AsType[*Error](err); ok && e.Type == "NoSuchWarehouseException" && strings.Contains(c.opts.Warehouse, "@") {
 		e.Message = "A preview shows only current rows. Query an earlier point in time with an engine"
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/rowcount"
 )
 
-// AnyInvalid reports whether one of the counts is negative or no number.
+// AnyInvalid reports whether any of the counts is negative or not a number.
 func AnyInvalid(counts ...Count) bool {
 	return slices.ContainsFunc(counts, func(c Count) bool { return c.Invalid })
 }
@@ -24,7 +24,7 @@ func (s *Summary) HasDeletes() bool {
 		AnyInvalid(s.TotalDeleteFiles, s.TotalPositionDeletes, s.TotalEqualityDeletes)
 }
 
-// Rows estimates the rows that a query of a snapshot finds. It returns nil if the summary does not count them.
+// Rows estimates how many rows a query of the snapshot returns. It returns nil if the summary has no row count.
 func (s *Summary) Rows() *management.Rows {
 	return (*management.Rows)(rowcount.Of(map[string]string{
 		"total-records":          s.TotalRecords.text(),

@@ -110,7 +110,7 @@ func (s *schema) columns() []Column {
 type Field struct {
 	// ParentID is 0 for a column.
 	ID, ParentID int
-	// Prefix has the names of the fields around this one, each followed by a dot.
+	// Prefix has the names of the enclosing fields, each followed by a dot.
 	Prefix, Name string
 	// Type is struct, list or map if other fields are inside this one.
 	Type                 string

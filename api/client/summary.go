@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// Summary has the counts of a snapshot's summary. Records are the rows in data files, including
-// those that delete files hide. Engines leave out an addition or removal of 0.
+// Summary has the counts of a snapshot's summary. Records are the rows in data files, including those that delete files hide.
+// Engines omit a count of additions or removals if it is 0.
 type Summary struct {
 	Operation string `json:"operation"`
 	// Maintenance names the kind of work if the catalog's maintenance wrote the snapshot.
@@ -35,7 +35,7 @@ type Summary struct {
 // Count is a number in a summary.
 type Count struct {
 	N uint64
-	// Known is false if the count is missing or invalid. It is invalid if it is negative or no number.
+	// Known is false if the count is missing or invalid. Invalid is true if the count is negative or not a number.
 	Known, Invalid bool
 }
 

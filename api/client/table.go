@@ -39,7 +39,7 @@ type Table struct {
 	Labels
 }
 
-// acceptsOutline is the header of a request whose caller needs no files or values of a table.
+// acceptsOutline is the request header for a caller that needs neither a table's files nor its values. See management.OutlineHeader.
 var acceptsOutline = http.Header{management.OutlineHeader: {"true"}}
 
 // PartitionField is one field that a table is partitioned by.
@@ -129,8 +129,8 @@ func (c *Client) Table(ctx context.Context, name Name) (*Table, error) {
 	return c.loadTable(ctx, name, nil)
 }
 
-// TableWithoutHistory loads a table with only the snapshots of its branches and tags, which is
-// much faster if the history is long. SnapshotCount counts only these.
+// TableWithoutHistory loads a table with only the snapshots of its branches and tags, which is much faster if the history is
+// long. SnapshotCount counts only the loaded snapshots.
 func (c *Client) TableWithoutHistory(ctx context.Context, name Name) (*Table, error) {
 	return c.loadTable(ctx, name, url.Values{"snapshots": {"refs"}})
 }
@@ -184,8 +184,8 @@ func (c *Client) loadTable(ctx context.Context, name Name, query url.Values) (*T
 	return t, nil
 }
 
-// emptySnapshotLog removes the entries of the snapshot log from a response, in place. Even with snapshots=refs there is
-// one for each snapshot, and encoding/json is slow to skip them.
+// emptySnapshotLog removes the entries of the snapshot log from a response, in place. Even with snapshots=refs the log has an
+// entry for each snapshot, and encoding/json is slow to skip so many entries.
 func emptySnapshotLog(response []byte) []byte {
 	_, rest, _ := bytes.Cut(response, []byte(`,"snapshot-log":[`))
 	entries, _, found := bytes.Cut(rest, []byte("]"))

@@ -9,8 +9,8 @@ import (
 
 const delegationHeader = "header.X-Iceberg-Access-Delegation"
 
-// These instructions make an engine trust an object store's private CA. Later notes create trust files for the catalog's CA, and those
-// files then include the store's CA too.
+// These instructions make an engine trust an object store's private CA. They come before the notes that create trust files for
+// the catalog's CA, so those files include the store's CA too.
 const (
 	pythonStoreCA = "set SSL_CERT_FILE and REQUESTS_CA_BUNDLE to a file with that CA and the public ones."
 	systemStoreCA = "add that CA to the system's, with update-ca-certificates or update-ca-trust."
@@ -61,7 +61,7 @@ func (d *draft) noteStore() {
 	if endpoint := d.Settings[s3Endpoint]; strings.HasPrefix(endpoint, "https:") && !strings.Contains(endpoint, ".amazonaws.com") {
 		d.note("If the store's certificate is from a private CA, on each machine of %s first %s", d.engine.Name, d.engine.storeCA)
 	}
-	// With remote signing, PyIceberg uses s3fs, which reads the setting.
+	// With remote signing, PyIceberg uses s3fs, which honors the encryption setting.
 	if encrypts := d.engine.java || d.way == management.DelegateSigning; !encrypts && d.Settings[s3Encryption] != "" {
 		d.note("%s ignores the catalog's --s3-encryption: set the bucket's default encryption too.", d.engine.Name)
 	}

@@ -42,7 +42,7 @@ func (d *draft) noteCommands(text string, commands ...string) {
 	d.out.Notes = append(d.out.Notes, Note{Text: text, Code: strings.Join(commands, "\n") + "\n", Shell: true})
 }
 
-// chooseVersion replaces the target's version by the one in the names of the engine's jars.
+// chooseVersion replaces the requested engine version by the matching supported version, which is the form that the names of the jars use.
 func (d *draft) chooseVersion() error {
 	for _, version := range d.engine.versions {
 		if d.Version == "" || strings.HasPrefix(d.Version+".", version+".") {
@@ -59,8 +59,9 @@ func (d *draft) chooseVersion() error {
 	return nil
 }
 
-// key returns the text to use as the API key in the configuration. If the target has no key, it adds a note on how to supply one, and
-// returns variable, the engine's expression for reading keyVariable. If variable is empty too, it returns KeyPlaceholder.
+// key returns the text to use as the API key in the configuration. If the target has no key, the method adds a note on how to
+// supply one, and returns variable. That argument is the engine's expression for reading keyVariable. If variable is empty too,
+// the method returns KeyPlaceholder.
 func (d *draft) key(variable string) string {
 	switch {
 	case d.Key != "":
@@ -97,7 +98,7 @@ func (d *draft) catalog() []setting {
 	return out
 }
 
-// property adds a line of a Java properties file. It escapes all but ASCII, because engines differ in the file's encoding.
+// property adds a line of a Java properties file. It escapes non-ASCII characters, because engines read the file in different encodings.
 func (d *draft) property(key, value string) {
 	if value == KeyPlaceholder {
 		d.line("%s=%s", key, value)

@@ -35,12 +35,12 @@ func duckdb(d *draft) {
 		}
 	}
 	if d.way == management.DelegateCredentials {
-		// If a table was changed after the transaction began, DuckDB 1.5 reads an older metadata file. It has not
-		// applied the table's credentials at that point, so it sends the request to AWS. With this setting, it finds
-		// the older snapshot in the catalog's response instead.
+		// If a table was changed after the transaction began, DuckDB 1.5 reads an older metadata file. DuckDB has not applied the
+		// table's credentials at that point, so it sends the request to AWS. With this setting, DuckDB finds the older snapshot
+		// in the catalog's response instead.
 		d.line("SET GLOBAL iceberg_use_metadata_log = false;")
 	}
-	// A notebook runs these lines again. ATTACH OR REPLACE would keep the old key.
+	// A notebook may run these lines again. Detach first, because ATTACH OR REPLACE would keep the old API key.
 	d.line("DETACH DATABASE IF EXISTS floeberg;")
 	// By default, DuckDB 1.5 deletes the files of a commit after any error, even if the commit was made.
 	d.line("ATTACH %s AS floeberg (TYPE iceberg, ENDPOINT %s, %s, REMOVE_FILES_ON_DELETE false);", sqlText(d.Warehouse), sqlText(d.Address), options)

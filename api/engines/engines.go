@@ -1,5 +1,5 @@
-// Package engines makes the settings with which an engine connects to a warehouse, for "floeberg connect"
-// and the console. The tests in test/conformance run the engines with them.
+// Package engines generates the settings with which an engine connects to a warehouse. "floeberg connect" and the console show
+// these settings, and the tests in test/conformance run the engines with them.
 package engines
 
 import (
@@ -16,7 +16,7 @@ type Engine struct {
 
 	// signs is true if the engine can let the catalog sign its requests to S3.
 	signs bool
-	// sessionOnly is true if the engine ignores credentials for S3 that have no session token.
+	// sessionOnly is true if the engine ignores S3 credentials that have no session token.
 	sessionOnly bool
 	// java is true if the engine uses the S3 client of Iceberg's Java library.
 	java bool

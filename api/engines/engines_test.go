@@ -28,7 +28,7 @@ func testCA(path string) change {
 	return func(t *engines.Target) { t.Address, t.CA = "https://catalog.test", path }
 }
 
-// printed returns an engine's configuration text and notes, or the error. The warehouse is in MinIO, with the given changes.
+// printed returns an engine's configuration text and notes, or the error. The target is a warehouse in MinIO, modified by the given changes.
 func printed(t *testing.T, id string, changes ...change) string {
 	t.Helper()
 	target := engines.Target{Warehouse: "lake", Address: "http://catalog.test", Connection: management.Connection{
@@ -53,7 +53,7 @@ func printed(t *testing.T, id string, changes ...change) string {
 	return out
 }
 
-// want checks that text contains the given parts, and lacks those that begin with "!".
+// want checks that text contains each of the given parts. A part that begins with "!" must be absent instead.
 func want(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {

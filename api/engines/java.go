@@ -22,7 +22,8 @@ func (d *draft) withBundle(jars ...string) []string {
 	return jars
 }
 
-// noteJars lists jars that the user must install, and Hadoop's client, without which Iceberg does not start.
+// noteJars adds a note that lists the jars that the user must install. It appends Hadoop's client jars, because Iceberg does not
+// start without them.
 func (d *draft) noteJars(text string, jars []string) {
 	d.out.Jars = append(jars, "org.apache.hadoop:hadoop-client-api:3.4.1", "org.apache.hadoop:hadoop-client-runtime:3.4.1")
 	d.noteLines(text, d.out.Jars...)
@@ -54,7 +55,7 @@ func javaOptions(options []string) string {
 	return strings.Join(words, " ")
 }
 
-// trustByEnvironment lets an engine trust a private CA without a change of its own options.
+// trustByEnvironment adds a note on how to trust a private CA through JAVA_TOOL_OPTIONS, so that the engine's own options need no change.
 func (d *draft) trustByEnvironment() {
 	if d.private() {
 		options := javaOptions(d.trustStore())

@@ -37,11 +37,14 @@ AuthManagerFactory.register("floeberg-login", FloebergLogin)
 
 // pythonFailover adds the timeouts and retries that PyIceberg 0.12 lacks.
 //
-//   - The first timeout ends the wait for a machine without power. The last one fits the slowest request.
-//     Their sum must stay below the 30 minutes for which the catalog remembers an Idempotency-Key.
-//   - The catalog stores a conflict under the key, so a 409 holds for all attempts. A 401 or 503 holds only for the last one.
-//   - urllib3's Retry would miss a connection that breaks within the body.
-//   - The subclass also covers the first request. A version without _create_session never calls that method.
+//   - The timeout doubles with each attempt. The first timeout is short, to give up on a machine without power. The last timeout
+//     is long enough for the slowest request. The sum of all timeouts must stay below the 30 minutes for which the catalog
+//     remembers an Idempotency-Key.
+//   - The catalog stores a conflict under the Idempotency-Key, so a 409 means that all attempts have failed. A 401 or 503 says
+//     nothing about earlier attempts.
+//   - urllib3's Retry is not used, because it would miss a connection that breaks within the response body.
+//   - Subclassing RestCatalog gives even the first request these retries. A PyIceberg version without _create_session never calls
+//     the override.
 const pythonFailover = `
 class Failover(HTTPAdapter):
     """Retries a request if a machine fails. The key prevents a second commit."""
@@ -87,7 +90,8 @@ catalog = Floeberg("floeberg", **(defaults | settings))`
 // followsLogin reports whether the generated code uses the token that "floeberg login" has saved.
 func (d *draft) followsLogin() bool { return d.NeedsKey && d.Key == "" && d.TokenCommand != nil }
 
-// noTrailers reports whether the warehouse turns checksum trailers off. Only Java clients read that setting.
+// noTrailers reports whether the warehouse turns checksum trailers off. Only Java clients read that setting from the catalog, so
+// PyIceberg needs its own configuration.
 func (d *draft) noTrailers() bool { return d.Settings[s3Chunks] == "false" }
 
 func pyiceberg(d *draft) {

@@ -14,14 +14,14 @@ func spark(d *draft) {
 	d.property("spark.sql.extensions", "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions")
 	d.property(catalog, "org.apache.iceberg.spark.SparkCatalog")
 	d.property(catalog+".type", "rest")
-	// Iceberg resolves this form. Spark 3 does not expand its own, ${env:NAME}, in the settings of a catalog.
+	// Use the form env:NAME, which Iceberg resolves. Spark 3 does not expand its own form, ${env:NAME}, in the settings of a catalog.
 	for _, s := range d.javaCatalog("env:" + keyVariable) {
 		d.property(catalog+"."+s.key, s.value)
 	}
 	d.line("# From Iceberg 1.12 on, DROP TABLE with PURGE lets the catalog delete the files.")
 	d.property(catalog+".rest-catalog-purge", "true")
 	if d.private() {
-		// Executors call the catalog too, for signatures and new credentials.
+		// Executors must trust the CA too, because they call the catalog for signatures and new credentials.
 		options := javaOptions(d.trustStore())
 		d.property("spark.driver.extraJavaOptions", options)
 		d.property("spark.executor.extraJavaOptions", options)

@@ -44,8 +44,8 @@ func TrinoStore(t Target) (string, error) {
 	return d.out.Text, nil
 }
 
-// trinoStore adds the settings of the store, which Trino does not take from the catalog. Trino 481 has
-// dropped "native-" from their names, but still accepts it.
+// trinoStore adds the settings of the store, which Trino does not take from the catalog. Trino 481 has dropped "native-" from the
+// names of these settings, but still accepts the old names.
 func (d *draft) trinoStore() {
 	optional := func(key, value string) {
 		if value != "" {

@@ -37,8 +37,7 @@ func (n *Integer) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// parseInteger parses a JSON number without losing digits. Ok is false if it has a
-// fraction or needs more than 64 bits.
+// parseInteger parses a JSON number without losing digits. ok is false if the number has a fraction or needs more than 64 bits.
 func parseInteger(text string) (value int64, ok bool) {
 	sign := ""
 	if text[0] == '-' {
@@ -48,7 +47,7 @@ func parseInteger(text string) (value int64, ok bool) {
 	if i := strings.IndexAny(text, "eE"); i >= 0 {
 		n, err := strconv.Atoi(text[i+1:])
 		if err != nil {
-			// Too large to parse: only the sign matters.
+			// The exponent is too large to parse, so only its sign matters.
 			n = math.MaxInt32
 			if text[i+1] == '-' {
 				n = -n

@@ -104,7 +104,7 @@ func excerpt(number string) string {
 	return number
 }
 
-// Present returns nil if a field is missing or null, or else raw.
+// Present returns raw, or nil if the field is missing or null.
 func Present(raw json.RawMessage) json.RawMessage {
 	if len(raw) == 0 || string(raw) == "null" {
 		return nil

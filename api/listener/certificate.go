@@ -9,7 +9,7 @@ import (
 
 // TLS are the settings of HTTPS.
 type TLS struct {
-	// Files are the certificate and, if clients must have certificates, the CAs that sign those.
+	// Files are the certificate and, if clients must have certificates, the CAs that sign the client certificates.
 	Files tlsfiles.Files
 	// Optional also accepts clients without a certificate.
 	Optional bool

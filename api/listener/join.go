@@ -10,9 +10,10 @@ import (
 	"sync"
 )
 
-// JoinWrites calls write, buffers its output, and passes that output to the operating system in one piece. The caller must limit the
-// size. Without this, net/http would send the first 4 KiB early. If the node were killed then, it would leave half a response, and a load
-// balancer could no longer retry the request. HTTP/2 responses are not buffered, because they share a connection.
+// JoinWrites calls write, buffers its output, and passes that output to the operating system in one piece. The caller must limit
+// the size. Without JoinWrites, net/http would send the first 4 KiB early. If the node were killed then, half a response would be
+// sent, and a load balancer could no longer retry the request. HTTP/2 responses are not buffered, because they share a
+// connection.
 func JoinWrites(w http.ResponseWriter, r *http.Request, write func() error) (err error) {
 	c, ok := r.Context().Value(connKey{}).(*joiningConn)
 	if !ok || r.ProtoMajor != 1 {
@@ -63,8 +64,8 @@ func (c *joiningConn) hold() {
 	c.held.Reset()
 }
 
-// send closes the connection if it fails. Otherwise the server, which considers the response sent, would append the
-// next one to a partial response.
+// send writes the collected output, and closes the connection if the write fails. Otherwise the HTTP server, which considers the
+// response sent, would append the next response to a partial one.
 func (c *joiningConn) send() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,16 +18,15 @@ const (
 type Limits struct {
 	// Connections bounds all connections.
 	Connections int
-	// PerAddress limits those of one client address; 0 disables the limit. Connections of trusted
-	// proxies don't count.
+	// PerAddress limits the connections of one client address; 0 disables the limit. Connections of trusted proxies don't count.
 	PerAddress int
 	Proxies    middleware.Proxies
 	// Refused is called with the name of the limit when a connection is refused.
 	Refused func(limit string)
 }
 
-// limitedListener closes connections beyond the limits at once. If they waited instead, the
-// client would not learn that it should try another node.
+// limitedListener immediately closes a connection that exceeds a limit. If the connection waited instead, the client would not
+// learn that it should try another node.
 type limitedListener struct {
 	*net.TCPListener
 	Limits
@@ -42,8 +41,8 @@ func limit(l *net.TCPListener, limits Limits) *limitedListener {
 	return &limitedListener{TCPListener: l, Limits: limits, byAddress: make(map[netip.Prefix]int)}
 }
 
-// reserveFiles lowers the limit of connections so that a quarter of the process's files are
-// left for the state and the log. A node that can't open those stops.
+// reserveFiles lowers the connection limit so that a quarter of the process's file descriptors remain for the state and the Raft
+// log. A node stops if it can't open these files.
 func reserveFiles(connections int) int {
 	if files := maxOpenFiles(); files > 0 {
 		return max(1, min(connections, files-files/4))
@@ -78,7 +77,7 @@ func (l *limitedListener) client(conn net.Conn) netip.Prefix {
 	return middleware.Block(at.Addr())
 }
 
-// acquire counts a connection. It returns the limit that refuses it, or "".
+// acquire counts a new connection and returns "". If the connection would exceed a limit, acquire returns that limit's name instead.
 func (l *limitedListener) acquire(client netip.Prefix) (limit string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

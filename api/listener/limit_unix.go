@@ -11,6 +11,6 @@ func maxOpenFiles() int {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		return 0
 	}
-	// "Unlimited" is the largest number of the type.
+	// Cap the value, because "unlimited" is represented by the largest number of the type.
 	return int(min(limit.Cur, 1<<30))
 }

@@ -20,8 +20,8 @@ import (
 const (
 	// headerTimeout bounds the time that a request's headers may take.
 	headerTimeout = 5 * time.Second
-	// idleTimeout is longer than that of common load balancers, so that they close unused
-	// connections, not this server.
+	// idleTimeout is longer than the idle timeout of common load balancers, so that the load balancer, and not this server,
+	// closes an unused connection.
 	idleTimeout = 120 * time.Second
 	// maxHeaderBytes allows long tokens and long names in paths.
 	maxHeaderBytes = 64 << 10
@@ -45,7 +45,7 @@ const (
 	// and the node must then serve probes and stale reads.
 	maxStalled = 3 * time.Second
 	// maxRefusing is the longest time that the node refuses connections. Without this limit, a supervisor that restarts
-	// unresponsive nodes might never let it start.
+	// unresponsive nodes might never let the node finish starting.
 	maxRefusing = 2 * time.Minute
 
 	readyInterval = 5 * time.Millisecond
@@ -56,8 +56,8 @@ const (
 type Options struct {
 	// Address is where to listen.
 	Address string
-	// Returning is true if the node is rejoining its cluster. The server then refuses connections until AwaitReady
-	// opens the port. It has no effect with port 0, because the node would lose the port that the system has assigned.
+	// Returning is true if the node is rejoining its cluster. The server then refuses connections until AwaitReady opens the
+	// port. Returning has no effect with port 0, because the node would lose the port that the system has assigned.
 	Returning bool
 	// TLS is nil for plain HTTP.
 	TLS    *TLS
@@ -149,7 +149,7 @@ func listen(ctx context.Context, address string) (*net.TCPListener, error) {
 	return l.(*net.TCPListener), nil
 }
 
-// accept accepts connections from now on, unless it does so already or the server is closed.
+// accept starts accepting connections. It does nothing if the server already accepts them or is closed.
 func (s *Server) accept(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,9 +207,9 @@ func (s *Server) URL() string {
 // Handle passes all requests to h from now on.
 func (s *Server) Handle(h http.Handler) { s.starting.serve(h) }
 
-// AwaitReady waits until the node is ready, and then starts accepting connections. It starts earlier if the node stalls
-// or takes too long. The progress function returns the time at which the node last made progress. AwaitReady returns
-// nil if ctx ends, because the node is fully set up by then and can shut down normally.
+// AwaitReady waits until the node is ready, and then starts accepting connections. It starts accepting earlier if the node stalls
+// or takes too long. The progress function returns the time at which the node last made progress. AwaitReady returns nil if ctx
+// ends, because the node is fully set up by then and can shut down normally.
 func (s *Server) AwaitReady(ctx context.Context, ready func() error, progress func() time.Time) error {
 	if s.isAccepting() {
 		return nil
@@ -270,8 +270,8 @@ func (s *Server) reloaded(c *tls.Config, err error) {
 	s.opts.Logger.Info("HTTP certificate reloaded", "expires", expiry(c))
 }
 
-// Shutdown stops accepting connections and waits for the requests under way. It cancels them responseGracePeriod before
-// the deadline of ctx, so that clients still get a response, and closes their connections at the deadline.
+// Shutdown stops accepting connections and waits for the running requests. It cancels these requests responseGracePeriod before
+// the deadline of ctx, so that clients still get a response. At the deadline it closes the connections.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.stopAccepting()
 	if deadline, ok := ctx.Deadline(); ok {

@@ -77,7 +77,7 @@ func TestReturningNodeRefusesConnections(t *testing.T) {
 	}
 }
 
-// A new node accepts connections at once, and so does one whose port the system has chosen.
+// A new node accepts connections at once, and so does a restarted node that listens on port 0.
 func TestNodeAcceptsConnectionsAtOnce(t *testing.T) {
 	t.Parallel()
 	for _, s := range []*Server{newServer(t, "127.0.0.1:0", true), newServer(t, port.Address(t), false)} {

@@ -9,7 +9,7 @@ const PathAdmission = pathCluster + "/admission"
 
 // AdmissionHello lets a new machine verify the node before it sends its token.
 type AdmissionHello struct {
-	// CA is the certificates as concatenated DER. A join token has their SHA-256.
+	// CA holds the CA certificates as concatenated DER. A join token contains the SHA-256 hash of these certificates.
 	CA   []byte    `json:"ca"`
 	Time time.Time `json:"time"`
 }

@@ -16,7 +16,7 @@ type AuditList struct {
 	NextPageToken    string              `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// AuditHeads has the known length of each node's log.
+// AuditHeads says, for each node, up to which record its audit log is known to be complete.
 type AuditHeads struct {
 	Heads []audit.Head `json:"heads"`
 }

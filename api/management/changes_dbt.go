@@ -11,7 +11,7 @@ const (
 	DbtStage = "stage"
 	// DbtPublish is the rename of the staged table or view to the model's name.
 	DbtPublish = "publish"
-	// DbtBackup is the rename of the model's previous build to a temporary name, or its drop.
+	// DbtBackup is the rename of the model's previous build to a temporary name, or the drop of that previous build.
 	DbtBackup = "backup"
 )
 
@@ -31,8 +31,8 @@ type ChangeGroup struct {
 	Steps []Change
 }
 
-// GroupChanges combines the steps of each dbt build into one group. The changes must be sorted newest first. If a build has not changed
-// its model, its steps stay separate. Steps of different principals are never combined.
+// GroupChanges combines the steps of each dbt build into one group. The changes must be sorted newest first. If a build has not
+// changed its model, the build's steps stay separate. Steps of different principals are never combined.
 func GroupChanges(changes []Change) (groups []ChangeGroup) {
 	// mainOf maps the index of each build step to the index of the change that represents the whole build.
 	mainOf := map[int]int{}
@@ -66,7 +66,7 @@ func GroupChanges(changes []Change) (groups []ChangeGroup) {
 	return groups
 }
 
-// OpenBuilds counts the dbt builds in a list of changes whose first step is older than the list.
+// OpenBuilds counts the dbt builds that are incomplete in a list of changes, because their first step precedes the list's oldest change.
 func OpenBuilds(changes []Change) int {
 	open := map[string]bool{}
 	for _, c := range changes {
@@ -104,11 +104,11 @@ func (c *Change) isDbt(step, operation string) bool {
 	return c.Dbt != nil && c.Dbt.Step == step && c.Operation == operation
 }
 
-// newestBuild returns how many of a model's newest changes belong together, and the index of the one that has changed the
-// model. The index is -1 if the changes are not a build.
+// newestBuild returns how many of a model's newest changes belong to one build, and the index of the change that modified the
+// model itself. The index is -1 if the changes are not a build.
 func newestBuild(changes []Change, indexes []int) (length, main int) {
 	last := &changes[indexes[0]]
-	// An incremental build merges the staged rows into the model, and then drops them.
+	// An incremental build merges the staged rows into the model, and then drops the staged table.
 	incremental := last.isDbt(DbtStage, "drop")
 	if !incremental && !last.isDbt(DbtBackup, "drop") && !last.isDbt(DbtPublish, "rename") {
 		return 1, -1

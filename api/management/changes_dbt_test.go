@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// Trino commits the statistics of a new table separately, and that counts as maintenance.
+// Trino writes the statistics of a new table in a separate commit, which counts as maintenance. That commit must still be part of the build.
 func TestBuildIncludesTheStatisticsOfItsStagedTable(t *testing.T) {
 	t.Parallel()
 	model := []string{"sales", "orders"}

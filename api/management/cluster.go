@@ -62,7 +62,8 @@ type FinishedUpgrade struct {
 	CommandVersion uint32 `json:"command_version" schema:"minimum: 1" doc:"The command version in use."`
 }
 
-// KeptCluster is the response to a request that makes a cluster ignore its successor cluster and accept changes again.
+// KeptCluster is the response to a request that makes a cluster accept changes again. The cluster then ignores its successor,
+// which is a cluster that was restored or recovered from it.
 type KeptCluster struct {
 	TakesChanges bool `json:"takes_changes" doc:"Always true."`
 }

@@ -1,6 +1,6 @@
 package management
 
-// Connection has the facts about a warehouse on which the settings of an engine depend.
+// Connection has the facts about a warehouse that are needed to configure an engine.
 type Connection struct {
 	Store       string            `json:"store" schema:"enum: [s3, gs, abfss, file]" doc:"The scheme of the warehouse's root."`
 	Credentials ClientAccess      `json:"credentials" schema:"enum: [temporary-credentials, store-credentials, none]" doc:"What this node gives to a client that requests credentials for files."`

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// DroppedList is one page of the dropped objects that can come back.
+// DroppedList is one page of the dropped objects that can be undropped.
 type DroppedList struct {
 	Dropped       []Dropped `json:"dropped"`
 	NextPageToken string    `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// Dropped is a namespace, table or view that can come back.
+// Dropped is a dropped namespace, table or view that can be undropped.
 type Dropped struct {
 	Kind      string            `json:"kind" schema:"enum: [namespace, table, view]"`
 	Path      []string          `json:"path"`
@@ -49,7 +49,8 @@ type Author struct {
 // String returns the name, or the id if there is none.
 func (a Author) String() string { return cmp.Or(a.Name, a.ID) }
 
-// Undrop is a request to restore a dropped object. It selects the object by its id, or else the most recently dropped object with the name.
+// Undrop is a request to restore a dropped object. It selects the object by id. Without an id, it selects the most recently
+// dropped object with the name.
 type Undrop struct {
 	Kind  string   `json:"kind" schema:"enum: [namespace, table, view]"`
 	Path  []string `json:"path" schema:"minItems: 1"`

@@ -5,7 +5,8 @@ type Folders struct {
 	Folders []Folder `json:"folders"`
 }
 
-// Folder is one directory of a table. It does not name the other tables that share the directory, because they may be hidden from the caller.
+// Folder is one directory of a table. It does not name the other tables that share the directory, because those tables may be
+// hidden from the caller.
 type Folder struct {
 	Location string `json:"location"`
 	Current  bool   `json:"current" doc:"The table names the directory for new files."`

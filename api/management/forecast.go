@@ -27,7 +27,7 @@ type Forecast struct {
 	SkippedCount  int             `json:"skipped_count"`
 }
 
-// Removal has the amounts that runs would remove and write.
+// Removal has the amounts that maintenance runs would remove and write.
 type Removal struct {
 	Snapshots    int64 `json:"snapshots"`
 	ExpiredBytes int64 `json:"expired_bytes" doc:"The files that only these snapshots need, and metadata files that have left the metadata log."`

@@ -5,7 +5,7 @@ type RevokeAll struct {
 	Holder string `json:"holder" schema:"example: 'user:ann@example.com'" doc:"group:NAME, key:NAME or user:NAME."`
 }
 
-// KeyKeepsGroups is a warning of each Revocation for an API key.
+// KeyKeepsGroups is the warning that a Revocation always has if the holder is an API key.
 const KeyKeepsGroups = "the API key keeps the access of its groups until floeberg key revoke"
 
 // Revocation is the result of RevokeAll.

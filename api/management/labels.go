@@ -13,7 +13,7 @@ type FieldLabels struct {
 	Labels  map[string]string `json:"labels"`
 }
 
-// ChangeLabels sets labels and removes those that are null. The others stay.
+// ChangeLabels is a request to set labels. A null value removes a label. Labels that the request omits stay unchanged.
 type ChangeLabels struct {
 	Labels       map[string]*string  `json:"labels,omitempty" schema:"additionalProperties: {maxLength: 256, type: [string, 'null']}" doc:"Of the table or view. Null removes a label. Keys have up to 128 letters, digits, dots, dashes, underscores and slashes."`
 	Fields       []ChangeFieldLabels `json:"fields,omitempty"`

@@ -1,6 +1,6 @@
 package management
 
-// LogLevelChange sets the log level of some nodes until they restart.
+// LogLevelChange sets the log level of the listed nodes, or of all nodes if it lists none. The level lasts until a node restarts.
 type LogLevelChange struct {
 	Level string   `json:"level" schema:"enum: [debug, info, warn, error]"`
 	Nodes []string `json:"nodes" required:"false" nullable:"true" doc:"The ids of the nodes to change. None means all."`

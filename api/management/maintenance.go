@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 )
 
-// MaintainTable is a request for a run.
+// MaintainTable is a request for a maintenance run on one table.
 type MaintainTable struct {
 	Only    []string `json:"only,omitempty" nullable:"true" schema:"items: {$ref: '#/components/schemas/MaintenancePart'}" doc:"Default is all; retain only if the table has floeberg.retain-rows."`
 	DryRun  bool     `json:"dry_run,omitempty" nullable:"true"`
@@ -16,7 +16,7 @@ type MaintainTable struct {
 	Rewrite bool     `json:"rewrite,omitempty" nullable:"true" doc:"Rewrite every file with deleted rows or dropped columns."`
 }
 
-// MaintenanceGuards returns the names that MaintainTable.Ignore takes.
+// MaintenanceGuards returns the names of the safety checks that MaintainTable.Ignore can turn off.
 func MaintenanceGuards() []string {
 	return []string{
 		"branch-ahead", "equality-deletes", "expired-rows", "filter-changes", "flink-checkpoint", "most-files-unused",
@@ -44,8 +44,8 @@ type Maintenance struct {
 	Scheduled          int     `json:"scheduled" doc:"Tables with a next run."`
 	Backlog            int     `json:"backlog" doc:"Tables that are due and have no task yet."`
 	Running            int     `json:"running" doc:"Unfinished tasks."`
-	// LastRuns are the newest runs. SkippedCount is the number of tables whose last run left a part undone, and Skipped lists the newest
-	// of those runs.
+	// LastRuns are the newest runs. SkippedCount is the number of tables whose last run skipped a part of the maintenance, and
+	// Skipped lists the newest of those runs.
 	LastRuns     []MaintenanceRun `json:"last_runs"`
 	Skipped      []MaintenanceRun `json:"skipped" doc:"Tables with a part that is not done: the newest 1,000."`
 	SkippedCount int              `json:"skipped_count"`

@@ -13,7 +13,8 @@ const (
 	pathTable     = pathNamespace + "/tables/{table}"
 )
 
-// Declaration describes an operation. Its route, its OpenAPI description and the client's request follow from it.
+// Declaration describes an operation. The server's route, the OpenAPI description and the client's request are all derived from
+// the declaration.
 type Declaration struct {
 	// ID is the operationId in the OpenAPI description, and Tag its group.
 	ID, Tag string
@@ -25,24 +26,24 @@ type Declaration struct {
 	Change string
 
 	Summary, Description string
-	// Query lists the query parameters. A node ignores others.
+	// Query lists the query parameters. A node ignores other parameters.
 	Query []Parameter
 	// Headers names further request headers, as components of the OpenAPI description.
 	Headers []string
 	// Request and Response are the types of the bodies, or nil for None.
 	Request, Response reflect.Type
 	OptionalBody      bool
-	// Returns describes the response. Its Status is 200 by default, or 204 without a body.
+	// Returns describes the response. Status defaults to 200, or to 204 if the response has no body.
 	Returns string
 	Status  int
-	// Index is true if the response has a log index. It matters only for operations on the cluster itself, because any other operation
-	// may return an index.
+	// Index is true if the response has a log index. Only operations on the cluster itself need to set it. The OpenAPI
+	// description documents the index for all other operations anyway.
 	Index bool
-	// Errors adds or replaces the description of a status, by the name of a component.
+	// Errors maps a status to the name of the OpenAPI response component that describes it. Its entries add to or replace the usual errors.
 	Errors map[int]string
 }
 
-// Parameter is a query parameter. If Description is empty, the parameter refers to the component with its name in the OpenAPI description.
+// Parameter is a query parameter. If Description is empty, the parameter refers to the OpenAPI component of the same name.
 type Parameter struct {
 	Name, Description, Example string
 	Required, AllowEmpty       bool
@@ -101,7 +102,7 @@ func (op Operation[Request, Response]) At(id string) Operation[Request, Response
 	return op
 }
 
-// With sets the query. The declaration must have each of its parameters.
+// With sets the query. The declaration must list each parameter in the query.
 func (op Operation[Request, Response]) With(query url.Values) Operation[Request, Response] {
 	op.Arguments.Query = query
 	return op

@@ -10,7 +10,7 @@ type ReclaimableList struct {
 	NextPageToken string        `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// Reclaimable is a table whose files stay until somebody purges it.
+// Reclaimable is a table that was dropped without a purge. Its files stay until a user purges the table.
 type Reclaimable struct {
 	Path        []string  `json:"path"`
 	ID          string    `json:"id" doc:"Selects it for a purge."`

@@ -90,7 +90,8 @@ func (s NameSample) text() string {
 // CoverageLine is a part of a Coverage as text for people.
 type CoverageLine struct{ Label, Text string }
 
-// Lines returns the covered objects and the other parts that are not empty. The coverage may be nil.
+// Lines describes the coverage for display. The first line, about the covered objects, is always present. Empty parts get no
+// line. Lines returns nil if c is nil.
 func (c *Coverage) Lines() (lines []CoverageLine) {
 	if c == nil {
 		return nil

@@ -13,7 +13,7 @@ type Retention struct {
 	NeedsConfirmation bool `json:"needs_confirmation,omitempty" doc:"Removals wait for a run that ignores the guard expired-rows."`
 }
 
-// Summary returns the status in one line. Nil is a table without a rule.
+// Summary returns the status in one line. r is nil for a table without a retention rule.
 func (r *Retention) Summary() string {
 	switch {
 	case r == nil:

@@ -13,8 +13,8 @@ type Verification struct {
 	OutsideFiles
 }
 
-// Difference is a path in the document at which catalog and file differ. Missing values
-// are empty, long ones are cut.
+// Difference is a path in the metadata document at which the catalog and the file differ. A missing value is empty, and a long
+// value is truncated.
 type Difference struct {
 	Path    string `json:"path" doc:"The path in the document."`
 	Catalog string `json:"catalog" doc:"JSON, shortened if it is long. Empty if the value is missing."`

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// jobSpan is the longest pause between the steps of a swap or of a recursive drop in a namespace.
+// jobSpan is the longest pause between two changes that still count as steps of one table swap or recursive drop. It does not
+// limit changes of the requested name itself.
 const jobSpan = 10 * time.Minute
 
 // UndoOffer is a group of changes that are undone together, the newest first. Before is the revision of the oldest change in the group.
@@ -14,8 +15,9 @@ type UndoOffer struct {
 	Before  uint64   `json:"before"`
 }
 
-// UndoOffers groups the changes at and below a name, so that no undo stops in the middle of a table swap. The newest group comes first.
-// It omits maintenance, label changes, and the changes that were made to an object before it was moved to or below the name.
+// UndoOffers groups the changes at and below a name, so that no undo stops in the middle of a table swap. The newest group comes
+// first. The result omits maintenance and label changes. If an object was moved to or below the name, the result also omits that
+// object's changes from before the move.
 func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
 		return c.Maintenance || c.Operation == "label" || !within(c.Path, name) && !within(c.From, name)
@@ -43,7 +45,7 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 	}
 	switch isNamespace := c.Kind == "namespace"; {
 	case slices.Contains([]string{"create", "register", "rename", "undrop"}, c.Operation):
-		// Just before this change, the name had no object.
+		// Just before this change, the name had no object. If an earlier drop or rename freed the name, both changes are undone together.
 		o, i := previous(func(o *Change) bool {
 			return (o.Kind == "namespace") == isNamespace && (slices.Equal(o.Path, c.Path) || slices.Equal(o.From, c.Path))
 		})
@@ -69,7 +71,7 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 	return n
 }
 
-// within reports whether a path is another one, or below it.
+// within reports whether path equals top or lies below top.
 func within(path, top []string) bool {
 	return len(path) >= len(top) && slices.Equal(path[:len(top)], top)
 }

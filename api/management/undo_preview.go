@@ -41,7 +41,7 @@ type Rows struct {
 	AtMost bool  `json:"at_most,omitempty" doc:"The count is only an upper bound, as with equality deletes."`
 }
 
-// Path returns the object's name at the undo's point in time, or its current name if it did not exist then.
+// Path returns the object's name at the undo's point in time, or its current name if the object did not exist then.
 func (s *UndoStep) Path() []string {
 	if s.Then != nil {
 		return s.Then

@@ -13,7 +13,8 @@ import (
 // Possible reports whether the undo will apply the step: it has no problem and is not skipped.
 func (s *UndoStep) Possible() bool { return s.Problem == nil && s.Skipped == nil }
 
-// LeftOut reports whether the object's rows or name may stay different from their state at the undo's point in time.
+// LeftOut reports whether the undo will not apply this step although the step has actions. The object's rows or name may then not
+// be restored.
 func (s *UndoStep) LeftOut() bool { return !s.Possible() && len(s.Actions) > 0 }
 
 // String returns the number, which may be an estimate, or a question mark.
@@ -24,7 +25,7 @@ func (r *Rows) String() string {
 	return r.Text(func(n uint64) string { return strconv.FormatUint(n, 10) })
 }
 
-// Text returns the count in a number format, and says if it is not exact.
+// Text formats the count with the function number, and marks a count that is not exact.
 func (r *Rows) Text(number func(uint64) string) string {
 	count := number(uint64(r.Count))
 	switch {
@@ -78,7 +79,7 @@ func (s *UndoStep) Text(today string) string {
 	return strings.Join(texts, ", ")
 }
 
-// PossibleSteps returns the number of steps that are to be made.
+// PossibleSteps returns the number of steps that the undo will apply.
 func (p *UndoPreview) PossibleSteps() (n int) {
 	for _, s := range p.Steps {
 		if s.Possible() {

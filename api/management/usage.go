@@ -19,7 +19,7 @@ type Usage struct {
 	NextPageToken string             `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// ReclaimableTotal is the sum of the tables that floeberg reclaim lists in a warehouse, of any age.
+// ReclaimableTotal is the number and total size of the dropped tables that "floeberg reclaim" lists in a warehouse, regardless of their age.
 type ReclaimableTotal struct {
 	Warehouse string `json:"warehouse"`
 	TableSizes

@@ -21,7 +21,7 @@ type Warehouse struct {
 	STSEndpoint   *string  `json:"sts_endpoint" doc:"URL of the Security Token Service that issues vended credentials."`
 	STSRole       *string  `json:"sts_role" doc:"ARN of the role whose vended credentials clients get."`
 	STSExternalID *string  `json:"sts_external_id"`
-	// Delegation is the preferred access to files for clients that request none.
+	// Delegation is the preferred method of file access for clients that don't request a method.
 	Delegation Delegation `json:"delegation" ref:"Delegation"`
 	// ClientAccess and ClientAccessNote are omitted in lists of warehouses, because the node must open the store to determine them.
 	ClientAccess     ClientAccess `json:"client_access,omitempty" schema:"enum: [temporary-credentials, store-credentials, signed-requests, none]" doc:"What this node gives to a client that requests no particular access to files. Lists leave it out."`
@@ -76,7 +76,7 @@ type WarehouseList struct {
 	NextPageToken string      `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// WarehouseStatus is the use of a warehouse, and the state of its store.
+// WarehouseStatus counts the objects in a warehouse, and lists the problems with its store.
 type WarehouseStatus struct {
 	Namespaces int               `json:"namespaces" doc:"Their number, at any depth."`
 	Tables     int               `json:"tables"`

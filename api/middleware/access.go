@@ -15,10 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Access logs each request and calls events.RequestDone. Server errors are logged at warn,
-// refused changes at info, and all other requests at debug: a busy catalog has thousands a
-// second. Requests that take slow or longer are also logged at warn, with the reason; 0 disables that.
-// The tracer traces requests; nil traces none.
+// Access logs each request and calls events.RequestDone. Server errors are logged at warn, refused changes at info, and all other
+// requests at debug: a busy catalog has thousands a second. The argument slow is a threshold: a request that takes at least that
+// long is also logged at warn, with the reason. 0 disables this. The tracer traces requests; nil traces none.
 func Access(logger *slog.Logger, events Events, slow time.Duration, tracer *trace.Tracer) gin.HandlerFunc {
 	slowRequests := &slowLog{limit: slow, logger: logger}
 	return func(c *gin.Context) {
@@ -28,13 +27,13 @@ func Access(logger *slog.Logger, events Events, slow time.Duration, tracer *trac
 		if tracer != nil {
 			request.Span = tracer.Begin("", c.Request.Header.Get(trace.ParentHeader))
 		}
-		// An aborted response ends with a panic.
+		// Use defer, because an aborted response ends with a panic.
 		defer func() { accessed(c, logger, events, slowRequests, time.Since(start)) }()
 		c.Next()
 	}
 }
 
-// Waited excludes a wait that the client asked for from the request's duration in the metrics.
+// Waited subtracts d from the request's duration in the metrics. Call it after a wait that the client asked for.
 func Waited(ctx context.Context, d time.Duration) { requestOf(ctx).waited += d }
 
 func accessed(c *gin.Context, logger *slog.Logger, events Events, slow *slowLog, elapsed time.Duration) {
@@ -102,7 +101,8 @@ func accessLevel(route, method string, status int) slog.Level {
 	return slog.LevelInfo
 }
 
-// isProbe reports whether a route is a health check. Such requests are frequent, and the prober sees the response.
+// isProbe reports whether a route is a health check. Health checks are logged only at debug level, because they are frequent and
+// the prober sees the response anyway.
 func isProbe(route string) bool { return route == "/ready" || route == "/health" }
 
 // knownMethod keeps invented methods out of logs and metric labels.

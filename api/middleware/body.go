@@ -68,7 +68,7 @@ func (b Bodies) Read(r *http.Request, account *budget.Account) ([]byte, error) {
 	}
 	refused := errors.Is(err, ErrBodyTooLarge) || errors.Is(err, budget.ErrTooLarge) || errors.Is(err, budget.ErrBusy)
 	if refused && r.ContentLength <= drainFactor*b.MaxBytes {
-		// The response is the same whether this fails or not.
+		// Ignore the error, because the response is the same whether or not draining the body fails.
 		_, _ = io.CopyN(io.Discard, r.Body, drainFactor*b.MaxBytes)
 	}
 	return nil, err
@@ -133,9 +133,8 @@ type source struct {
 	compressed bool
 }
 
-// wire reads the raw body. It keeps the first error, which a decompressor may replace
-// by its own, and limits the compressed size, so that an endless stream without content
-// ends.
+// wire reads the raw body. It stores the first read error, because a decompressor may return a different error instead. It also
+// limits the compressed size, to stop an endless stream that decompresses to nothing.
 type wire struct {
 	io.Reader
 	left int64

@@ -49,7 +49,7 @@ func newBuckets[K comparable](perSecond, keys int, share *share) *buckets[K] {
 type quota struct {
 	most, left   int
 	window, full time.Duration // time to fill an empty bucket, and to fill this one
-	// wait is the time until the next token, or 0 if one was taken.
+	// wait is the time until the next token, or 0 if the request got a token.
 	wait time.Duration
 }
 
@@ -77,7 +77,7 @@ func (b *buckets[K]) take(key K, clock func() time.Time) (q quota, limited bool)
 	return q, true
 }
 
-// empty reports whether a key's bucket has no token left. It takes none.
+// empty reports whether a key's bucket has no token left. It consumes no token.
 func (b *buckets[K]) empty(key K, clock func() time.Time) bool {
 	if b.kept == nil {
 		return false
@@ -86,8 +86,7 @@ func (b *buckets[K]) empty(key K, clock func() time.Time) bool {
 	return ok && bucket.TokensAt(clock()) < 1
 }
 
-// part returns this node's part of the limit. If there are more nodes than requests per
-// second, each node still allows one now and then.
+// part returns this node's part of the limit. If there are more nodes than requests per second, each node still allows an occasional request.
 func (b *buckets[K]) part(now time.Time) (perSecond rate.Limit, most int) {
 	each := float64(b.perSecond) / float64(b.share.of(now))
 	return rate.Limit(each), max(1, int(math.Ceil(each*rateWindow.Seconds())))

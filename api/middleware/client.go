@@ -24,8 +24,8 @@ type Proxies struct {
 	Trusted []netip.Prefix
 	// AlsoTrusted reports whether a further address currently belongs to a proxy. Optional.
 	AlsoTrusted func(netip.Addr) bool
-	// Header is the header that all trusted proxies set: ForwardedFor (the default) or Forwarded. The other header is ignored, because a
-	// proxy passes it on unchanged, and the client may have forged it.
+	// Header is the header that all trusted proxies set: ForwardedFor (the default) or Forwarded. The other header is ignored,
+	// because a proxy passes that header on unchanged, so the client may have forged it.
 	Header string
 	// PublicURL is the address of the catalog for all clients, whatever proxies state. Optional.
 	PublicURL *url.URL
@@ -111,9 +111,8 @@ func parseForwarded(element string) netip.Addr {
 	return parseHop(forwardedParameter(element, "for"))
 }
 
-// forwardedParameter returns a parameter of one element of the header Forwarded, or "" if it is
-// missing or there twice. No valid value has a comma or a semicolon, so an unclosed quote further
-// left can't change the result.
+// forwardedParameter returns a parameter of one element of the header Forwarded, or "" if the parameter is missing or repeated.
+// No valid value has a comma or a semicolon, so an unclosed quote further left can't change the result.
 func forwardedParameter(element, parameter string) (found string) {
 	seen := false
 	for pair := range strings.SplitSeq(element, ";") {

@@ -68,9 +68,9 @@ func sooner(end time.Time, while time.Duration) time.Time {
 // the connection. Draining is needed because many clients read the response only after they have sent the whole body.
 const unreadBody = 2 * time.Second
 
-// BoundReads limits the time in which a body must arrive, and the time without any
-// progress. The deadline is removed at the end of the body: the server keeps watching
-// the connection, and an expired deadline would look as if the client had disconnected.
+// BoundReads limits the time in which a body must arrive, and the time without any progress. The deadline is removed at the end
+// of the body: the HTTP server keeps reading the connection to detect a disconnect, and an expired deadline would look as if the
+// client had disconnected.
 func BoundReads(whole, stalled time.Duration) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		if c.Request.Body == nil || c.Request.Body == http.NoBody {
@@ -128,5 +128,6 @@ func (b *boundBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// usable reports whether a deadline was set, or is not supported because there is no connection to protect.
+// usable reports whether the result of setting a deadline is acceptable: either the call succeeded, or deadlines are unsupported
+// because there is no connection to protect.
 func usable(err error) bool { return err == nil || errors.Is(err, http.ErrNotSupported) }

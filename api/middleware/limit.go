@@ -29,8 +29,8 @@ func (s slot) release() {
 // rejectionTimeout is the time in which an HTTP/2 client must read the response to a request that got no slot.
 const rejectionTimeout = 250 * time.Millisecond
 
-// Admit gives a request a slot in the pool of its client address. The request holds it until MoveSlot replaces it or
-// the response is sent. A request that gets no slot continues, because it may have a valid key, but it must not wait
+// Admit gives a request a slot in the pool of its client address. The request holds the slot until MoveSlot replaces the slot or
+// the response is sent. A request that gets no slot continues, because it may have a valid API key. Such a request must not wait
 // for anything: see HasSlot.
 func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 	return func(c *gin.Context) {
@@ -51,8 +51,8 @@ func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 	}
 }
 
-// MoveSlot exchanges the slot of a request for one in another pool. If the owner has used up its share of that pool, it
-// returns false, and the request keeps its slot.
+// MoveSlot exchanges a request's slot for a slot in another pool. If the owner has used up its share of that pool, MoveSlot
+// returns false, and the request keeps its old slot.
 func MoveSlot(ctx context.Context, to *budget.Pool, owner budget.Owner) bool {
 	r, next := requestOf(ctx), slot{to, owner}
 	if r.slot == next {

@@ -9,16 +9,15 @@ import (
 	"strings"
 )
 
-// These forms need no escaping in a header, a cookie or the settings of a client.
+// These patterns match only schemes, hosts and paths that need no escaping in a header, a cookie or the settings of a client.
 var (
 	publicScheme = regexp.MustCompile(`^https?$`)
 	publicHost   = regexp.MustCompile(`^([a-z0-9_.-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$`)
 	publicPath   = regexp.MustCompile(`^(/\.*[A-Za-z0-9_~@:+=-][A-Za-z0-9_~@:+=.-]*)*$`)
 )
 
-// Public returns the address at which the client of a request reaches the catalog: PublicURL, or
-// what trusted proxies state, or else the request's own scheme and host. Its path is empty, or
-// begins with a slash and does not end with one.
+// Public returns the address at which the client of a request reaches the catalog: PublicURL, or what trusted proxies state, or
+// else the request's own scheme and host. The result's path is empty, or begins with a slash and does not end with one.
 func (p Proxies) Public(r *http.Request) (url.URL, error) {
 	if p.PublicURL != nil {
 		return *p.PublicURL, nil
@@ -75,8 +74,8 @@ func lastEntries(r *http.Request, header string, hops int) []string {
 	return entries
 }
 
-// TrimPublicPath returns a handler that removes the path of PublicURL from the start of a request's path. Some proxies can't remove that
-// prefix, and links contain it even if a browser connects to a node directly.
+// TrimPublicPath returns a handler that removes the path of PublicURL from the start of a request's path. Some proxies can't
+// remove that prefix, and links contain the prefix even if a browser connects to a node directly.
 func (p Proxies) TrimPublicPath(next http.Handler) http.Handler {
 	if p.PublicURL == nil || p.PublicURL.Path == "" {
 		return next

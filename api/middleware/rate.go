@@ -29,7 +29,7 @@ func (e *RateError) Error() string {
 	return fmt.Sprintf("Too many %s; nothing was changed, try again in %d s", e.Limit, e.Seconds())
 }
 
-// Unwrap makes it an ErrTooMany.
+// Unwrap makes the error match ErrTooMany.
 func (e *RateError) Unwrap() error { return ErrTooMany }
 
 // Seconds returns the value for the header Retry-After: at least 1.
@@ -53,12 +53,11 @@ const rateWindow = 10 * time.Second
 type RateOptions struct {
 	// PerPrincipal is the limit for each principal. PerAddress is the limit for each client address.
 	PerPrincipal, PerAddress int
-	// Failures limits failed authentications from one address. Above it, failed
-	// requests get a 429, and this node no longer asks other nodes about unknown keys
-	// from there. Valid credentials still work, so that nobody can lock out others
-	// behind the same proxy.
+	// Failures limits failed authentications from one address. Above this limit, failed requests get a 429, and this node no
+	// longer asks other nodes about unknown keys from that address. Valid credentials still work, so that nobody can lock out
+	// others behind the same proxy.
 	Failures int
-	// Nodes returns the number of nodes that share the limits. Each node enforces an equal fraction of them. Default 1.
+	// Nodes returns the number of nodes that share the limits. Each node enforces an equal fraction of each limit. Default 1.
 	Nodes func() int
 	// Keys limits the number of tracked principals, and separately the number of tracked addresses. The default is
 	// 65,536, which uses ten megabytes. An evicted principal or address starts again with a full bucket.
@@ -131,8 +130,7 @@ func (r *Rates) LimitPrincipal(h http.Header, id string) error {
 	return nil
 }
 
-// Failed counts a failed authentication. It returns an error if there were too many
-// from this address.
+// Failed counts a failed authentication. It returns an error if there were too many failures from this address.
 func (r *Rates) Failed(from netip.Addr) error {
 	if q, limited := r.failures.take(Block(from), r.opts.Now); limited && q.wait > 0 {
 		return r.refuse(LimitFailures, "failed attempts to authenticate from this address", q.wait)

@@ -51,12 +51,11 @@ func SetPrincipal(c *gin.Context, id string) (changed bool) {
 	return changed
 }
 
-// Client returns the client's address from a request's context. It is invalid if unknown.
+// Client returns the client's address from a request's context. The result is the zero Addr if the address is unknown.
 func Client(ctx context.Context) netip.Addr { return requestOf(ctx).client }
 
-// Identify finds the address of each request's client, see Proxies.Client, and gives the request
-// an ID: the client's own if it is safe for headers and logs, or else a new one. The ID is sent
-// back.
+// Identify determines the client address of each request (see Proxies.Client), and gives the request an ID. It uses the ID that
+// the client sent if that ID is safe for headers and logs, and otherwise generates one. The response carries the ID.
 func Identify(p Proxies) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		id := c.Request.Header.Get(RequestIDHeader)

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
-// maxSlowLines limits the lines about slow requests per second.
+// maxSlowLines limits how many slow requests are logged per second.
 const maxSlowLines = 10
 
 // slowLog logs requests that took longer than a limit.
@@ -22,10 +22,10 @@ type slowLog struct {
 	found int // in the current second
 }
 
-// MayBeSlow keeps a request out of the log of slow requests, because it waits by design.
+// MayBeSlow excludes a request from the log of slow requests. It is for requests that wait by design.
 func MayBeSlow(ctx context.Context) { requestOf(ctx).mayBeSlow = true }
 
-// add logs a request with the times that it has spent.
+// add logs a request if it was slow, with a breakdown of where it spent its time.
 func (s *slowLog) add(ctx context.Context, r *request, route, method string, status int, elapsed time.Duration) {
 	if s.limit <= 0 || elapsed < s.limit || r.mayBeSlow || isProbe(route) || !s.admit() {
 		return

@@ -46,14 +46,14 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 		f.permissions, err = c.FileAccess(ctx, table)
 	}
 	if f.permissions == authz.AccessWrite && c.MayBeOutdated() {
-		// Grant only read access. An engine removes orphan files without a commit, so with outdated metadata it would
+		// Grant only read access. An engine removes orphan files without a commit, so an engine with outdated metadata would
 		// delete the files of the commits that this node has not applied yet.
 		f.permissions = authz.AccessRead
 	}
 	return f, err
 }
 
-// identity returns the part of the ETag that depends on the access to files. It changes before the response's credentials expire.
+// identity returns the part of the ETag that depends on the access to files. That part changes before the response's credentials expire.
 func (f *fileAccess) identity(t *catalog.Table) string {
 	if f.offer == nil || f.offer.Way == warehouse.DelegateNothing {
 		return ""
@@ -70,7 +70,7 @@ type credentialAudit struct {
 	Access    authz.Access `json:"access"`
 	Locations []string     `json:"locations"`
 	ID        string       `json:"id,omitempty"`
-	// Expires is text because that is encoded faster than a time.
+	// Expires is text because a string is encoded faster than a time.Time.
 	Expires string `json:"expires,omitempty"`
 }
 
@@ -143,8 +143,8 @@ func credentialPrefixes(r *http.Request, spelled string, reached []string) []str
 		scheme, _, _ := strings.Cut(reached[0], ":")
 		return []string{scheme} // Java's renewal accepts only one credential for a kind of store
 	}
-	// DuckDB uses a credential only for paths that begin with its prefix, and a table's files may
-	// have any spelling that the table has ever had.
+	// DuckDB uses a credential only for paths that begin with the credential's prefix. So list every spelling of each location,
+	// such as s3:// and s3a://, because the table's files may use any spelling that the table has ever had.
 	prefixes := []string{spelled}
 	for _, location := range reached {
 		spellings := []string{location}
@@ -203,14 +203,14 @@ func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string
 
 // tablePath returns the path of a table, relative to the catalog's address.
 func tablePath(t *catalog.Table, table authz.Resource) string {
-	// The server reads a plus sign as a space, as old Java clients write it.
+	// Escape a plus sign too. The server reads it as a space, because old Java clients encode a space that way.
 	escape := func(name string) string { return strings.ReplaceAll(url.PathEscape(name), "+", "%2B") }
 	return "v1/" + escape(prefixOf(t.Warehouse, t.PastRevision)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
 }
 
-// tableForCredentials loads the table for which a request wants credentials. If the request names a staged location, it
-// returns the staged table until that table is committed. It fails with a conflict if another table has been created
-// under the name meanwhile.
+// tableForCredentials loads the table for which a request wants credentials. If the request names a staged location, the result
+// is the staged table until that table is committed. The call fails with a conflict if another table has been created under the
+// name meanwhile.
 func (a *api) tableForCredentials(ctx context.Context, c *serve.Call) (*catalog.Table, error) {
 	staged := stagedPaths(c, nil)
 	if staged == nil || c.Read.Revision != 0 {

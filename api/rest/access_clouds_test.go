@@ -28,7 +28,7 @@ func TestPathToNewCredentials(t *testing.T) {
 	}
 }
 
-// If a store turns out not to vend credentials, its clients keep using their own.
+// If a store turns out not to vend credentials, its clients keep using their own credentials.
 func TestStoreThatTurnsOutToMakeNoCredentials(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

@@ -252,10 +252,10 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 			t.Errorf("%v", w.Header())
 		}
 	}
-	// That refusal is not stored as the response for the Idempotency-Key.
+	// The node does not store that refusal as the response for the Idempotency-Key, so the retry can succeed.
 	meanwhile = func() {}
 	commit.want(t, h, 200)
-	// A read with weaker consistency does not wait for a read index.
+	// A stale read does not wait for a read index, so it misses a concurrent revocation.
 	s.giveKey("w", "writer")
 	meanwhile = once(func() { s.revokeKey("w") })
 	load.header = http.Header{"Floeberg-Consistency": {"stale"}}

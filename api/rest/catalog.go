@@ -8,8 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Catalog has the use cases of the protocol. Errors are refusals of package catalog, or
-// a context's error.
+// Catalog provides the operations behind the protocol. Its methods return a refusal from package catalog, or a context's error.
 type Catalog interface {
 	// Warehouse returns a warehouse by name; "" is the default one.
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
@@ -28,7 +27,7 @@ type Catalog interface {
 
 	// ListTables returns the tables of a namespace.
 	ListTables(ctx context.Context, read ledger.Read, warehouse string, path catalog.Namespace, page ledger.Page) (*ledger.List[catalog.Identifier], error)
-	// CreateTable creates a table, or only returns its first metadata if it is staged.
+	// CreateTable creates a table. For a staged creation, it only returns the table's initial metadata.
 	CreateTable(ctx context.Context, change ledger.Change, warehouse string, req catalog.CreateTable) (*catalog.Table, error)
 	// LoadTable returns a table.
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)

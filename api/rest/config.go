@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// getConfig returns how a client must address a warehouse.
+// getConfig returns the settings that a client needs to use a warehouse, such as the path prefix.
 func (a *api) getConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	wh, err := a.Catalog.Warehouse(ctx, c.Read, c.Warehouse)
 	if err != nil {
@@ -26,7 +26,7 @@ func (a *api) getConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	}
 	clienthost.Expand(defaults, c.Request.Host)
 	clienthost.Expand(overrides, c.Request.Host)
-	// Clients put the prefix into paths unchanged.
+	// Escape the prefix here, because clients put it into paths unchanged.
 	overrides["prefix"] = url.PathEscape(prefixOf(wh.Name, c.Read.Revision))
 	// All released clients use this separator, whether it is advertised or not.
 	overrides["namespace-separator"] = url.QueryEscape(serve.Separator)
@@ -37,7 +37,7 @@ func (a *api) getConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	})
 }
 
-// prefixOf returns the name of a warehouse at a revision; 0 is the present.
+// prefixOf returns the path prefix that selects a warehouse at a revision. Revision 0 selects the present state.
 func prefixOf(warehouse string, revision uint64) string {
 	if revision == 0 {
 		return warehouse

@@ -114,7 +114,7 @@ func TestPathsWithoutPrefixAreThoseOfTheDefaultWarehouse(t *testing.T) {
 	ask{method: "GET", path: "/v1/namespaces/namespaces/a/tables"}.wantError(t, h, 404, "NoSuchWarehouseException")
 }
 
-// PowerShell writes a byte-order mark, or UTF-16.
+// PowerShell writes files with a byte-order mark, or in UTF-16. The node accepts the mark, and explains why it refuses UTF-16.
 func TestBodiesOfWindowsFiles(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")

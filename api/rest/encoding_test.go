@@ -108,7 +108,8 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// A table with a long history is stored in many parts, each of which is too short to be compressed by itself.
+// A table with a long history is stored in many parts, each of which is too short to be compressed by itself. The response must
+// still be compressed.
 func TestCommitToLongHistoryIsCompressed(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")

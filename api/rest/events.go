@@ -29,7 +29,7 @@ const (
 	maxFilterBytes = 32 << 10
 )
 
-// feedToken is the content of a continuation token. It gives no permissions.
+// feedToken is the content of a continuation token. The token grants no permissions.
 type feedToken struct {
 	catalog.Position
 	Warehouse string            `json:"w"`
@@ -52,7 +52,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	defer context.AfterFunc(a.Serving, cancel)()
 	for read := c.Read; ; {
 		page, err := a.History.Feed(ctx, read, c.Warehouse, q)
-		// After a wait, even a stale read returns a newer state than the one it was authorized on. So recheck the permissions.
+		// After a wait, even a stale read returns a newer state than the state that its authorization used. So recheck the permissions.
 		if wait > 0 && err == nil {
 			err = c.Recheck(ctx)
 		}
@@ -68,12 +68,12 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 				return feedReply(c, page, filters)
 			}
 		}
-		// The node was current when the call began, and its state has only advanced since.
+		// A local read is enough, because the node was current when the call began, and its state has only advanced since.
 		read = ledger.Read{Consistency: cluster.Local}
 	}
 }
 
-// eventWait returns the time to wait for an event. It is a little random, so that many consumers don't return together.
+// eventWait returns the time to wait for an event. The time has jitter, so that the requests of many consumers don't end together.
 func eventWait(c *serve.Call) (time.Duration, error) {
 	wait, err := timetext.ParseDuration(cmp.Or(c.Query.Get("wait"), "0s"))
 	if err != nil || wait < 0 {
@@ -137,7 +137,7 @@ func parseFeedToken(text, warehouse string) (*feedToken, error) {
 	return token, nil
 }
 
-// operationTypes has the operation-type of each kind of event. An undrop and an undo look like standard operations.
+// operationTypes maps each kind of event to its operation-type. An undrop and an undo are reported as standard Iceberg operations.
 var operationTypes = map[string]string{
 	"namespace.create": "create-namespace", "namespace.undrop": "create-namespace", "namespace.drop": "drop-namespace",
 	"namespace.properties": "update-namespace-properties", "namespace.undo": "update-namespace-properties",
@@ -152,8 +152,8 @@ func operationType(c *catalog.Change) string {
 	return cmp.Or(operationTypes[string(c.Kind)+"."+c.Verb], "x-"+c.Verb+"-"+string(c.Kind))
 }
 
-// checkFilters refuses unknown object types and oversized filters. An unknown operation type is allowed and
-// matches nothing, because Iceberg's proposal expects new ones.
+// checkFilters refuses unknown object types and oversized filters. An unknown operation type is allowed and matches nothing,
+// because Iceberg's proposal expects new operation types to be added.
 func checkFilters(f *wire.EventFilters) error {
 	for _, name := range f.ObjectTypes {
 		if !slices.Contains(catalog.ObjectKinds, catalog.ObjectKind(name)) {

@@ -37,7 +37,7 @@ func TestCredentialsForSeveralFolders(t *testing.T) {
 	check(duckdb, append([]string{spelled + "/moved"}, all...), all)
 	check(java, []string{"file"}, all)
 
-	// A store limits the length of a policy. The oldest directories are left out first.
+	// A store limits the length of the access policy in a credential. If not all directories fit, the oldest ones are left out.
 	f.most = 3
 	commit(`{"action":"set-properties","updates":{"write.data.path":"` + root + `/data2"}}`)
 	check(java, []string{"file"}, []string{root + "/moved", root + "/data2", root + "/data"})

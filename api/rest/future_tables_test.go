@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Credentials stay valid after a table is dropped or its staging is abandoned. If the table had its namespace's
-// location, they would give access to tables that are created there later.
+// Credentials stay valid after a table is dropped or its staging is abandoned. If the table had its namespace's location, these
+// credentials would give access to tables that are created there later.
 func TestNoTableGetsTheLocationOfANamespace(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// BenchmarkGrants compares requests that a policy permits with those that one of 10,000 grants permits, among 100,000
-// tables. The two kinds alternate, so that noise affects them alike.
+// BenchmarkGrants compares two kinds of requests: those that a policy permits, and those that a grant permits. The catalog has
+// 10,000 grants and 100,000 tables. The two kinds alternate, so that noise affects them alike.
 func BenchmarkGrants(b *testing.B) {
 	const tableCount, grantCount = 100_000, 10_000
 	s := newSite(b)

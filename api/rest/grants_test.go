@@ -71,7 +71,8 @@ func TestCredentialsFollowAGrantOnALaggingNode(t *testing.T) {
 	}
 }
 
-// The permission to reuse a directory whose purge is pending is checked during the attempt, after the other permissions.
+// Reusing a directory whose purge is pending needs an extra permission, which the handler checks after the other permissions. A
+// lagging node must notice that this permission was revoked.
 func TestRevokedOwnerTakesNoFolderOnALaggingNode(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -15,7 +15,7 @@ func TestLargeBodies(t *testing.T) {
 	createNamespace(t, h, "a")
 	ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)
 
-	// A commit of 32 MB passes the HTTP limit. It is the catalog that refuses its content as too large.
+	// A commit of 32 MB is within the default limit for request bodies.
 	var body strings.Builder
 	body.WriteString(`{"requirements":[],"updates":[`)
 	update := `{"action":"set-properties","updates":{"k":"` + strings.Repeat("v", 1000) + `"}},`

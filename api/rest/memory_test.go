@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/budget"
 )
 
-// withMemory leaves 1 MB for one request.
+// withMemory limits a node's memory so that a single request can use 1 MB.
 func withMemory(o *nodeOptions) { o.Memory = budget.Limits{Total: 3 << 19} }
 
 func manyProperties(prefix string, n int) string {
@@ -44,7 +44,7 @@ func TestRequestsThatNeverFit(t *testing.T) {
 		}
 	}
 
-	// A table that is too large already can be loaded, appended to and made smaller.
+	// Even if a table is already too large for the node, clients can load it, append to it and make it smaller.
 	commit(manyProperties("b", 20_000)).want(t, large, 200)
 	ask{method: "GET", path: table}.want(t, small, 200)
 	s.commitSnapshot(small, table, location, 2)

@@ -32,7 +32,7 @@ func (a *api) listNamespaces(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	}), nil
 }
 
-// createNamespace authorizes the request itself, because the parent is in the body.
+// createNamespace authorizes the request itself, because only the body names the parent namespace.
 func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	req, err := serve.Parsed(c, wire.ParseCreateNamespace)
 	if err != nil {
@@ -55,14 +55,14 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return namespaceReply(info), nil
 }
 
-// existsForWriter reports whether the namespace already exists, and the caller may write in it through a grant but may not create it.
-// Such a caller must get a conflict instead of a denial: jobs run "create namespace if not exists" before they write, and fail on any
-// other error.
+// existsForWriter reports whether the namespace already exists and the caller is only a writer: a grant lets the caller write in
+// the namespace, but the caller may not create the namespace. Such a caller must get a conflict instead of a denial: jobs run
+// "create namespace if not exists" before they write, and fail on any other error.
 func (a *api) existsForWriter(ctx context.Context, c *serve.Call, on authz.Resource) bool {
 	if creates, err := c.Decide(ctx, authz.ActionCreateNamespace, on.Parent()); err != nil || !creates.LacksPermit() {
 		return false
 	}
-	// Load the namespace before checking the grant, because the load makes the node catch up.
+	// Load the namespace before checking the grant, because the load makes the node catch up, so that the check sees a new grant.
 	if _, err := a.Catalog.LoadNamespace(ctx, c.Read, c.Warehouse, on.Namespace); err != nil {
 		return false
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// accessResource returns the resource that the query names. It need not exist, because grants and policies refer to
+// accessResource returns the resource that the query names. The resource need not exist, because grants and policies refer to
 // resources by name.
 func accessResource(c *serve.Call) (authz.Resource, error) {
 	path := serve.SplitNamespace(c.Query.Get("path"))
@@ -88,8 +88,8 @@ func (a *API) listAccess(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 	return route.JSON(list.Index, out)
 }
 
-// remainingAccess returns warnings about the access that a holder still has after a revocation. The revocation has
-// succeeded, so an error also becomes a warning.
+// remainingAccess returns warnings about the access that a holder still has after a revocation. It reports its own errors as
+// warnings too, because the revocation has already succeeded.
 func (a *API) remainingAccess(ctx context.Context, c *serve.Call, on authz.Resource, holder grant.Holder) []string {
 	var (
 		person   *authz.Principal

@@ -21,7 +21,7 @@ type Audit interface {
 	Nodes() []string
 	// Heads returns, for each node, the record up to which its audit log is known to be complete.
 	Heads(ctx context.Context, read ledger.Read) ([]audit.Head, error)
-	// VerifyAll makes every node verify its audit files against the stored heads of the hash chains.
+	// VerifyAll makes every node verify its audit files against the ends of their hash chains, which the cluster has stored (see audit.Head).
 	VerifyAll(ctx context.Context) ([]audit.NodeVerification, error)
 }
 

@@ -99,8 +99,8 @@ func checkCombination(q *audit.Query) error {
 	return serve.BadRequest("Invalid query: %s", problem)
 }
 
-// keyOwner returns the principal of the API key with the given id, or "" if there is no such key. The audit records of
-// older versions name only the principal, which stays the same when a key is rotated.
+// keyOwner returns the principal of the API key with the given id, or "" if there is no such key. A search by key needs the
+// principal, because the audit records of older versions name no key. The principal stays the same when a key is rotated.
 func (a *API) keyOwner(ctx context.Context, c *serve.Call, id string) (string, error) {
 	if !authn.IsKeyID(id) {
 		return "", nil
@@ -115,7 +115,7 @@ func (a *API) keyOwner(ctx context.Context, c *serve.Call, id string) (string, e
 	return key.Principal, nil
 }
 
-// lastMarkAge is the usual lag between a node's newest audit record and the head that the cluster has stored for that node.
+// lastMarkAge is the usual lag between a node's newest audit record and the newest record that the cluster knows of (see audit.Head).
 const lastMarkAge = 2 * time.Minute
 
 // formerNodes returns a warning for each former cluster member whose audit log may contain records that match q.

@@ -54,8 +54,8 @@ func (a *API) listReaders(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	return route.JSONReply(&out, err)
 }
 
-// findReaders adds to out the last read by each principal of each table that the caller owns. It returns no page token,
-// because the token would reveal the time of an unrelated record.
+// findReaders searches the audit log for reads of the tables that the caller owns. It adds the last read for each principal and
+// table to out. It returns no page token, because the token would reveal the time of an unrelated record.
 func (a *API) findReaders(ctx context.Context, c *serve.Call, out *management.ReaderList, q audit.Query) error {
 	seen, incomplete, start := map[string]bool{}, len(a.formerNodes(ctx, &q)) > 0, time.Now()
 	for after := new(audit.Position); after != nil; {
@@ -70,8 +70,7 @@ func (a *API) findReaders(ctx context.Context, c *serve.Call, out *management.Re
 		after, incomplete = page.Next, incomplete || len(page.Missing) > 0
 		for i := range page.Records {
 			r := &page.Records[i]
-			// Skip changes and requests about a whole namespace. They check the read permission too, but are not reads
-			// of a table.
+			// Skip changes, and skip requests about a whole namespace. They check the read permission too, but are not reads of a table.
 			if r.Operation != "" || r.Resource == nil || r.Resource.Kind != string(authz.KindTable) || r.Resource.Name == "" {
 				continue
 			}

@@ -184,7 +184,7 @@ func TestFilterAudit(t *testing.T) {
 	}
 }
 
-// Records of older versions have no key and no operation. The filters for a key's id and for changes still find them.
+// Audit records of older versions name no key and no operation. Filtering by a key's id or by changes must still find these records.
 func TestFilterOlderRecords(t *testing.T) {
 	t.Parallel()
 	l := logs{"n1": admintest.OpenAuditLog(t, "n1")}
@@ -240,7 +240,7 @@ func TestErrorsInAuditFilters(t *testing.T) {
 	}
 }
 
-// releasedLogs respond like the released versions, which ignore newer fields of a query.
+// releasedLogs are audit logs that ignore the newer fields of a query, as released versions of floeberg do.
 type releasedLogs struct{ logs }
 
 func (l releasedLogs) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
@@ -314,7 +314,7 @@ func TestWhoReadsTheAuditLog(t *testing.T) {
 	}
 }
 
-// An audit record has enough data to repeat its authorization decision.
+// An audit record has enough data to evaluate its authorization request again.
 func TestDecisionsCanBeMadeAgain(t *testing.T) {
 	t.Parallel()
 	l := logs{"n1": admintest.OpenAuditLog(t, "n1")}

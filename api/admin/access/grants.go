@@ -98,8 +98,8 @@ func (a *API) changeGrant(
 	})
 }
 
-// readings returns the objects that a path could name: a namespace, and a table or view. A non-empty kind selects one of
-// them. The result has at least one element.
+// readings returns the objects that a path could name: a namespace, and a table or view. A non-empty kind selects the object of
+// that kind. The result has at least one element.
 func (a *API) readings(ctx context.Context, c *serve.Call, read ledger.Read, path []string, kind, holder string) ([]grant.Reading, error) {
 	of, err := catalog.NamespaceObject, error(nil)
 	if kind != "" {

@@ -54,7 +54,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 			shown = append(shown, r.Resource)
 		}
 	}
-	// "floeberg apply" interprets any warning in this list as "the name does not exist".
+	// "floeberg apply" interprets any warning in this response as "the name does not exist", so add no warning with another meaning.
 	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return seesGranted(ctx, c, r.Place) }) {
 		out.Warnings = append(out.Warnings, "no namespace, table or view that you may see has this name")
 	}

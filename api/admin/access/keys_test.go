@@ -53,8 +53,8 @@ func TestKeysOverHTTP(t *testing.T) {
 	}
 }
 
-// The filter by creator also matches the keys that a principal made by rotating another principal's key. The listing
-// names the keys without a recorded creator, and hides creators from tenants.
+// The filter by creator also matches a key that a principal made by rotating another principal's key. The listing warns about
+// keys without a recorded creator. A tenant does not see creators outside the tenant.
 func TestKeysByCreator(t *testing.T) {
 	t.Parallel()
 	s, h := admintest.NewNode(t)

@@ -19,11 +19,12 @@ import (
 
 const (
 	maxPollBytes = 1 << 10
-	// deviceTimeout is long enough for an election.
+	// deviceTimeout is long enough for a request to wait for a leader election.
 	deviceTimeout = 15 * time.Second
 )
 
-// DeviceLogin serves the terminal's side of a login. A terminal has no credentials yet, so the routes audit by themselves.
+// DeviceLogin serves the terminal's side of a login. A terminal has no credentials yet, so these routes skip the usual
+// authentication and write their own audit records.
 type DeviceLogin struct {
 	Logins login.Logins
 	Rates  *middleware.Rates
@@ -62,7 +63,7 @@ func (d DeviceLogin) poll(ctx context.Context, g *gin.Context) (any, error) {
 	var body struct {
 		DeviceCode string `json:"device_code"`
 	}
-	// The decoder's error could quote the secret.
+	// Don't report the decoder's error, because it could quote the secret.
 	if json.NewDecoder(http.MaxBytesReader(g.Writer, g.Request.Body, maxPollBytes)).Decode(&body) != nil || body.DeviceCode == "" {
 		return nil, serve.BadRequest("Invalid body: expected JSON with device_code")
 	}

@@ -102,7 +102,8 @@ func (a *API) rollbackPolicies(
 func (a *API) changePolicies(
 	ctx context.Context, c *serve.Call, text string, change func() (*policy.Version, error),
 ) (*route.Reply[management.PolicyChange], error) {
-	// Validate the text before the change. Validation looks up the entities that the text names, and the new policies may hide them from the author.
+	// Validate the text before the change. Validation looks up the entities that the text names, and the new policies may hide
+	// these entities from the author.
 	result, err := a.Policies.Validate(ctx, ledger.Read{}, policyViewer(ctx, c), policyScope(c), text)
 	if err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// explainRestrictions adds the row filters and column masks of a decision to out. It adds their combined effect on the
-// table only if the caller may load the table, because the effect reveals its columns.
+// explainRestrictions adds the row filters and column masks of a decision to out. It adds their combined effect on the table only
+// if the caller may load the table, because the effect reveals the table's columns.
 func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.Explanation, out *management.PolicyExplanation) error {
 	on := e.Request.Resource
 	sees := len(e.Restrictions)+len(e.Closed) > 0 && c.Sees(ctx, on.Kind.LoadAction(), on)

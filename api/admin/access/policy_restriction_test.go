@@ -57,7 +57,7 @@ func TestRestrictionsExplained(t *testing.T) {
 	if e := explain("", "u"); e.RestrictionProblem == nil || !strings.Contains(*e.RestrictionProblem, "policy cluster/eu: there is no column ssn") || e.ReadRestrictions != nil {
 		t.Errorf("got %+v", e)
 	}
-	// The explanation for an unrestricted principal has none of these fields.
+	// For an unrestricted principal, the explanation's fields about restrictions are empty.
 	w := apitest.Ask{
 		Method: "POST", Path: admintest.PoliciesPath + "/explain",
 		Body: strings.Replace(strings.Replace(admintest.ExplainAnalyst, "NAME", "t", 1), "analyst", "admin", 1),
@@ -68,7 +68,7 @@ func TestRestrictionsExplained(t *testing.T) {
 	}
 }
 
-// A node with read restrictions disabled refuses policies that have any. If another node has accepted such policies,
+// A node with read restrictions disabled refuses policies that contain restrictions. If another node has accepted such policies,
 // this node explains why they don't work here.
 func TestPoliciesThatRestrictWhereNobodyIsTold(t *testing.T) {
 	t.Parallel()

@@ -45,7 +45,7 @@ func TestPolicies(t *testing.T) {
 	if made.Version != 1 || *made.Text != second || *made.Author != "id-admin" || *made.AuthorName != "admin" || made.Comment != "no views" || made.CreatedAt == nil || made.RolledBackTo != nil {
 		t.Errorf("got %+v", made)
 	}
-	// The other node has the version that the first one has acknowledged.
+	// The other node serves the policy version that the first node has acknowledged.
 	if v := get(other, ""); admintest.JSON(t, v) != admintest.JSON(t, made) {
 		t.Errorf("got %+v", v)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// Default and maximum number of decisions that a trial looks at.
+// Default and maximum number of past decisions that a policy trial evaluates again.
 const (
 	defaultDecisions = 1000
 	maxDecisions     = 10_000
@@ -43,7 +43,7 @@ func (a *API) tryPolicies(ctx context.Context, c *serve.Call, payload route.Body
 	case body.Last == 0:
 		body.Last = defaultDecisions
 	}
-	// The result shows what others did, so it requires the permission to read the audit log.
+	// The result shows the requests of other principals, so it requires the permission to read the audit log.
 	if err := c.Authorize(ctx, authz.ActionReadAudit, route.OnCluster(c)); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (a *API) lastDecisions(ctx context.Context, q audit.Query, most int) (recor
 	return records, missing, nil
 }
 
-// recordedRequest rebuilds the request of an audit record. Ok is false if a part of it was not recorded. Old records
+// recordedRequest rebuilds the request of an audit record. ok is false if a part of the request was not recorded. Old records
 // lack the request's context, and are assumed to come from an API key.
 func recordedRequest(r *audit.Record) (request authz.Request, ok bool) {
 	under, ok := r.Circumstances()

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// API holds the services that the handlers call. They are documented in admin.Options.
+// API holds the services that the handlers call. admin.Options documents the fields.
 type API struct {
 	Catalog    *catalog.Catalog
 	Keys       *identity.Keys

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/authz/grant"
 )
 
-// listUsers lists users for forms and shell completion. Without the permission to grant, the list is empty, and the
-// audit log records no denial.
+// listUsers lists users for forms and shell completion. If the caller may not manage grants, the list is empty, and the audit log
+// records no denial.
 func (a *API) listUsers(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.UserList], error) {
 	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
 		return nil, err

@@ -20,7 +20,7 @@ import (
 // catalog have fewer levels.
 const maxLevels = 32
 
-// localState reads this node's state, which authorization uses too. It needs no leader.
+// localState selects this node's own state for a read, so the read needs no leader. Authorization uses the same state.
 var localState = ledger.Read{Consistency: cluster.Stale}
 
 func (a *API) showCaller(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Caller], error) {
@@ -43,7 +43,7 @@ func (a *API) showCaller(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 	if out.Warehouses, err = a.connectable(ctx, c); err != nil {
 		return nil, err
 	}
-	// The caller has no permissions on a missing warehouse, so it looks the same as a hidden one.
+	// The caller has no permissions on a missing warehouse, so a missing warehouse looks the same as a hidden warehouse.
 	wh, err := a.Catalog.Warehouse(ctx, localState, c.Query.Get(route.WarehouseQuery))
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
 		return route.JSON(0, out)
@@ -101,7 +101,7 @@ func (a *API) actionsOnName(ctx context.Context, c *serve.Call, warehouse string
 	id := catalog.Identifier{Namespace: name[:len(name)-1], Name: name[len(name)-1]}
 	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
 		entry := authz.Resource{Kind: kind, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
-		// Permissions can depend on labels, so they could reveal the difference between a hidden table and a missing one.
+		// Permissions can depend on labels, so the returned actions could reveal the difference between a hidden table and a missing one.
 		labels, err := a.Catalog.Labels(ctx, localState, warehouse, id, kind == authz.KindView)
 		if err != nil || labels.Vacant || !c.Sees(ctx, kind.LoadAction(), entry) {
 			continue

@@ -66,8 +66,8 @@ func (a *API) listDropped(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	return route.JSON(0, out)
 }
 
-// findDropped returns the dropped object that a request names, or nil if the caller can see none. It also returns the
-// resource to use for authorization.
+// findDropped returns the dropped object that a request names, or nil if no such object is visible to the caller. It also returns
+// the resource to use for authorization.
 func (a *API) findDropped(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path, id string) (*catalog.Dropped, authz.Resource, error) {
 	name := catalog.LabelledName{Path: path, Labels: &state.Labels{}}
 	d, err := a.History.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.Permissions())

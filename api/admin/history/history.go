@@ -15,8 +15,8 @@ import (
 
 // Histories provides the operations on the catalog's history.
 type Histories interface {
-	// ListDropped lists the dropped objects of a kind. FindDropped returns the last dropped object with a given name,
-	// or nil. FindEnded is like FindDropped for tables that still have files but can't be undropped.
+	// ListDropped lists the dropped objects of a kind. FindDropped returns the last dropped object with a given name, or nil.
+	// FindEnded is like FindDropped, but finds tables that still have files but can't be undropped.
 	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
 	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
 	FindEnded(ctx context.Context, warehouse string, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
@@ -31,13 +31,13 @@ type Histories interface {
 	// PlanUndo returns the plan of an undo, and Undo applies that plan.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
-	// Status describes the cluster's history. Configure sets its limits, and Forget erases it up to a point in time.
+	// Status describes the cluster's history. Configure sets the history's limits, and Forget erases the history up to a point in time.
 	Status(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
 	Configure(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)
 	Forget(ctx context.Context, change ledger.Change, before catalog.PointInTime) error
 }
 
-// leastHistoryBytes is the smallest size limit. It catches a number of megabytes that was given instead of bytes.
+// leastHistoryBytes is the smallest size limit. It catches a user who has given the limit in megabytes instead of bytes.
 const leastHistoryBytes = 1 << 20
 
 func (a *API) showHistory(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.History], error) {

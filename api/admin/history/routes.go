@@ -1,4 +1,4 @@
-// Package history has the handlers of the operations on dropped objects, earlier changes and their undo.
+// Package history has the handlers that list and restore dropped objects, and that list and undo earlier changes.
 package history
 
 import (

@@ -36,9 +36,9 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	return route.JSON(t.Index, out)
 }
 
-// newestSnapshots returns a table's newest snapshots, at most limit, oldest first. A registered table may list its
-// snapshots in any order, so they are sorted by sequence number. Writers' clocks differ, so timestamps only order the
-// snapshots without a sequence number.
+// newestSnapshots returns a table's newest snapshots, at most limit, oldest first. A registered table may list its snapshots in
+// any order, so they are sorted by sequence number. Writers' clocks differ, so timestamps are used only for snapshots that have
+// no sequence number.
 func newestSnapshots(t *iceberg.Table, limit int) ([]*iceberg.Snapshot, error) {
 	last, err := newestAmong(t.LastSnapshots(limit), limit)
 	// Sequence numbers are unique. So if the last listed snapshots have the highest possible numbers, no other snapshot

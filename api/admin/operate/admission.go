@@ -21,14 +21,14 @@ import (
 
 // Admitter gives the cluster's settings and secrets to machines with a join token.
 type Admitter interface {
-	// CA returns the value for AdmissionHello.
+	// CA returns the cluster's CA certificates, for management.AdmissionHello.
 	CA() ([]byte, error)
-	// Admit checks a join token, and returns the response as JSON. It fails with serve.ErrJoinToken if the token is invalid. If the token
-	// is valid, Admit returns its description even if a later step fails.
+	// Admit checks a join token, and returns the response as JSON. It fails with serve.ErrJoinToken if the token is invalid. If
+	// the token is valid, Admit returns the token's description even if a later step fails.
 	Admit(ctx context.Context, q management.AdmissionRequest) (*management.JoinToken, []byte, error)
 }
 
-// Admission serves new machines. They have no API key, so its routes authenticate and audit by themselves.
+// Admission serves new machines. A new machine has no API key, so these routes do their own authentication and write their own audit records.
 type Admission struct {
 	Admitter Admitter
 	Rates    *middleware.Rates
@@ -39,7 +39,7 @@ type Admission struct {
 
 const (
 	maxAdmissionBytes = 4 << 10
-	// admissionTimeout is long enough for an election.
+	// admissionTimeout is long enough for a request to wait for a leader election.
 	admissionTimeout = 15 * time.Second
 )
 
@@ -70,7 +70,7 @@ func (a Admission) hello(*gin.Context) ([]byte, error) {
 
 func (a Admission) admit(g *gin.Context) ([]byte, error) {
 	var q management.AdmissionRequest
-	// The decoder's error could quote the secret.
+	// Don't report the decoder's error, because it could quote the secret.
 	if json.NewDecoder(http.MaxBytesReader(g.Writer, g.Request.Body, maxAdmissionBytes)).Decode(&q) != nil || q.NodeID == "" || net.ParseIP(q.IP) == nil {
 		return nil, serve.BadRequest("Invalid body: expected JSON with secret, node_id, command_version, and an IP address in ip")
 	}

@@ -19,7 +19,7 @@ type Backups interface {
 	Find(ctx context.Context, id string) (*backup.Manifest, error)
 	// Create makes the leader create a snapshot.
 	Create(ctx context.Context, key string) (*backup.Operation, error)
-	// Verify makes this node restore a snapshot into a temporary state.
+	// Verify tests a snapshot by restoring it into a temporary state on this node.
 	Verify(ctx context.Context, id, key string) (*backup.Operation, error)
 	// Operation returns the progress of an operation.
 	Operation(ctx context.Context, id string) (*backup.Operation, error)

@@ -21,7 +21,7 @@ type Config interface {
 	Show(ctx context.Context, read ledger.Read) (*management.ConfigState, error)
 	// History returns the versions, the newest first.
 	History(ctx context.Context, read ledger.Read) (*management.ConfigHistory, error)
-	// Change stores a new version of the settings, if all members that respond accept it.
+	// Change stores a new version of the settings, if all members that respond accept the version.
 	Change(ctx context.Context, ch ledger.Change, q management.ConfigChange) (*management.ConfigChanged, error)
 	// Rollback is like Change, but restores the values of an earlier version.
 	Rollback(ctx context.Context, ch ledger.Change, q management.ConfigRollback) (*management.ConfigChanged, error)
@@ -68,8 +68,8 @@ func (a *API) rollbackConfig(
 	return configReply(c, changed, err)
 }
 
-// configReply builds the reply, and adds the version and the names of the changed settings to the audit record. It
-// doesn't record the names from the request, because one of them could be a secret typed in the wrong place.
+// configReply builds the reply, and adds the version and the names of the changed settings to the audit record. It doesn't record
+// the names from the request, because such a name could be a secret typed in the wrong place.
 func configReply(c *serve.Call, changed *management.ConfigChanged, err error) (*route.Reply[management.ConfigChanged], error) {
 	if err == nil {
 		object := &c.Target().Object

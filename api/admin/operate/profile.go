@@ -24,8 +24,8 @@ const (
 	maxProfileSeconds = 240
 )
 
-// listProfiles and showProfile have the paths and parameters of net/http/pprof. Its handlers are not used,
-// because they also serve the command line, which can contain secrets.
+// listProfiles and showProfile have the paths and parameters of net/http/pprof. That package's handlers are not used, because
+// they also expose the process's command line, which can contain secrets.
 func listProfiles(_ context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[json.RawMessage], error) {
 	names := []string{"profile", "trace"}
 	for _, p := range pprof.Profiles() {

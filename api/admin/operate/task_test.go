@@ -63,7 +63,7 @@ func (s *spy) Cancel(_ context.Context, ch ledger.Change, id string) (*tasks.Inf
 	return s.one("cancel", id)
 }
 
-// as is an authenticator that treats every caller as a member of one group. Its value is the group's name.
+// as is an authenticator that treats every caller as a member of one group. The string is the group's name.
 type as string
 
 func (a as) Authenticate(context.Context, authn.Credentials) (authz.Principal, error) {

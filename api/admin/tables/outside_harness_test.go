@@ -24,7 +24,7 @@ func newFixture(t *testing.T) fixture {
 	return fixture{admintest.NewTeams(t)}
 }
 
-// foreign is a table of another catalog. Its paths are relative to the root of the warehouse, unless they have a scheme.
+// foreign is a table of another catalog. A path without a scheme is relative to the root of the warehouse.
 type foreign struct {
 	fixture
 	location, uuid string
@@ -109,8 +109,8 @@ func (m fixture) registerOrders(status int, file string, folders ...string) {
 	m.Want(status, "", "POST", managed("sales", "/register"), body)
 }
 
-// wantOutside checks the directories outside the table. Each is written as "PATH FILE-COUNT", followed by a part of its
-// Obstacle if it has one.
+// wantOutside checks the directories outside the table. Each element of want has the form "PATH FILE-COUNT". If the directory has
+// an Obstacle, a substring of that text follows.
 func (m fixture) wantOutside(got management.OutsideFiles, want ...string) {
 	m.T.Helper()
 	var lines []string

@@ -16,7 +16,8 @@ import (
 // maxOverviews limits the work and the memory of one page.
 const maxOverviews = 100
 
-// listOverviews returns the handler that lists the entries of a kind that the caller may load.
+// listOverviews returns a handler that lists a namespace's tables or views, depending on kind. The list has only the objects that
+// the caller may load.
 func (a *API) listOverviews(kind authz.Kind) route.Handler[management.None, management.OverviewList] {
 	return func(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.OverviewList], error) {
 		p, err := route.Page(c)

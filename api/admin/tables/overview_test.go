@@ -21,7 +21,7 @@ func TestOverviews(t *testing.T) {
 	admintest.MakeTable(t, h, "hidden")
 	metadata := admintest.MakeTable(t, h, "t")
 	apitest.Ask{Method: "PATCH", Path: admintest.LabelsOfT, Body: `{"labels":{"team":"sales"}}`}.Want(t, h, 204)
-	// The current snapshot is far from the newest one.
+	// Add 30 snapshots, but make the second one current, so that the current snapshot is not among the newest.
 	var updates []string
 	for id := 1; id <= 30; id++ {
 		updates = append(updates, fmt.Sprintf(`{"action":"add-snapshot","snapshot":{"snapshot-id":%[1]d,"sequence-number":%[1]d,"timestamp-ms":%[2]d,

@@ -96,7 +96,7 @@ func TestPreviewJoinsNoFoldersAroundOtherTables(t *testing.T) {
 			t.Errorf("in %s: %+v", parent, got.OutsideFolders)
 		}
 	}
-	// The manifest in the other table's folder is not read.
+	// The preview does not read a manifest that lies in another table's directory.
 	table := m.foreignAt("own/orders")
 	table.manifests = "mixed/x/metadata"
 	m.wantOutside(m.preview("", "sales", table.commit("append", "secret/f").save()).OutsideFiles, "mixed/x/metadata 1 another table")

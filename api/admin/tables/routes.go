@@ -1,4 +1,4 @@
-// Package tables has the handlers of the operations on tables and views that are not part of the Iceberg protocol.
+// Package tables has the handlers for those table and view operations that the Iceberg protocol does not define.
 package tables
 
 import (
@@ -25,7 +25,7 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpVerifyTable, a.verifyTable, serve.Route{Resource: route.OnTable, Store: true, Timeout: route.VerifyTimeout}),
 		route.Bind(management.OpRebuildTable, a.rebuildTable, serve.Route{Resource: route.OnTable}),
 		route.Bind(management.OpListFolders, a.listFolders, serve.Route{Resource: route.OnTable}),
-		// A commit can add the same directories by setting a table property, so this needs no stronger permission.
+		// A commit can add the same directories by setting a table property, so this route needs only the permissions of a commit.
 		route.Bind(management.OpAddFolders, a.addFolders, serve.Route{Resource: route.OnTable, Needs: authz.OpUpdate}),
 		route.Bind(management.OpShowTableOrigin, a.showTableOrigin, serve.Route{Resource: route.OnTable, Store: true}),
 		route.Bind(management.OpShowViewOrigin, a.showViewOrigin, serve.Route{Resource: onView, Store: true}),
@@ -35,7 +35,8 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpRegisterTableWithFolders, a.registerTable, serve.Route{
 			Resource: route.OnNamespace, Checks: serve.Check(authz.OpRegister), Targets: registeredTable, Timeout: registerTimeout,
 		}),
-		// Another table can claim a released directory and read its files, as after a drop.
+		// Releasing a directory needs the permissions of a drop. In both cases, another table can then claim the directory and
+		// read its files.
 		route.Bind(management.OpReleaseFolder, a.releaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop}),
 		route.Bind(management.OpListTables, a.listOverviews(authz.KindTable), serve.Route{Resource: route.OnNamespace}),
 		route.Bind(management.OpListViews, a.listOverviews(authz.KindView), serve.Route{Resource: route.OnNamespace}),

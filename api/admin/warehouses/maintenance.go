@@ -56,7 +56,7 @@ func (a *API) showMaintenanceTask(ctx context.Context, c *serve.Call, _ route.No
 	return route.JSON(task.Index, out)
 }
 
-// limitResults removes from a table's maintenance results the details that the caller's masks and filters hide.
+// limitResults removes details from a table's maintenance results if masks or filters hide these details from the caller.
 func limitResults(ctx context.Context, c *serve.Call, table authz.Resource, results []management.MaintenanceResult) catalog.Visibility {
 	visible := c.Visibility(ctx, table)
 	for i, r := range results {
@@ -84,8 +84,8 @@ func parseMaintenance(text *string) (*string, error) {
 	return new(worker.FormatParts(parts)), nil
 }
 
-// checkEngine validates a new maintenance engine URL, and requires ManageCluster to set it. Owning the warehouse is not
-// enough, because the nodes connect to this URL and send their secret to it.
+// checkEngine validates a new maintenance engine URL, and requires ManageCluster to set it. Owning the warehouse is not enough,
+// because the nodes connect to this URL and send their secret there.
 func checkEngine(ctx context.Context, c *serve.Call, url *string) error {
 	const maxBytes = 1024
 	if url == nil || *url == "" {
@@ -116,7 +116,7 @@ func (a *API) showMaintenance(ctx context.Context, c *serve.Call, _ route.NoBody
 	return a.maintenanceReply(ctx, c, nil)
 }
 
-// showOwnMaintenance counts and lists only the tables that the caller may maintain, unless it may list all tasks.
+// showOwnMaintenance counts and lists only the tables that the caller may maintain, unless the caller may list all tasks.
 func (a *API) showOwnMaintenance(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Maintenance], error) {
 	warehouse, below := c.Param("warehouse"), serve.SplitNamespace(c.Query.Get("namespace"))
 	if err := authorizeBelow(ctx, c, warehouse, below); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// API has the use cases that the handlers call. admin.Options describes them.
+// API holds the services that the handlers call. admin.Options documents the fields.
 type API struct {
 	Warehouses    *warehouse.Warehouses
 	Maintenance   *maintenance.Schedule
@@ -31,7 +31,7 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpShowWarehouse, a.showWarehouse, serve.Route{Resource: route.OnWarehouse}),
 		route.Bind(management.OpUpdateWarehouse, a.updateWarehouse, serve.Route{Resource: route.OnWarehouse}),
 		route.Bind(management.OpDeleteWarehouse, a.deleteWarehouse, serve.Route{Resource: route.OnWarehouse}),
-		// The response has no location, which would need the permission ShowWarehouse.
+		// The response omits the warehouse's location, so this route does not need the permission ShowWarehouse.
 		route.Bind(management.OpShowConnection, a.showConnection, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksNothing}),
 		route.Bind(management.OpShowWarehouseStatus, a.showWarehouseStatus, serve.Route{Resource: route.OnWarehouse}),
 

@@ -112,8 +112,8 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 			return nil, err
 		}
 		addReclaimable(out, warehouse, reclaimable)
-		// Unowned prefixes reveal the names and sizes of former tables, and policies can't be evaluated for a prefix
-		// that no table claims. So they are shown only to a manager who may see all tables without a row filter.
+		// Unowned prefixes reveal the names and sizes of former tables, and policies can't be evaluated for a prefix that no
+		// table claims. So unowned prefixes are shown only to a manager who may see all tables without a row filter.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
 		if hasUnowned && manages && len(visible) == len(usage.Tables) && !slices.ContainsFunc(visible, visibleTable.filtered) {
 			if err := addUnowned(out, usage, may); err != nil {
@@ -126,8 +126,8 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 	return route.JSON(index, *out)
 }
 
-// usageWarehouses returns the warehouse that the query names. If it names none, the result lists all warehouses that
-// the caller may connect to.
+// usageWarehouses returns the warehouse that the query names. If the query names no warehouse, the result lists all warehouses
+// that the caller may connect to.
 func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.Namespace) (names []string, err error) {
 	if name := c.Query.Get(route.WarehouseQuery); name != "" {
 		if err := c.Authorize(ctx, authz.ActionGetConfig, route.OnWarehouseNamed(name)); err != nil {
@@ -241,7 +241,7 @@ func addReclaimable(u *management.Usage, warehouse string, tables []visibleTable
 	}
 }
 
-// addUnowned adds the files that belong to no table to the last warehouse in u.
+// addUnowned adds the unowned files, which belong to no table, to the entry of the last warehouse in u.
 func addUnowned(u *management.Usage, usage *maintenance.Usage, may catalog.Permissions) error {
 	whole, rec := &u.Warehouses[len(u.Warehouses)-1], usage.Unowned
 	whole.Unowned = &management.UnownedFiles{Files: rec.Files, Bytes: rec.Bytes, Problem: rec.Problem, Prefixes: []management.UnownedPrefix{}}

@@ -97,7 +97,7 @@ func TestWarehouseChanges(t *testing.T) {
 	apitest.Ask{Method: "DELETE", Path: admintest.WarehousesPath + "/default"}.WantError(t, h, 409, "WarehouseRefusedException")
 }
 
-// Permissions determine which callers may change a warehouse, and which of its fields they see.
+// Permissions determine which callers may change a warehouse, and which of its fields each caller sees.
 func TestWarehousePermissions(t *testing.T) {
 	t.Parallel()
 	const secret = "a-secret-that-nobody-may-see"
@@ -155,7 +155,7 @@ permit (principal in Floeberg::Group::"writer", action == Floeberg::Action::"Cre
 			ask.WantError(t, h, c.status, c.errorType)
 		}
 	}
-	// The key "keeper" may change the warehouse, but can't make it use the nodes' own credentials.
+	// The key "keeper" may change the warehouse, but can't make the warehouse use the nodes' own credentials.
 	keep := apitest.Ask{Method: "PATCH", Path: admintest.WarehousesPath + "/w", As: "keeper", Body: `{"node_credentials": true}`}
 	keep.WantError(t, h, 400, "IllegalArgumentException")
 	keep.Body = `{"endpoint": "http://127.0.0.1:2"}`

@@ -11,7 +11,8 @@ import (
 // Handler runs an operation that is declared with the same Request and Response types.
 type Handler[Request, Response any] func(context.Context, *serve.Call, Body[Request]) (*Reply[Response], error)
 
-// Bind completes a route with an operation's declaration and its handler. It compiles only if both have the same types.
+// Bind completes a route with an operation's declaration and its handler. It compiles only if the declaration and the handler
+// have the same request and response types.
 func Bind[Request, Response any](op management.Operation[Request, Response], handle Handler[Request, Response], r serve.Route) serve.Route {
 	r.Handle = func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		reply, err := handle(ctx, c, Body[Request]{data: c.Body})
@@ -20,7 +21,7 @@ func Bind[Request, Response any](op management.Operation[Request, Response], han
 	return serve.Bind(op, r)
 }
 
-// Body is a request body of type T that is not decoded yet. The handler decodes it, so that it can check permissions first.
+// Body is a request body of type T that is not decoded yet. Decoding is left to the handler, so that the handler can check permissions first.
 type Body[T any] struct {
 	data []byte
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ParseSeconds parses a duration, or returns nil if it is missing.
+// ParseSeconds converts a number of seconds to a duration. It returns nil if n is nil.
 func ParseSeconds(field string, n *jsonbody.Integer, least jsonbody.Integer) (*time.Duration, error) {
 	if n == nil {
 		return nil, nil
@@ -53,8 +53,7 @@ func BoolParam(c *serve.Call, name string) (bool, error) {
 	}
 }
 
-// NumberParam parses a parameter that is a version or a generation, or returns nil if it is
-// missing.
+// NumberParam parses an unsigned integer parameter, such as a version. It returns nil if the parameter is missing.
 func NumberParam(c *serve.Call, name string) (*uint64, error) {
 	if !c.Query.Has(name) {
 		return nil, nil

@@ -24,17 +24,17 @@ func ObjectKind(text string) (catalog.ObjectKind, error) {
 // OnCluster returns the cluster.
 func OnCluster(*serve.Call) authz.Resource { return authz.Resource{Kind: authz.KindCluster} }
 
-// OnWarehouse returns the warehouse of the path.
+// OnWarehouse returns the warehouse that the URL path names.
 func OnWarehouse(c *serve.Call) authz.Resource {
 	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: c.Param("warehouse")}
 }
 
-// OnTable returns the table of the path.
+// OnTable returns the table that the URL path names.
 func OnTable(c *serve.Call) authz.Resource {
 	return authz.Resource{Kind: authz.KindTable, Warehouse: c.Param("warehouse"), Namespace: c.Namespace, Name: c.Name}
 }
 
-// OnNamespace returns the namespace of the path.
+// OnNamespace returns the namespace that the URL path names.
 func OnNamespace(c *serve.Call) authz.Resource {
 	return authz.Resource{Kind: authz.KindNamespace, Warehouse: c.Param("warehouse"), Namespace: c.Namespace}
 }

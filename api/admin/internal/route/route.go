@@ -1,4 +1,4 @@
-// Package route has the parts of routes that several subjects share: resources, audit targets, query parameters and replies.
+// Package route has the helpers that the management API's handler packages share: resources, audit targets, query parameters and replies.
 package route
 
 import (

@@ -9,7 +9,7 @@ import (
 // Target returns one object as the result of serve.Route.Targets.
 func Target(object audit.Resource) []serve.Target { return []serve.Target{{Object: object}} }
 
-// LenientBody returns the body of a request, or the zero value if it is unread or invalid.
+// LenientBody returns the decoded body of a request. It returns the zero value if the body has not been read yet or is invalid.
 func LenientBody[T any](c *serve.Call) (body T) {
 	if jsonbody.Decode(c.Body, &body) != nil {
 		return *new(T)
