@@ -15,7 +15,7 @@ const lent = tenantPolicies + `
 	@id("lent") @row_filter("false")
 	permit (principal in Floeberg::Tenant::"beta", action, resource in Floeberg::Warehouse::"default");`
 
-// No route returns a table to a restricted caller unless the client enforces restrictions. The response then includes them.
+// No route returns a table to a restricted caller unless the client enforces restrictions. The response then includes the restrictions.
 func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 	t.Parallel()
 	// Restricted callers may see the list of changes, which has the names of properties but not their values.

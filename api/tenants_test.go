@@ -32,8 +32,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// tenantPolicies describe two tenants. Each has a namespace of its name in the shared warehouse "default", and its own
-// warehouse with its own policies. A tenant's managers manage keys, read the audit log and try policies against it.
+// tenantPolicies describe two tenants. Each tenant has a namespace named after it in the shared warehouse "default", and its own
+// warehouse with its own policies. A tenant's managers may manage keys, read the audit log and run policy trials against that
+// log.
 const tenantPolicies = `
 	@id("admin") permit (principal in Floeberg::Group::"admin", action, resource);
 	@id("way") permit (
@@ -55,7 +56,7 @@ const tenantPolicies = `
 // warehouseOf is the warehouse that each tenant has for itself.
 var warehouseOf = map[string]string{"acme": "floes", "beta": "drift"}
 
-// otherThan is the other one of the two tenants.
+// otherThan returns the name of the other tenant.
 func otherThan(tenant string) string {
 	if tenant == "acme" {
 		return "beta"
@@ -270,7 +271,7 @@ func (s *tenants) fill(p place, me string) *strings.Replacer {
 		"{plan-id}", "1.0.9.e30", "{function}", "f", "NS", p.namespace, "ME", me, "WH", p.warehouse, "ROOT", s.Root+"/"+p.warehouse)
 }
 
-// alike sends the same request for another tenant's resource and for a missing one. The responses must be indistinguishable.
+// alike sends the same request for another tenant's resource and for a missing resource. The responses must be indistinguishable.
 func (s *tenants) alike(t *testing.T, as, me, method, path, body string, pair [2]place) {
 	t.Helper()
 	for _, more := range []bool{false, true} {

@@ -27,8 +27,8 @@ import (
 
 // The tests in this file cover authorization bugs that other catalogs have had.
 
-// Policies distinguish names that look alike, or that would be equal if their levels were joined differently. A
-// permission on one name gives none on another.
+// Policies distinguish names that look alike, or that would be equal if their levels were joined differently. A permission on one
+// name does not apply to the other name.
 func TestTrapNamesThatAreTakenForEachOther(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -73,8 +73,8 @@ func TestTrapNamesThatAreTakenForEachOther(t *testing.T) {
 	}
 }
 
-// The separator of levels in paths has no such meaning in bodies. A name with that separator, or with a zero-width or
-// bidirectional control character, is refused or not found, regardless of the caller's permissions.
+// The character that separates namespace levels in a URL path is not a separator in a request body. A name with that separator,
+// or with a zero-width or bidirectional control character, is refused or not found, regardless of the caller's permissions.
 func TestTrapNamesThatForge(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -123,8 +123,8 @@ func TestTrapPropertiesThatGivePermissions(t *testing.T) {
 	}
 }
 
-// The source of a request is the address that a trusted proxy saw. If it is unknown, no other address replaces it: a
-// permit that depends on the source does not apply, but a forbid that depends on the source applies.
+// The source of a request is the address that a trusted proxy saw. If that address is unknown, the node uses no other address
+// instead. A permit that depends on the source then does not apply, but a forbid that depends on the source does.
 func TestTrapSourceAddresses(t *testing.T) {
 	t.Parallel()
 	behind := newTenants(t, func(o *serve.Options) {
@@ -213,7 +213,7 @@ func TestTrapACacheLoadRacesARevocation(t *testing.T) {
 	}
 }
 
-// The bootstrap key can fix policies that deny everything. This exception lets it do nothing else.
+// The bootstrap key can fix policies that deny everything. This exception gives the key no other permission.
 func TestTrapPoliciesThatDenyAll(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -307,7 +307,7 @@ func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 	}
 }
 
-// The stored response of one principal is never replayed to another, and does not block another's idempotency key.
+// The stored response of one principal is never replayed to another, and does not stop another principal from using the same idempotency key.
 func TestTrapAnothersIdempotencyKey(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -330,7 +330,7 @@ func TestTrapAnothersIdempotencyKey(t *testing.T) {
 	}
 }
 
-// An ETag does not reveal that a resource exists, and matches only for the principal that got it.
+// An ETag does not reveal that a resource exists, and matches only for the principal that received the ETag.
 func TestTrapAnothersTag(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -401,7 +401,7 @@ func TestTrapPlacesThatAreTaken(t *testing.T) {
 	}
 }
 
-// Metrics and other reports about requests contain no names, and count hidden resources like missing ones.
+// Metrics and other reports about requests contain no names, and they count a request for a hidden resource like a request for a missing one.
 func TestTrapNamesInSeries(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex

@@ -1,7 +1,6 @@
 package authz
 
-// Action is an operation on a resource. Policies contain the names, so they never
-// change.
+// Action is an operation on a resource. Stored policies contain the names of actions, so these names must never change.
 type Action string
 
 // The actions.
@@ -77,8 +76,8 @@ const (
 	ClassManage
 	// ClassAudit reads the audit log.
 	ClassAudit
-	// ClassGrant lists and changes grants. It is no part of ClassManage, because its holder can give itself all other
-	// permissions.
+	// ClassGrant lists and changes grants. It is separate from ClassManage, because a principal that may change grants can give
+	// itself all other permissions.
 	ClassGrant
 )
 

@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// Tokens issues short-lived tokens. Errors are identity.ErrInvalidClient or
-// identity.ErrInvalidGrant; any other means that the credentials could not be verified.
+// Tokens issues short-lived tokens. It rejects bad credentials with identity.ErrInvalidClient or identity.ErrInvalidGrant. Any
+// other error means that the credentials could not be verified.
 type Tokens interface {
 	// ForCredentials returns a token for an API key.
 	ForCredentials(ctx context.Context, c identity.ClientCredentials) (*authn.Token, error)
@@ -36,7 +36,7 @@ type Tokens interface {
 type Rates interface {
 	// Suspicious reports whether an address had too many failures lately.
 	Suspicious(from netip.Addr) bool
-	// Failed counts a failure and returns an error if there were too many.
+	// Failed counts a failure and returns an error if there were too many failures from the address.
 	Failed(from netip.Addr) error
 }
 
@@ -74,7 +74,7 @@ func Open(opts OpenOptions) []serve.OpenRoute {
 const (
 	// maxFormBytes is far above the size of any client's form.
 	maxFormBytes = 64 << 10
-	// grantTimeout is long enough for an election.
+	// grantTimeout is long enough for a token request to wait for a leader election.
 	grantTimeout = 15 * time.Second
 
 	grantCredentials = "client_credentials"
@@ -93,8 +93,7 @@ type oauthError struct {
 
 func (e *oauthError) Error() string { return e.code + ": " + e.description }
 
-// invalidClient is the same for all reasons, so that it reveals nothing about the
-// credentials.
+// invalidClient is the error for every kind of invalid credentials, so that the response reveals nothing about the cause.
 var invalidClient = &oauthError{
 	status: http.StatusUnauthorized, code: "invalid_client",
 	description: "The credential is not valid: it must be <id>:<key> of an API key, or the key alone",
@@ -177,8 +176,8 @@ func (o OpenOptions) suspicious(g *gin.Context) bool {
 	return o.Rates != nil && o.Rates.Suspicious(middleware.Client(g.Request.Context()))
 }
 
-// readForm parses a form and rejects repeated parameters. Unused ones such as scope are ignored: permissions come from
-// the API key's groups.
+// readForm parses a form and rejects repeated parameters. It ignores unused parameters such as scope, because permissions come
+// from the API key's groups.
 func readForm(g *gin.Context) (url.Values, error) {
 	kind, _, err := mime.ParseMediaType(g.Request.Header.Get("Content-Type"))
 	if err != nil || kind != "application/x-www-form-urlencoded" {
@@ -200,8 +199,8 @@ func readForm(g *gin.Context) (url.Values, error) {
 	return form, nil
 }
 
-// credentials returns the client's credentials from the header or the form, or nil if there are none. A bearer token in
-// the header is the one to exchange, and does not authenticate the client.
+// credentials returns the client's credentials from the header or the form, or nil if there are none. It ignores a bearer token
+// in the header, which is the token to exchange and does not authenticate the client.
 func credentials(r *http.Request, form url.Values) (*identity.ClientCredentials, error) {
 	id, secret, basic := r.BasicAuth()
 	if !basic {
@@ -216,7 +215,7 @@ func credentials(r *http.Request, form url.Values) (*identity.ClientCredentials,
 	return &identity.ClientCredentials{ID: id, Secret: secret}, nil
 }
 
-// checkExchange rejects requests for tokens that are not supported.
+// checkExchange rejects an exchange that involves an unsupported kind of token.
 func checkExchange(form url.Values) error {
 	if form.Get("subject_token") == "" {
 		return badForm("subject_token is missing")

@@ -322,7 +322,7 @@ func TestForgedTokens(t *testing.T) {
 	if err != nil || !ok {
 		t.Fatal(ok, err)
 	}
-	// Put a signing key into the state whose private key the test knows.
+	// Put the public half of a signing key into the state. The test knows the private half.
 	d.put(state.SigningKeyKey("known"), encode(t, &state.SigningKey{PublicKey: own.Public().(ed25519.PublicKey), Node: "n9", CreatedMs: d.nowMs(), ExpiresMs: d.nowMs() + 90_000_000}))
 	with := func(key string, value any) map[string]any {
 		out := map[string]any{}
@@ -428,7 +428,7 @@ func TestRefusedTokensAreOnRecord(t *testing.T) {
 	d.revokeKey("gone")
 	const planted = "fb_PLANTED_0123456789"
 	parts := strings.Split(ofWriter, ".")
-	// Java's client tries to exchange any token that expires, including that of an identity provider.
+	// Java's client tries to exchange any token that expires, even a token from an identity provider.
 	const ofAProvider = "eyJhbGciOiJSUzI1NiIsImtpZCI6ImsifQ.eyJpc3MiOiJodHRwczovL2lkLmV4YW1wbGUiLCJzdWIiOiJhIn0.AAAA"
 	for _, tc := range []struct {
 		adjust func(*http.Request)

@@ -57,7 +57,7 @@ func TestPastMasksFieldsThatHaveAMaskedNameToday(t *testing.T) {
 	}
 }
 
-// meanwhile wraps a History, and calls happen while a request waits in it.
+// meanwhile wraps a History. It calls the function happen while a request waits for a change.
 type meanwhile struct {
 	rest.History
 	happen func()

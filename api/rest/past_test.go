@@ -235,7 +235,7 @@ func TestEarlierBuildsEscapeNoRestriction(t *testing.T) {
 	}
 }
 
-// Appends that arrive together share a revision. Each has its own event, with the parent that it got in the rebase.
+// Appends that arrive together share a revision. Each append has its own event, which shows the parent snapshot that the rebase gave it.
 func TestFeedOfRebasedAppends(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

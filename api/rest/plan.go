@@ -26,7 +26,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// planScan plans a scan, or the beginning of a large one.
+// planScan plans a scan. For a large scan, it plans only the first part and returns plan tasks for the rest.
 func (a *api) planScan(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	q, err := wire.ParsePlanScan(c.Body)
 	if err != nil {
@@ -35,7 +35,7 @@ func (a *api) planScan(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 	return a.wholePlan(ctx, c, q)
 }
 
-// fetchPlan plans the scan of a plan id again.
+// fetchPlan decodes the scan request from a plan id, and plans that scan again.
 func (a *api) fetchPlan(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	q, _, err := parseTask(c.Param("plan-id"))
 	var rep *serve.Reply
@@ -96,8 +96,8 @@ func (a *api) wholePlan(ctx context.Context, c *serve.Call, q *wire.PlanScan) (*
 	return planReply(t, out)
 }
 
-// planCredentials returns credentials for the files of a plan. Each credential also includes the table's storage
-// settings, because Java clients don't combine it with the settings from the table's load response.
+// planCredentials returns credentials for the files of a plan. Each credential also includes the table's storage settings,
+// because Java clients don't combine a plan's credentials with the settings from the table's load response.
 func (a *api) planCredentials(ctx context.Context, c *serve.Call, t *catalog.Table, asked []warehouse.Delegation) ([]wire.StorageCredential, error) {
 	f, err := a.chooseAccess(ctx, c, onTable(c), asked)
 	if err != nil {
@@ -113,8 +113,7 @@ func (a *api) planCredentials(ctx context.Context, c *serve.Call, t *catalog.Tab
 	return given.StorageCredentials, nil
 }
 
-// plan plans a part of a scan. It pins the snapshot and the schema in the request, so that all
-// parts have the same ones.
+// plan plans a part of a scan. It pins the snapshot and the schema in the request, so that all parts use the same snapshot and schema.
 func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part planner.Part) (*catalog.Table, *wire.Planned, error) {
 	if a.Planner == nil {
 		return nil, nil, serve.Unsupported("This node plans no scans: set scan-planning-mode to client")
@@ -123,13 +122,13 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 	if err != nil {
 		return nil, nil, err
 	}
-	// The response reveals paths, partition values and bounds, so it requires access to the table's files.
+	// The response reveals paths, partition values and bounds, so the caller needs access to the table's files.
 	if granted, err := c.FileAccess(ctx, onTable(c)); err != nil || granted == authz.AccessNone {
 		return nil, nil, cmp.Or[error](err, authz.FilesDenied(onTable(c), authz.AccessRead))
 	}
 	t, s, err := a.scan(ctx, c, q, reading)
 	if errors.Is(err, formaterr.ErrInvalid) && c.Read.Consistency != cluster.Linearizable {
-		// This node's state may lack a snapshot that the client knows from another node.
+		// Retry with a linearizable read, because this node's state may lack a snapshot that the client knows from another node.
 		c.Read = ledger.Read{Revision: c.Read.Revision}
 		t, s, err = a.scan(ctx, c, q, reading)
 	}
@@ -200,7 +199,7 @@ func planningModeOf(t *catalog.Table) string {
 	return ""
 }
 
-// maxPlanID limits the length of a plan id, because proxies limit paths.
+// maxPlanID limits the length of a plan id, because the id becomes part of a URL path, and proxies limit the length of paths.
 const maxPlanID = 2000
 
 // maxRepeated limits the bytes of filters in a response: each file and each plan task repeats the filter.
@@ -220,8 +219,8 @@ func tasksOf(q *wire.PlanScan, rest []planner.Part) (out []string) {
 	return out
 }
 
-// taskOf returns the plan task for a part of a scan. The task for the whole scan is the plan id. A task contains the
-// request, so nodes store nothing for a plan, and any node can respond. It grants no permissions.
+// taskOf returns the plan task for a part of a scan. The task for the whole scan is the plan id. A task contains the request, so
+// nodes store nothing for a plan, and any node can respond. A task grants no permissions.
 func taskOf(request string, part planner.Part) string {
 	return fmt.Sprintf("1.%d.%d.%s", part.From, part.To, request)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// BenchmarkPlan measures plans of a table with 100,000 files in 1,000 manifests, which are in the cache.
+// BenchmarkPlan measures plans of a table with 100,000 files in 1,000 manifests. The manifests are already cached.
 func BenchmarkPlan(b *testing.B) {
 	s := newSite(b)
 	plans, err := planner.New(s, 256<<20)

@@ -11,7 +11,7 @@ import (
 
 var javaClient = http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0"}}
 
-// A plan has no sequence numbers, so an engine that rewrites files from it would lose the lineage of their rows.
+// A plan has no sequence numbers, so an engine that rewrites the planned files would lose the lineage of their rows.
 func TestNoPlansOfRowLineageForJava(t *testing.T) {
 	t.Parallel()
 	s, h, _ := peopleSite(t)
@@ -29,7 +29,7 @@ func TestNoPlansOfRowLineageForJava(t *testing.T) {
 			t.Errorf("%s %s %s: the mode is %q", a.method, a.path, a.body, got)
 		}
 	}
-	// This client has loaded the table before the upgrade.
+	// A client that loaded the table before the format upgrade may still ask for a plan. The node must refuse.
 	if e := (ask{method: "POST", path: planPath, body: `{}`, header: javaClient}).wantError(t, h, 406, "UnsupportedOperationException"); !strings.Contains(e.Error.Message, "row lineage") {
 		t.Error(e.Error.Message)
 	}

@@ -174,7 +174,7 @@ func TestPlan(t *testing.T) {
 		} else if diff := cmp.Diff(want, again.names()); diff != "" {
 			t.Errorf("%s again: (-want +got)\n%s", filter, diff)
 		}
-		// Engines with Java's library would lose the rows that don't match a residual filter.
+		// Java clients get no residual filter, because engines that use Iceberg's Java library would lose the rows that don't match it.
 		java := http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0 (commit 212aa894e919ff9fdf89160da4aadcbe6858ac01)"}}
 		for _, task := range decode[planned](t, ask{method: "POST", path: planPath, body: `{"filter":` + filter + `}`, header: java}.want(t, h, 200)).Tasks {
 			if string(task.Residual) != "true" {
@@ -315,7 +315,7 @@ func TestPlansKeepToThePolicies(t *testing.T) {
 	}
 	ask{method: "GET", path: table, as: "browser"}.want(t, h, 200)
 
-	// Plans can't hide the values of an identity partition, so these clients must plan their scans themselves.
+	// Plans can't hide the values of an identity partition, so a client with any column mask is not offered server-side planning.
 	s.Log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.root + "/default", Clients: &state.WarehouseClients{ServerPlanning: true}})
 	for who, want := range map[string]string{"writer": "server", "analyst": "server", "support": ""} {
 		if got := decode[withAccess](t, ask{method: "GET", path: table, as: who, header: keeps}.want(t, h, 200)).Config["scan-planning-mode"]; got != want {
@@ -324,7 +324,7 @@ func TestPlansKeepToThePolicies(t *testing.T) {
 	}
 }
 
-// A caller that may change one table must not be able to read another table through manifests.
+// A caller that may change one table must not be able to read another table by listing that table's manifests in its own snapshots.
 func TestPlansReadOnlyTheTablesOwnManifests(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -352,7 +352,7 @@ func TestPlansReadOnlyTheTablesOwnManifests(t *testing.T) {
 	ask{method: "POST", path: planPath, body: `{}`}.wantError(t, h, 422, "UnprocessableEntityException")
 }
 
-// A response repeats the filter for each file and each plan task. Its size must stay bounded even with a long filter.
+// A response repeats the filter for each file and each plan task. The response's size must stay bounded even with a long filter.
 func TestPlanWithALongFilter(t *testing.T) {
 	t.Parallel()
 	s, h, location := peopleSite(t)
@@ -376,7 +376,7 @@ func TestPlanWithALongFilter(t *testing.T) {
 	}
 }
 
-// Clients that ask for access get credentials that work without the settings of the table.
+// Clients that ask for file access get credentials that work on their own, without the settings from the table's load response.
 func TestPlanWithCredentials(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

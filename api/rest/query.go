@@ -43,8 +43,7 @@ func refsOnly(c *serve.Call) (bool, error) {
 	}
 }
 
-// purgeRequested reports whether the table's files must be deleted too. Python clients
-// send True.
+// purgeRequested reports whether the table's files must be deleted too. It also accepts "True", which Python clients send.
 func purgeRequested(c *serve.Call) (bool, error) {
 	if !c.Query.Has("purgeRequested") {
 		return false, nil

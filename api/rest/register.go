@@ -38,8 +38,8 @@ func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	// Require access to the table's files. The response has the metadata location, so the caller could register the table under a name
-	// that no policy protects.
+	// Require access to the table's files. The response has the metadata location, with which the caller could register the table
+	// under a name that no policy protects.
 	switch access, err := c.FileAccess(ctx, onTable(c)); {
 	case err != nil:
 		return nil, err
@@ -55,7 +55,7 @@ func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply,
 	}
 	rep, err := tableReply(c, t, reading, nil)
 	if err == nil {
-		// The table can't be loaded any more.
+		// The table can't be loaded any more, so the response gets no ETag and is not cached.
 		rep.ETag, rep.Document = "", serve.Document{}
 	}
 	return rep, err

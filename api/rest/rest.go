@@ -23,10 +23,10 @@ type Options struct {
 	History History
 	// Access gives clients access to the files of tables. If it is nil, clients need their own storage credentials.
 	Access *access.Access
-	// Planner plans scans. If it is nil, clients must plan theirs.
+	// Planner plans scans. If it is nil, clients must plan their own scans.
 	Planner *planner.Planner
-	// IdempotencyLifetime is how long an Idempotency-Key is remembered. Clients are
-	// told; 0 means that keys are not supported.
+	// IdempotencyLifetime is how long an Idempotency-Key is remembered. The config response announces this value to clients. 0
+	// means that keys are not supported.
 	IdempotencyLifetime time.Duration
 	// Serving ends when the node stops. Requests that wait for events respond at that point. Optional.
 	Serving context.Context

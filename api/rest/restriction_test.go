@@ -112,8 +112,7 @@ func TestWhoDoesNotKeepToRestrictionsIsShownNothing(t *testing.T) {
 	ask{method: "GET", path: table, as: "stranger", header: keeps}.wantError(t, h, 404, "NoSuchWarehouseException")
 }
 
-// A node with read restrictions disabled refuses a table to restricted principals, even if another node has accepted
-// the policies.
+// A node with read restrictions disabled does not let restricted principals load a table, even if another node has accepted the policies.
 func TestANodeThatHandsOutNone(t *testing.T) {
 	t.Parallel()
 	s, _ := restrictedSite(t)
@@ -171,7 +170,7 @@ func TestAllResponsesThatShowATable(t *testing.T) {
 	ask{method: "GET", path: table, as: "writer"}.want(t, h, 200)
 }
 
-// A writer can't unmask a column, for itself or for others, by renaming it or by giving its name to another column.
+// A writer can't unmask a column, for itself or for others, by renaming the column or by giving the column's name to another column.
 func TestRenamedColumnsStayMasked(t *testing.T) {
 	t.Parallel()
 	_, h := restrictedSite(t)
@@ -232,7 +231,7 @@ func TestTagsTellRestrictionsApart(t *testing.T) {
 	}
 }
 
-// The audit record names the policies, but does not contain their restrictions.
+// The audit record names the policies, but does not contain the row filters and masks that these policies define.
 func TestRestrictionsOnRecord(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

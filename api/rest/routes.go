@@ -21,8 +21,7 @@ const (
 	pathView       = pathViews + "/{view}"
 )
 
-// registerTimeout allows for metadata files of hundreds of megabytes, which pass
-// through the log in parts.
+// registerTimeout allows for metadata files of hundreds of megabytes, which are written to the Raft log in several parts.
 const registerTimeout = 5 * time.Minute
 
 // routes is the table of operations. The list of endpoints for clients is derived from
@@ -69,7 +68,7 @@ func (a *api) routes() []serve.Route {
 	}
 }
 
-// endpoints returns the list of supported operations. Clients do not try others.
+// endpoints returns the list of supported operations. Clients do not try an operation that the list lacks.
 func endpoints(routes []serve.Route) []string {
 	out := make([]string, len(routes))
 	for i, r := range routes {

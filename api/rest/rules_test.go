@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// overtaken runs other requests between a call's authorization and its work, and after a load.
+// overtaken is a catalog that lets a test run other requests in the middle of a call: between the authorization and the work, and
+// after a load.
 type overtaken struct {
 	*catalog.Catalog
 	before, after func()
@@ -71,7 +72,7 @@ func TestRulesHoldWhileTablesSwapNames(t *testing.T) {
 	}
 }
 
-// maskedSite has the table a.t in the directory a/t, with its data in a/data. A mask on it restricts the writer "member".
+// maskedSite has the table a.t in the directory a/t, with its data in a/data. A mask on the table restricts the writer "member".
 func maskedSite(t *testing.T) (s *site, h http.Handler, file string) {
 	t.Helper()
 	s = newSite(t)
@@ -249,7 +250,7 @@ func TestRenameBetweenPolicies(t *testing.T) {
 	t.Parallel()
 	s, h, _ := maskedSite(t)
 	s.PutRules("a")
-	// The table lacks the column, so the filter hides all of it.
+	// The table has no column "region", so the filter hides all rows.
 	filter := func(group, table string) string {
 		return `@row_filter("{\"type\":\"eq\",\"term\":\"region\",\"value\":\"EU\"}")
 			permit (principal in Floeberg::Group::"` + group + `", action in Floeberg::Action::"Read", resource == Floeberg::Table::"default/` + table + `");`

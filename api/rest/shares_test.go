@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// crowd is a set of requests that hang until the test ends. It needs virtual time.
+// crowd is a set of requests that hang until the test ends. The test must run in virtual time (testing/synctest).
 type crowd struct {
 	h     http.Handler
 	leave chan struct{}
@@ -37,7 +37,7 @@ func (c *crowd) end() {
 	c.leave = make(chan struct{})
 }
 
-// Read blocks, like a body whose rest never arrives.
+// Read blocks, like a request body whose remaining bytes never arrive.
 func (c *crowd) Read([]byte) (int, error) {
 	<-c.leave
 	return 0, io.ErrUnexpectedEOF
@@ -159,7 +159,7 @@ func TestRequestsWithoutAKeyAreBounded(t *testing.T) {
 		}
 		ask{method: "POST", path: "/v1/oauth/tokens", as: "-"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/v1/config"}.want(t, c.h, 200)
-		// Another node may have just created this key.
+		// An unknown key gets a 503 instead of a 401, because another node may have just created the key.
 		ask{method: "GET", path: "/v1/config", as: "new"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/health", as: "-"}.want(t, c.h, 200)
 		elsewhere, w := form.request(), httptest.NewRecorder()
@@ -170,7 +170,7 @@ func TestRequestsWithoutAKeyAreBounded(t *testing.T) {
 	})
 }
 
-// behind is the ledger of a follower that has not applied a change that it has acknowledged.
+// behind is the ledger of a follower that has acknowledged a change to a client, but has not applied that change yet.
 type behind struct {
 	serve.Ledger
 	crowd *crowd

@@ -28,8 +28,8 @@ const (
 	maxSignings = 10_000
 )
 
-// signingRead is the consistency of the state that signatures depend on. With it, a node asks the leader once a second
-// and not for each file, and a revoked permission stops working within a second.
+// signingRead is the consistency of the state that signatures depend on. A node asks the leader once a second instead of once for
+// each file. A revoked permission therefore stops working within a second.
 var signingRead = ledger.Read{Consistency: cluster.Bounded, MaxStaleness: time.Second}
 
 // allowSigning adds the settings for remote signing to a response.
@@ -144,7 +144,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	return signed, a.recordSigning(ctx, c, credentialAudit{Access: needed, Locations: locations})
 }
 
-// recordSigning writes one record for all signatures that a caller gets for a table in a period.
+// recordSigning writes one audit record for all signatures that a caller gets for a table within signingPeriod.
 func (a *api) recordSigning(ctx context.Context, c *serve.Call, given credentialAudit) error {
 	key := strings.Join(append([]string{c.Principal.ID, string(given.Access)}, given.Locations...), "\x00")
 	if last, ok := a.signings.GetIfPresent(key); ok && time.Since(last) < signingPeriod {

@@ -31,12 +31,12 @@ const (
 	signFiles = "http://store:9000/lake/wh/a/t/"
 )
 
-// lake is the store of the warehouse of that name. Nothing is sent to it.
+// lake provides the store of the warehouse "lake". The tests send no requests to this store.
 type lake struct{ store *warehouse.Store }
 
 func (l lake) Of(context.Context, string) (*warehouse.Store, error) { return l.store, nil }
 
-// withLake adds the warehouse "lake" to a site: it is in S3 and has the table a.t.
+// withLake adds the warehouse "lake" to a site. The warehouse is in S3 and has the table a.t.
 func withLake(t testing.TB, s *site) (signs func(*nodeOptions), l lake) {
 	t.Helper()
 	cfg := storage.Config{S3: storage.S3Config{Endpoint: "http://store:9000", Region: "eu-test-1", AccessKeyID: "AKID", SecretAccessKey: "secret", PathStyle: true}}

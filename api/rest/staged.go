@@ -18,13 +18,13 @@ import (
 const (
 	// stagedLocation is the parameter and the signing property with the table's location.
 	stagedLocation = "location"
-	// stagedFolders is the same for the table's other directories, one on each line.
+	// stagedFolders is the parameter and the signing property with the table's other directories, separated by newlines.
 	stagedFolders = "folders"
 )
 
 // stagedProperties returns the values that the client of a staged table sends back.
 func stagedProperties(own folders.Folders) map[string]string {
-	// Clients choose a credential by its prefix, so the spelling must stay.
+	// Keep the location's original spelling, because clients choose a credential by comparing its prefix with their paths.
 	out := map[string]string{stagedLocation: own[0].Spelling}
 	if len(own) > 1 {
 		out[stagedFolders] = strings.Join(own[1:].Locations(), "\n")

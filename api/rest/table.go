@@ -58,7 +58,7 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	}
 	rep, err := tableReply(c, t, reading, access)
 	if err == nil && req.StageCreate {
-		// A staged table can't be loaded yet.
+		// A staged table can't be loaded yet, so the response gets no ETag and is not cached.
 		rep.ETag, rep.Document = "", serve.Document{}
 	}
 	return rep, err
@@ -99,7 +99,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		}
 		return outlineReply(t, visible, "")
 	}
-	// Choose the file access lazily, after the node has caught up for the read. Before that, its state may lack a new grant.
+	// Choose the file access lazily, after the node has caught up for the read. Before that, the node's state may lack a new grant.
 	chooseFiles := sync.OnceValues(func() (fileAccess, error) {
 		return a.chooseAccess(ctx, c, onTable(c), accessDelegation(c.Request.Header))
 	})
@@ -159,7 +159,7 @@ func outlineReply(t *catalog.Table, visible catalog.Visibility, metadataLocation
 	return &serve.Reply{Status: http.StatusOK, Index: t.Index, Body: body, CacheControl: "no-store"}, err
 }
 
-// hiddenAt returns the API's keyword for the details of a table that a visibility hides, or "" if it hides none.
+// hiddenAt returns the API's keyword for the table details that are hidden at visibility v, or "" if no details are hidden.
 func hiddenAt(v catalog.Visibility) string {
 	return map[catalog.Visibility]string{catalog.WithoutFiles: management.HiddenFiles, catalog.WithoutCounts: management.HiddenCounts}[v]
 }
@@ -197,7 +197,7 @@ func (a *api) commitTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return tableReply(c, t, reading, nil)
 }
 
-// checkCommit parses a commit, alone or in a transaction, and checks the permissions that it needs besides authz.OpUpdate.
+// checkCommit parses a commit, alone or in a transaction, and checks the permissions that the commit needs besides authz.OpUpdate.
 func checkCommit(ctx context.Context, c *serve.Call, id catalog.Identifier, requirements, updates []byte) (req catalog.CommitTable, reading serve.Reading, err error) {
 	req.Identifier = id
 	if req.Requirements, err = iceberg.ParseRequirements(requirements); err != nil {

@@ -196,7 +196,7 @@ func TestETag(t *testing.T) {
 	ask{method: "DELETE", path: table}.want(t, one, 204)
 	ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, one, 200)
 	distinct["another table of its name"] = tagOf(one, "reader", table)
-	// The ETag depends on the warehouse's settings, because they determine the configuration that a response has besides the metadata.
+	// The ETag depends on the warehouse's settings, because a response also contains client configuration that comes from these settings.
 	s.put(state.WarehouseKey("default"), encode(t, &state.Warehouse{Name: "default", Root: s.root + "/default", AllowedRoots: []string{s.root + "/more"}}))
 	distinct["other settings"] = tagOf(one, "reader", table)
 	ask{method: "POST", path: "/v1/other/namespaces", body: `{"namespace":["a"]}`}.want(t, one, 200)

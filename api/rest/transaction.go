@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// commitTransaction requires for each table the same permissions as a commit of that table alone.
+// commitTransaction commits to several tables atomically. For each table, it requires the same permissions as a commit to that table alone.
 func (a *api) commitTransaction(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	changes, err := serve.Parsed(c, wire.ParseTransaction)
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// unsupported returns the operations that the protocol defines and this catalog lacks.
-// They are not in the list of endpoints. A client that tries one anyway learns that the
-// catalog does not support it, instead of a 404 that looks like a missing table.
+// unsupported returns the operations that the protocol defines and this catalog lacks. They are not in the list of endpoints. A
+// client that tries such an operation anyway gets a "not supported" error. Without these routes it would get a 404, which looks
+// like a missing table.
 func unsupported() []serve.Route {
 	const functions = "Functions are not supported"
 	return []serve.Route{

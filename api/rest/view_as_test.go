@@ -48,7 +48,7 @@ func TestViewAs(t *testing.T) {
 			if want.Code != got.Code || want.Code == 200 && want.Body.String() != got.Body.String() {
 				t.Errorf("%s as %s: %d %s, want %d %s", path, key, got.Code, got.Body, want.Code, want.Body)
 			}
-			// A caller with fewer permissions than the other principal does not gain any.
+			// A caller gains no permissions by viewing the catalog as a more privileged principal.
 			own := ask{method: "GET", path: path, as: "lead"}.of(h)
 			joint := ask{method: "GET", path: path, as: "lead", header: as("id=root&group=admin")}.of(h)
 			if own.Code != joint.Code || own.Code == 200 && own.Body.String() != joint.Body.String() {

@@ -51,8 +51,8 @@ func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
 	return err
 }
 
-// renewReadIndex gets a new read index if the last one is too old for a bounded read. The handler would do that too,
-// but the response would then report the age of the old one.
+// renewReadIndex gets a new read index if the last one is too old for a bounded read. The handler would renew the index too, but
+// the response would then report the age of the old index.
 func (s *server) renewReadIndex(ctx context.Context, c *Call) error {
 	if !c.acceptsOldState() || c.Read.Consistency != cluster.Bounded || time.Since(c.currentAt) <= c.Read.MaxStaleness {
 		return nil
@@ -75,8 +75,8 @@ func (c *Call) MayBeOutdated() bool {
 	return c.acceptsOldState() && c.Read.Consistency == cluster.Stale && time.Since(c.currentAt) > outdatedAfter
 }
 
-// setAge sets the age of a bounded or stale response, rounded up to milliseconds. Errors have it too, because a 404 may
-// be out of date.
+// setAge sets the age of a bounded or stale response, rounded up to milliseconds. Error responses have the header too, because a
+// 404 may be out of date.
 func (c *Call) setAge(h http.Header) {
 	if !c.acceptsOldState() {
 		return

@@ -107,7 +107,7 @@ func (c *Call) recordAllowed(ctx context.Context, action authz.Action, resource 
 	if c.Route.Operates {
 		return c.server.opts.Audit.AddBefore(ctx, r)
 	}
-	// The log writes records in order, so it is enough to wait for the last one.
+	// The audit log writes records in order, so it is enough to wait for the call's last record.
 	var err error
 	c.written, err = c.server.opts.Audit.Announce(r)
 	return err
@@ -150,8 +150,8 @@ func (c *Call) circumstances(at time.Time) audit.Circumstances {
 	return out
 }
 
-// recordOutcome writes the outcome of an allowed change to the audit log, once for each object. It also writes outcomes
-// for a denied change of several objects, because the record of the denial names only one of them.
+// recordOutcome writes the outcome of an allowed change to the audit log, once for each object. It also writes outcomes for a
+// denied change of several objects, because the record of the denial names only one of the objects.
 func (c *Call) recordOutcome(rep *Reply, err error) {
 	targets := c.targets
 	switch {
@@ -191,10 +191,10 @@ func recordOf(ctx context.Context, p *authz.Principal) audit.Record {
 	}
 }
 
-// Credentials must be called before the principal is given credentials for a resource, and records that in the audit
-// log. The argument kind names their type, and details is written as JSON. Neither may contain the credentials. If
-// Credentials returns an error, the caller must not vend them, because credentials for a table's files would bypass
-// read restrictions.
+// Credentials records in the audit log that the principal gets credentials for a resource. Call it before vending the
+// credentials. The argument kind names their type, and details is written as JSON. Neither argument may contain the credentials.
+// If Credentials returns an error, the caller must not vend them. It also fails if the client can't enforce the table's read
+// restrictions, because credentials for the table's files would bypass these restrictions.
 func (c *Call) Credentials(ctx context.Context, kind string, resource authz.Resource, details any) error {
 	if resource.Kind == authz.KindTable {
 		if _, err := c.Reading(ctx, resource); err != nil {

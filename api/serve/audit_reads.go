@@ -30,7 +30,7 @@ func newRecordedReads() recordedReads {
 	return recordedReads{maphash.MakeSeed(), otter.Must(&otter.Options[uint64, int64]{MaximumSize: maxReads})}
 }
 
-// RecordRead writes to the audit log that the caller has read a table, once in readPeriod.
+// RecordRead writes to the audit log that the caller has read a table. It writes at most one record per readPeriod for each caller and table.
 func (c *Call) RecordRead(ctx context.Context, table authz.Resource) {
 	if c.viewedAs != "" {
 		return // recordAllowed already audits every request that uses ViewAsHeader

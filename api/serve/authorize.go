@@ -37,9 +37,9 @@ type Authorizer interface {
 	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error)
 }
 
-// Authorize checks that the principal may do something, and returns an error if it may not. A route's own action and
-// resource are checked before its handler runs; handlers check the resources that only the request's body names. If the
-// principal may not see the resource, the error says that it does not exist.
+// Authorize checks that the principal may do something, and returns an error if it may not. A route's own action and resource are
+// checked before its handler runs; handlers check the resources that only the request's body names. If the principal may not see
+// the resource, the error says that the resource does not exist.
 func (c *Call) Authorize(ctx context.Context, action authz.Action, resource authz.Resource) error {
 	_, err := c.authorize(ctx, action, resource, true)
 	return err
@@ -101,8 +101,8 @@ func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.R
 	return c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
 }
 
-// consult is like Decide, but adds the decision's read set to the call's, even for a denial. If the state was stale,
-// the later check of the read set detects that.
+// consult is like Decide, but adds the decision's read set to the call's read set, even for a denial. If the state was stale, the
+// later check of the read set detects that.
 func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Decision, error) {
 	r := c.AuthzRequest(action, resource)
 	r.Context.Access = access
@@ -164,8 +164,8 @@ func versions(of map[string]uint64) string {
 	return b.String()
 }
 
-// addToReadSet remembers the records that an authorization depends on. It returns
-// authn.ErrChanged if an earlier check saw another revision of one of them.
+// addToReadSet remembers the records that an authorization depends on. It returns authn.ErrChanged if an earlier check saw a
+// different revision of any of these records.
 func (c *Call) addToReadSet(readSet []authz.KeyRevision) error {
 	if c.authorization.readSet == nil {
 		c.authorization.readSet = slices.Clip(readSet) // the slice may be shared, so a later append must copy it

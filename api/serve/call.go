@@ -23,7 +23,7 @@ const ConsistencyHeader = "Floeberg-Consistency"
 // Separator separates the levels of a namespace in paths and parameters.
 const Separator = "\x1f"
 
-// Call is a request. Its body is read last, once the request is authorized.
+// Call is one API request. Its body is read only after the request is authorized.
 type Call struct {
 	Route     *Route
 	Request   *http.Request
@@ -115,7 +115,7 @@ func (s *server) newCall(g *gin.Context, r *Route) (*Call, error) {
 	c.prefix = c.Warehouse
 	for _, name := range r.Query {
 		if n := len(c.Query[name]); n > 1 {
-			// Two values are ambiguous.
+			// Refuse a repeated parameter, because it is unclear which value applies.
 			return nil, BadRequest("Invalid query: parameter %s is given %d times", name, n)
 		}
 	}
@@ -163,7 +163,7 @@ func referringViews(warehouse, text string) ([]authz.Resource, error) {
 	}
 	var out []authz.Resource
 	for item := range strings.SplitSeq(text, ",") {
-		// A comma within a name is encoded twice.
+		// Decode the item again, because clients encode a comma within a name twice, to distinguish it from the separator.
 		name, err := url.PathUnescape(item)
 		levels := SplitNamespace(name)
 		if err != nil || len(levels) < 2 || slices.Contains(levels, "") {

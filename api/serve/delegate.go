@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// Delegate makes decisions for a user of the calling engine. It keeps no read set, so the handler must first wait for a
-// current state. The user's address is unknown.
+// Delegate makes authorization decisions for a user of the calling engine. It keeps no read set, so the handler must first wait
+// for a current state. Policies don't get the user's address, because the node does not know it.
 type Delegate struct {
 	call *Call
 	user authz.Principal

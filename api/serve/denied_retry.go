@@ -9,9 +9,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// protectCommittedFiles turns the denial of a retried commit into an unknown outcome if an earlier attempt has succeeded.
-// A token can expire, or a permission end, between a lost response and the retry. After a 401, 403 or 404,
-// Iceberg's Java client would then delete files that the table has.
+// protectCommittedFiles turns the denial of a retried commit into an unknown outcome if an earlier attempt has succeeded. A token
+// can expire, or a permission end, between a lost response and the retry. After a 401, 403 or 404, Iceberg's Java client would
+// then delete files that the committed table still needs.
 func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 	keyedCommit := c.Route.Action == authz.ActionCommitTable && c.idempotencyKey != ""
 	if !keyedCommit || c.server.opts.Ledger == nil {
@@ -28,8 +28,8 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 		// to Java: other clients need the 401 to renew their token.
 		return unknown
 	}
-	// Read the local state, because an unknown caller must cause no work on other nodes. If that state has the
-	// revocation, it also has all earlier commits.
+	// Read the local state, because an unknown caller must cause no work on other nodes. The local state is recent enough: if it
+	// has the revocation that caused this denial, it also has all earlier commits.
 	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
 	if err != nil {
 		return err

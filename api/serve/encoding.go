@@ -104,7 +104,7 @@ func weighted(item string) (name string, q float64, ok bool) {
 	}
 	key, value, _ := strings.Cut(params, "=")
 	q, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
-	// The comparison is also false for NaN.
+	// The range check is negated so that it also rejects NaN.
 	if err != nil || !strings.EqualFold(strings.TrimSpace(key), "q") || !(0 <= q && q <= 1) {
 		return "", 0, false
 	}

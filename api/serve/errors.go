@@ -66,9 +66,9 @@ type errorResponse struct {
 	// errorType is the name by which Iceberg's clients choose their exception.
 	errorType string
 	message   string
-	// retryAfter is the Retry-After header in seconds; 0 omits it. With the header, Iceberg's Java client retries even
-	// a change without an Idempotency-Key, so set it only if nothing was proposed to the Raft log. Java gives up after
-	// six attempts, so a value of 2 makes it retry for ten seconds. DuckDB and PyIceberg ignore the header.
+	// retryAfter is the Retry-After header in seconds; 0 omits it. With the header, Iceberg's Java client retries even a change
+	// without an Idempotency-Key, so set retryAfter only if nothing was proposed to the Raft log. Java gives up after six
+	// attempts, so a value of 2 makes Java retry for ten seconds. DuckDB and PyIceberg ignore the header.
 	retryAfter int
 }
 
@@ -116,9 +116,9 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindAlreadyExists:       {status: http.StatusConflict, errorType: "AlreadyExistsException"},
 	ledger.KindNotEmpty:            {status: http.StatusConflict, errorType: "NamespaceNotEmptyException"},
 	ledger.KindCommitFailed:        {status: http.StatusConflict, errorType: "CommitFailedException"},
-	// Never 502, 503 or 504: older Java clients retry those without an Idempotency-Key, or
-	// delete files that the commit needs. Java 1.12 retries a 500 with its key. DuckDB retries
-	// it without one, and the catalog recognizes the commit by its snapshot.
+	// An unknown outcome must never be a 502, 503 or 504. Older Java clients retry those statuses without an Idempotency-Key, or
+	// delete files that the commit needs. Java 1.12 retries a 500 with its Idempotency-Key. DuckDB retries a 500 without a key,
+	// and the catalog recognizes the commit by its snapshot.
 	ledger.KindCommitUnknown: {status: http.StatusInternalServerError, errorType: "CommitStateUnknownException"},
 	ledger.KindRevoked:       {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryBusy},
 	ledger.KindUnavailable:   {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryUnavailable},
@@ -173,8 +173,7 @@ var otherErrors = []struct {
 	{archive.ErrDamaged, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
 	{archive.ErrForeign, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
 	{archive.ErrNewerFormat, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
-	// The messages hide the cluster key's location and problem from clients. Operators
-	// find both in the status and the log.
+	// These messages tell clients neither where the cluster key is nor what is wrong with it. Operators find both in the status and the log.
 	{secret.ErrRefused, errorResponse{status: http.StatusConflict, errorType: "SecretKeyException"}},
 	{secret.ErrNoKey, errorResponse{status: http.StatusConflict, errorType: "SecretKeyException"}},
 	{secret.ErrWrongKey, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "This node can't read the cluster's secrets: its --secret-key is not the cluster's key; 'floeberg secret status' shows which it has", retryAfter: retryUnavailable}},
@@ -191,8 +190,8 @@ var otherErrors = []struct {
 	{middleware.ErrBusy, errorResponse{status: http.StatusServiceUnavailable, errorType: "SlowDownException", message: "Too many requests are under way, and this client has its share of them; nothing was changed, try again", retryAfter: retryBusy}},
 	{budget.ErrBusy, errorResponse{status: http.StatusServiceUnavailable, errorType: "SlowDownException", retryAfter: retryBusy}},
 	{budget.ErrTooLarge, errorResponse{status: http.StatusRequestEntityTooLarge, errorType: "ContentTooLargeException"}},
-	// Once something was proposed, the catalog reports a deadline as an unknown outcome. So this deadline expired
-	// before any proposal.
+	// A retry is safe, because this deadline expired before anything was proposed to the Raft log. After a proposal, the catalog
+	// reports an expired deadline as an unknown outcome.
 	{context.DeadlineExceeded, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "The request took too long; nothing was changed, try again", retryAfter: retryUnavailable}},
 	{context.Canceled, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "The request was given up; nothing was changed, try again", retryAfter: retryUnavailable}},
 }

@@ -17,8 +17,8 @@ func MatchesETag(h http.Header, etag string) bool {
 	return ok
 }
 
-// heldTag returns the form of the ETag that the client sent in If-None-Match. ETags
-// without quotes match too: clients repeat those that older servers sent.
+// heldTag returns the form of the ETag that the client sent in If-None-Match. ETags without quotes match too: older servers sent
+// unquoted ETags, and clients send them back.
 func heldTag(h http.Header, etag string) (held string, ok bool) {
 	for _, line := range h.Values("If-None-Match") {
 		for item := range strings.SplitSeq(line, ",") {

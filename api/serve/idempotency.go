@@ -49,8 +49,8 @@ const ExpectedUUIDHeader = "Floeberg-Expected-Uuid"
 // Its value is escaped like a segment of a path.
 const expectedMetadataHeader = "Floeberg-Expected-Metadata"
 
-// Change returns the principal, the Idempotency-Key and the read set of a change, for the catalog. It panics if the
-// route's check was not made.
+// Change returns the principal, the Idempotency-Key and the read set of a change, for the catalog. It panics if the handler has
+// not yet performed the permission check that Route.Checks declares.
 func (c *Call) Change() ledger.Change {
 	c.mustHaveChecked()
 	c.server.opts.Audit.Flush()

@@ -23,7 +23,7 @@ type inapplicable struct {
 	revision uint64
 }
 
-// Applying returns those restrictions of a decision that apply to the columns of its table or view. It uses this node's state.
+// Applying returns those restrictions in set that apply to the columns of the table or view on. It uses this node's state.
 func (c *Call) Applying(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, error) {
 	set, _, err := c.split(ctx, on, set)
 	return set, err
@@ -127,8 +127,8 @@ func (s *server) applyingTo(ctx context.Context, seen *catalog.ObjectVersion, se
 	return applying, nil
 }
 
-// recheckInapplicable returns authn.ErrChanged if an ignored restriction has become applicable since the decision. The
-// table's record is not in the read set, because each commit changes it.
+// recheckInapplicable returns authn.ErrChanged if an ignored restriction has become applicable since the decision. The table's
+// record is not in the read set, because each commit changes that record.
 func (c *Call) recheckInapplicable(ctx context.Context) error {
 	if len(c.authorization.inapplicable) == 0 {
 		return nil

@@ -34,7 +34,7 @@ func (c *Call) Preview(ctx context.Context, change authz.Change) error {
 	return change.Check(checker{ctx: ctx, call: c})
 }
 
-// RequireNothing replaces Require for a change without an object. It checks only that the caller may connect to the
+// RequireNothing is called instead of Require for a change that has no object. It checks only that the caller may connect to the
 // warehouse, so that the response does not reveal a hidden warehouse.
 func (c *Call) RequireNothing(ctx context.Context) error {
 	c.noteCheck(c.Route.Checks)

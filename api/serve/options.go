@@ -22,15 +22,15 @@ type Options struct {
 	// Authenticator and Authorizer are required.
 	Authenticator authn.Authenticator
 	Authorizer    Authorizer
-	// Ledger lets bounded and stale reads wait for the changes that this node has acknowledged, and report the age of
-	// their state. If it is nil, they do neither.
+	// Ledger lets bounded and stale reads wait for the changes that this node has acknowledged, and report the age of their
+	// state. If Ledger is nil, these reads neither wait nor report an age.
 	Ledger Ledger
 	// FindPerson returns the user of an identity provider that ViewAsHeader names, or nil. Optional.
 	FindPerson func(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error)
-	// Timeline lets clients read a warehouse as it was. It needs Ledger. Optional.
+	// Timeline lets clients read a warehouse as it was at a past point in time. It requires Ledger to be set. Optional.
 	Timeline Timeline
-	// CurrentAt returns when this node's state was last known to be current; zero if that is unknown.
-	// Without the function it is always unknown.
+	// CurrentAt returns when this node's state was last known to be current, or the zero time if that is unknown. If CurrentAt is
+	// nil, the time is always unknown.
 	CurrentAt func() time.Time
 	// Audit is the audit log; nil discards all records.
 	Audit Auditor
@@ -40,8 +40,7 @@ type Options struct {
 	NodeID string
 	Logger *slog.Logger
 	Events middleware.Events
-	// Ready returns the reason why this node should get no requests; nil if it should.
-	// Without the function the node is always ready.
+	// Ready returns nil if this node should get requests, and otherwise the reason why not. If Ready is nil, the node is always ready.
 	Ready func() error
 	// ReadyForReads is like Ready, but for stale reads. Default: Ready.
 	ReadyForReads func() error
@@ -57,8 +56,7 @@ type Options struct {
 	Warnings func() []string
 	// Metrics serves /metrics; nil omits that path.
 	Metrics http.Handler
-	// Console returns the handler of /ui/. Its argument is the API's handler, for the console to call. If it is nil,
-	// /ui/ is not served.
+	// Console returns the handler of /ui/. Its argument is the API's handler, for the console to call. If Console is nil, /ui/ is not served.
 	Console func(api http.Handler) http.Handler
 	// Open lists additional routes that need no authentication.
 	Open []OpenRoute
@@ -82,8 +80,7 @@ type Options struct {
 	// RequestTimeout limits the time for handling a request once its body has arrived. Default 30 s: enough for an
 	// election and a slow object store.
 	RequestTimeout time.Duration
-	// BodyTimeout limits the time in which a body must arrive. Default 60 s: the
-	// largest allowed one at 10 Mbit/s.
+	// BodyTimeout limits the time in which a body must arrive. Default 60 s, which is enough for the largest allowed body at 10 Mbit/s.
 	BodyTimeout time.Duration
 	// BodyStall limits how long the server waits for the next bytes of a request body. Default 15 s.
 	BodyStall time.Duration

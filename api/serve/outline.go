@@ -30,9 +30,9 @@ func (c *Call) Visibility(ctx context.Context, table authz.Resource) catalog.Vis
 	return VisibilityUnder(set)
 }
 
-// ReadingOrOutline is like Reading, but lets a restricted caller receive the table's outline instead of its full
-// metadata. The client must opt in with management.OutlineHeader. Engines don't, because they would mistake the outline
-// for the table. To get an outline in response to a change, the caller also needs authz.OpOperate.
+// ReadingOrOutline is like Reading, but lets a restricted caller receive the table's outline instead of its full metadata. The
+// client must opt in with management.OutlineHeader. Engines don't opt in, because they would mistake the outline for the table.
+// To get an outline in response to a change, the caller also needs authz.OpOperate.
 func (c *Call) ReadingOrOutline(ctx context.Context, table authz.Resource) (Reading, error) {
 	if c.Request.Header.Get(management.OutlineHeader) == "true" {
 		if v := c.Visibility(ctx, table); v != catalog.Whole && (!c.Route.Change || c.operates(ctx, table, nil)) {
@@ -58,8 +58,8 @@ func (c *Call) AuthorizeFileNames(ctx context.Context, table authz.Resource) err
 	return err
 }
 
-// Diagnostic returns text, a message about a table, if the caller may see it. If the message could reveal a hidden path
-// or count, it returns a placeholder instead. The argument dropped is nil unless the table has been dropped.
+// Diagnostic returns text, a message about a table, if the caller may see the message. If the message could reveal a hidden path
+// or count, Diagnostic returns a placeholder instead. The argument dropped is nil unless the table has been dropped.
 func (c *Call) Diagnostic(ctx context.Context, table authz.Resource, dropped *catalog.Dropped, v catalog.Visibility, text string) string {
 	if text == "" || v == catalog.Whole || v == catalog.WithoutFiles && !strings.Contains(text, "/") || c.operates(ctx, table, dropped) {
 		return text

@@ -83,8 +83,7 @@ func newPacker(cacheBytes int64) (*packer, error) {
 	return p, nil
 }
 
-// compressor returns a compressor that writes to w. Call release when it is done or
-// aborted.
+// compressor returns a compressor that writes to w. Call release after the compression has finished or was aborted.
 func (p *packer) compressor(e encoding, w io.Writer) (c compressor, release func()) {
 	c = p.compressors[e].Get().(compressor)
 	c.Reset(w)
@@ -104,7 +103,7 @@ func (p *packer) pack(e encoding, pieces [][]byte, of Document) ([][]byte, error
 	name := e.token() + " " + of.Name
 	start, ok := p.cache.Get(name, of.Revision)
 	if !ok {
-		// Concurrent requests for a document compress it once.
+		// Concurrent requests for the same document share one compression.
 		made, err, _ := p.packing.Do(fmt.Sprintf("%d %s", of.Revision, name), func() (any, error) {
 			made, err := p.compressDocument(e, document)
 			if err == nil {
@@ -127,8 +126,8 @@ func (p *packer) pack(e encoding, pieces [][]byte, of Document) ([][]byte, error
 // pieceOverhead is the memory for a compressed piece besides its content.
 const pieceOverhead = 64
 
-// compressDocument compresses a document. With gzip, a document of more than two pieces is compressed piece by piece,
-// because it shares most of its pieces with other generations of the table.
+// compressDocument compresses a document. With gzip, a document of more than two pieces is compressed piece by piece, because
+// most pieces also occur in other versions of the table's metadata, and their compressed form can be reused.
 func (p *packer) compressDocument(e encoding, document [][]byte) (packed, error) {
 	if e != encodingGzip || len(document) <= 2 {
 		return p.compress(e, document)

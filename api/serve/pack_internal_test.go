@@ -17,7 +17,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// unpack decompresses a body. It must be exactly one stream.
+// unpack decompresses a body. The body must consist of exactly one compressed stream.
 func unpack(t rapid.TB, e encoding, body []byte) []byte {
 	t.Helper()
 	in := bytes.NewReader(body)
@@ -92,7 +92,7 @@ func TestPackedBodiesAreOneStream(t *testing.T) {
 	})
 }
 
-// The last piece of a JSON list gains a trailing comma when the list grows. Its cached compressed form must not be reused then.
+// The last piece of a JSON list gains a trailing comma when the list grows. The piece's cached compressed form must not be reused then.
 func TestPackedPieceGetsLonger(t *testing.T) {
 	t.Parallel()
 	p, err := newPacker(1 << 20)

@@ -198,9 +198,9 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 	return decision, err
 }
 
-// authorizeEarlierBuild decides about a dropped object that was rebuilt. The principal must be allowed to read the
-// successor, and all of the successor's restrictions must apply to the dropped object too. Some may not, because the
-// dropped object has its own labels, and lacks the columns that were added or renamed later.
+// authorizeEarlierBuild decides about a dropped object that was rebuilt. The principal must be allowed to read the successor, and
+// all of the successor's restrictions must apply to the dropped object too. A restriction can fail to apply because the dropped
+// object has its own labels, or because that object lacks the columns that were added or renamed later.
 func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.ObjectVersion, firm bool) (authz.Decision, error) {
 	successor, err := s.NoteRebuild(today, a.server.schemaHistories)
 	if successor == nil {
@@ -210,7 +210,7 @@ func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.
 	if err != nil || !earlier.Allowed {
 		return authz.Decision{}, err
 	}
-	// The request has no labels, so the authorizer reads the current ones and adds them to the read set.
+	// The request has no labels, so the authorizer reads the current labels and adds them to the read set.
 	r.Resource = Resource(successor.Kind, s.Warehouse, catalog.LabelledName{Path: successor.Names[0].Path})
 	r.Action = r.Resource.Kind.LoadAction()
 	current, err := a.Authorizer.Authorize(ctx, r, firm)
@@ -241,8 +241,8 @@ func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.
 	}}, readSet, err
 }
 
-// pastFilter filters the listing of a past state. It uses the name ranges of the ordinary filter, and authorizes each
-// entry in them separately.
+// pastFilter filters the listing of a past state. It uses the name ranges of the ordinary filter, and authorizes each entry in
+// these ranges separately.
 type pastFilter struct {
 	authz.Filter
 	decide func(then *state.View, name string) (authz.Decision, error)

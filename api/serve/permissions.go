@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Permissions returns the caller's permissions for the catalog. The audit log gets no record of their decisions.
+// Permissions returns the object through which the catalog checks the caller's permissions. These checks write no audit records.
 func (c *Call) Permissions() catalog.Permissions {
 	c.noteCheck(ChecksHistory)
 	return permissions{c}
@@ -31,9 +31,10 @@ func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
 }
 
-// DropsToUnregister reports whether the caller is Trino, for which a drop without a purge means unregister_table: its DROP TABLE
-// always asks for a purge. Trino sends the same headers as Spark, so it is recognized as a trusted engine or by "trino" in the
-// principal's name. The name is needed because a Trino without access control must not be a trusted engine.
+// DropsToUnregister reports whether the caller is Trino. Trino's DROP TABLE always asks for a purge, so a drop without a purge
+// comes from unregister_table. Trino sends the same headers as Spark, so the caller counts as Trino if it is a trusted engine, or
+// if the principal's name contains "trino". The name check is needed because a Trino without access control must not be a trusted
+// engine.
 func (p permissions) DropsToUnregister() bool {
 	caller := &p.c.Principal
 	return slices.Contains(caller.Groups, authz.GroupTrustedEngine) || strings.Contains(strings.ToLower(caller.Name), "trino")
@@ -123,7 +124,8 @@ func (p permissions) MayOwnViews(inherited bool) (bool, error) {
 	if !p.c.server.opts.GuardViewOwners {
 		return true, nil
 	}
-	// The call's read set already covers the cluster's policies and the caller's groups.
+	// Decide adds nothing to the read set. That is safe, because the call's read set already covers the cluster's policies and
+	// the caller's groups.
 	decision, err := p.c.Decide(p.c.Request.Context(), authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
 	return decision.Allowed && !inherited, err
 }

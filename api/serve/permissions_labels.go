@@ -14,8 +14,8 @@ func (p permissions) PoliciesUseLabels(v *state.View, warehouse string) (bool, e
 	return use.Any, err
 }
 
-// RequireLabelMove returns an error if moving labels to a new name would open access there, or would make them lose their effect. It
-// refuses with status 400, because Trino would hide the message of a 403.
+// RequireLabelMove returns an error if moving labels to a new name would give more access to that name, or would disable a label
+// that a policy depends on. It refuses with status 400, because Trino would hide the message of a 403.
 func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) error {
 	use, err := p.c.authorizer.LabelUse(v, move.Warehouse)
 	if err != nil || !use.Any {
@@ -54,8 +54,8 @@ func (p permissions) requireOr(action authz.Action, on authz.Resource, refusal e
 	return refusal
 }
 
-// replacedLabels returns the labels at the target name, including its column labels, whose values the move would overwrite. The result is
-// sorted, and each label has the form KEY=VALUE.
+// replacedLabels returns the labels whose values the move would overwrite at the target name, including column labels. The result
+// is sorted, and each label has the form KEY=VALUE.
 func replacedLabels(move ledger.LabelMove) (replaced []string) {
 	compare := func(present, arriving map[string]string) {
 		for key, value := range present {

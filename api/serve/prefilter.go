@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// Prefilter returns a cheap test that rules out objects that authorizeVersion would deny. It tests the load permission,
-// and ActionLoadDropped if another principal dropped the object. It uses only the name ranges of the listing filters,
-// which don't depend on labels.
+// Prefilter returns a cheap test for skipping objects that authorizeVersion would deny. The test checks the load permission. If
+// another principal dropped the object, it also checks ActionLoadDropped. The test uses only the name ranges of the listing
+// filters, which don't depend on labels.
 func (p permissions) Prefilter(warehouse string) catalog.Prefilter {
 	names := p.c.ByNamespace()
 	return func(kind catalog.ObjectKind, path catalog.Path, droppedBy string) (bool, error) {
@@ -30,7 +30,7 @@ func (p permissions) TopNamespaces(warehouse string) ([]string, bool, error) {
 	return tops.names, tops.all, err
 }
 
-// topNamespaces is the result of authz.TreeFilter.
+// topNamespaces is the result of authz.TreeFilter's method TopNamespaces.
 type topNamespaces struct {
 	names []string
 	all   bool
@@ -53,8 +53,8 @@ func (c *Call) treeFilter(warehouse string) (authz.TreeFilter, error) {
 	return tree, err
 }
 
-// NamespaceDecisions speeds up a scan by deciding once for each action, kind and namespace, instead of once for each
-// object. Open the scanned state before the first decision, because later changes of permissions are not noticed.
+// NamespaceDecisions speeds up a scan by deciding once for each action, kind and namespace, instead of once for each object. It
+// does not notice later changes of permissions, so open the scanned state before the first decision.
 type NamespaceDecisions struct {
 	c     *Call
 	known map[string]*namespaceDecision
@@ -76,7 +76,7 @@ type namespaceDecision struct {
 	uniform authz.UniformFilter
 }
 
-// ByNamespace returns the caller's decisions for one scan. The audit log gets no record of them.
+// ByNamespace returns the caller's decisions for one scan. The audit log gets no record of these decisions.
 func (c *Call) ByNamespace() *NamespaceDecisions {
 	return &NamespaceDecisions{
 		c: c, known: map[string]*namespaceDecision{}, tops: map[warehouseAction]topNamespaces{}, whole: map[warehouseAction]func(string) bool{},

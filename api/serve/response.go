@@ -51,7 +51,7 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 	}
 }
 
-// respondAndRecord handles a call and records the outcome of a change in the audit log before the client sees it.
+// respondAndRecord handles a call. For a change, it records the outcome in the audit log before the client gets the response.
 func (s *server) respondAndRecord(g *gin.Context, c *Call) (rep *Reply, err error) {
 	returned := false
 	defer func() {
@@ -69,7 +69,7 @@ func (s *server) respondAndRecord(g *gin.Context, c *Call) (rep *Reply, err erro
 // that the response reflects the current permissions.
 func (s *server) respond(g *gin.Context, c *Call) (rep *Reply, err error) {
 	defer func() {
-		// Release the request body now, so that a client that reads the response slowly does not pin its memory. The
+		// Release the request body now, so that a client that reads the response slowly does not pin the body's memory. The
 		// catalog retains no reference to the body.
 		c.Body, c.parsed = nil, nil
 		c.account.Close()
@@ -129,7 +129,7 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 			s.opts.Events.AuthFailed(authn.Reason(err))
 		}
 		s.recordAuthFailure(g, err)
-		// A request without credentials does not count as an attempt to guess them.
+		// A request without credentials does not count as an attempt to guess credentials.
 		if errors.Is(err, authn.ErrUnauthenticated) && !errors.Is(err, authn.ErrMissing) {
 			if !middleware.HasSlot(ctx) {
 				return p, middleware.ErrBusy // not a 401: the key may be new, and was not looked up on other nodes
@@ -178,8 +178,8 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	var recheck error
 	switch {
 	case !c.Route.Change && c.Read.Consistency == cluster.Stale:
-		// A stale read is authorized on the local state, so only the ignored restrictions are rechecked. The name may
-		// belong to another table by now.
+		// A stale read is authorized on the local state, so only the ignored restrictions are rechecked. They need a recheck
+		// because the name may belong to another table by now.
 		recheck = c.recheckInapplicable(ctx)
 	case !c.Route.Change || dependsOnState(err):
 		recheck = c.Recheck(ctx)
@@ -261,11 +261,11 @@ func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {
 	}
 }
 
-// maxPlainChange is the size threshold for compressing the response to a change. Such a response is sent only once, and
-// below this size, compressing it takes longer than sending it.
+// maxPlainChange is the size threshold for compressing the response to a change. Such a response is sent only once, and below
+// this size, compression takes longer than sending the uncompressed response.
 const maxPlainChange = 64 << 10
 
-// encodingOf returns how to compress a reply. For reads it depends on the size of the document alone, so that all
+// encodingOf returns how to compress a reply. For reads, the choice depends on the size of the document alone, so that all
 // responses with the same document derive their ETags in the same way.
 func (s *server) encodingOf(c *Call, rep *Reply) encoding {
 	longest, size := 0, 0

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Route is one operation. The tables of routes are the only place to add one: they define the path and the permission
-// that it requires.
+// Route is one operation. An operation can be added only to a table of routes, which defines the operation's path and its
+// required permission.
 type Route struct {
 	// Declaration is set by Bind. It is nil for the Iceberg protocol, which has its own description.
 	Declaration *management.Declaration
@@ -23,7 +23,7 @@ type Route struct {
 	Method string
 	// Path has its parameters in braces, as in OpenAPI.
 	Path string
-	// Query lists the parameters that the operation reads. Others are ignored.
+	// Query lists the parameters that the operation reads. Other parameters are ignored.
 	Query []string
 	// Action and Resource define the permission that is required. New returns an error if either is missing.
 	Action   authz.Action
@@ -31,30 +31,30 @@ type Route struct {
 	// Needs is an optional operation whose permissions are checked on Resource, instead of Action alone. Action must be
 	// the first of those permissions.
 	Needs authz.Operation
-	// Checks declares the permission check that Handle must perform before it changes anything or responds. It is
-	// required for a change with ByBody, and if Action is GetConfig, because every user has that permission.
+	// Checks declares the permission check that Handle must perform before it changes anything or responds. Checks is required
+	// for a change with ByBody. It is also required if Action is GetConfig, because every user has that permission.
 	Checks Check
 	// Change is true if the operation is a write. A write accepts an Idempotency-Key, but has no consistency option.
 	Change bool
 	// Operation is the verb of a change in the audit log, one of audit.Operations. New returns
 	// an error if a change has none.
 	Operation string
-	// Targets returns the changed objects for the audit log. It is needed only if they differ from Resource. It is
+	// Targets returns the changed objects for the audit log. Targets is needed only if these objects differ from Resource. It is
 	// called before the body is read and again afterwards, even if the body is invalid.
 	Targets func(*Call) []Target
-	// Store is true if a read waits for the object store. It then counts against the
-	// limit of changes, so that a slow store does not block other reads.
+	// Store is true if a read waits for the object store. Such a read counts against the limit of changes, so that a slow store
+	// does not block other reads.
 	Store bool
-	// Operates is true if the operation works on the cluster itself instead of the replicated state. It must be
-	// possible without a leader, so the permission is checked against this node's state. A change has no transaction to
-	// carry the read set, so Handle must call Call.Recheck.
+	// Operates is true if the operation works on the cluster itself instead of the replicated state. Such an operation must work
+	// without a leader, so the permission is checked against this node's state. A change has no transaction to carry the read
+	// set, so Handle must call Call.Recheck.
 	Operates bool
 	// Sensitive is true if the audit log must have a record of an allowed read.
 	Sensitive bool
 	// Body is true if the request has a body.
 	Body bool
-	// BodyCost estimates the memory needed for a request body, on routes that only decode it. If it is nil, the
-	// estimate for a commit is used.
+	// BodyCost estimates the memory needed for a request body, on routes that only decode it. If BodyCost is nil, the estimate
+	// for a commit is used.
 	BodyCost func(body []byte) int64
 	// ByBody is true if only the body names the resource. Then only Handle checks permissions.
 	ByBody bool
@@ -107,9 +107,8 @@ type Reply struct {
 	Status int
 	// Body is written piece by piece; nil writes no body.
 	Body [][]byte
-	// Stream writes a body that is too large for memory, instead of Body. If it fails
-	// after a part was sent, the connection is closed, so that the client does not take
-	// the part for the whole.
+	// Stream writes a body that is too large for memory, instead of Body. If Stream fails after a part was sent, the connection
+	// is closed, so that the client does not treat a truncated response as complete.
 	Stream func(io.Writer) error
 	// Close is called once, when the reply was written or is dropped. Optional.
 	Close func()

@@ -51,12 +51,12 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
-	// The path is matched as it was sent, and each parameter is decoded once: "%2F" is
-	// part of a name, and "+" is a space, as old Java clients write it.
+	// The path is matched as it was sent, and each parameter is decoded once: "%2F" is part of a name, and "+" is a space,
+	// because old Java clients encode a space that way.
 	engine.UseEscapedPath = true
 	engine.UnescapePathValues = true
 	engine.HandleMethodNotAllowed = true
-	// Clients do not repeat their credentials after a redirect.
+	// Don't redirect, because clients do not send their credentials again after a redirect.
 	engine.RedirectTrailingSlash = false
 	engine.RedirectFixedPath = false
 	if err := engine.SetTrustedProxies(nil); err != nil {
@@ -90,8 +90,7 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 			return nil, fmt.Errorf("serve: route %s %s makes a change, but its operation %q is not in audit.Operations", r.Method, r.Path, r.Operation)
 		}
 		engine.Handle(r.Method, ginPath(r.Path), setRoute(r.Path), s.serve(r))
-		// Paths without a prefix belong to the default warehouse, except for those of a warehouse
-		// that is itself named "namespaces".
+		// Paths without a prefix belong to the default warehouse. The exception is a path of a warehouse that is itself named "namespaces".
 		if path, ok := strings.CutPrefix(r.Path, "/v1/{prefix}"); ok {
 			engine.Handle(r.Method, ginPath("/v1"+path), setRoute(r.Path), s.serve(r))
 			if strings.HasPrefix(path, "/namespaces") {
@@ -103,8 +102,8 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	return engine, nil
 }
 
-// TrimSlashes returns a handler that removes doubled slashes from the start of a path. Clients add
-// one to an address that already ends in a slash.
+// TrimSlashes returns a handler that removes doubled slashes from the start of a path. They occur when a client appends a path to
+// an address that already ends in a slash.
 func TrimSlashes(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for u := r.URL; strings.HasPrefix(u.Path, "//"); {
@@ -118,8 +117,7 @@ func setRoute(template string) gin.HandlerFunc {
 	return func(g *gin.Context) { middleware.SetRoute(g, template) }
 }
 
-// commonHeaders sets the headers of every response. A response is only for the principal that asked, and caches must
-// revalidate it.
+// commonHeaders sets the headers of every response. A response is only for the principal that asked, and caches must revalidate the response.
 func commonHeaders(nodeID string) gin.HandlerFunc {
 	plain := http.Header{}
 	plain.Set(NodeHeader, nodeID)
@@ -133,7 +131,7 @@ func commonHeaders(nodeID string) gin.HandlerFunc {
 		if g.Request.TLS != nil {
 			common = encrypted
 		}
-		// All responses share these value slices. Handlers replace them, or append to copies.
+		// All responses share these value slices. Handlers must not modify the slices in place: they replace a slice, or append to a copy.
 		maps.Copy(g.Writer.Header(), common)
 	}
 }

@@ -12,11 +12,10 @@ import (
 )
 
 const (
-	// adminSlots is the number of concurrent requests that are reserved for administration, in addition to
-	// Options.MaxRequests. adminBytes is the memory reserved for it, in addition to Options.Memory.
+	// adminSlots is the number of concurrent requests that are reserved for administration, in addition to Options.MaxRequests.
+	// adminBytes is the memory reserved for administration, in addition to Options.Memory.
 	adminSlots, adminBytes = 48, 8 << 20
-	// minHeldResponse is the size from which a response counts against the memory limit. A smaller one fits into the
-	// socket's buffer.
+	// minHeldResponse is the size from which a response counts against the memory limit. A smaller response fits into the socket's buffer.
 	minHeldResponse = 32 << 10
 	// compressorBytes is the memory of a compressor.
 	compressorBytes = 1 << 20
@@ -50,7 +49,7 @@ func (c *Call) owner() budget.Owner {
 // administers reports whether a route may use the slots and memory for administration, once the call is authorized.
 func (r *Route) administers() bool {
 	class := r.Action.Class()
-	// Trino sends authorization requests for each query. They must not use the capacity that is reserved for operators.
+	// Trino sends authorization requests for each query. These requests must not use the capacity that is reserved for operators.
 	return !r.ByBody && r.Action != authz.ActionDecideForUsers && (class == authz.ClassManage || class == authz.ClassAudit)
 }
 
@@ -81,8 +80,8 @@ func (s *shares) admit(ctx context.Context, c *Call, authorize func() error) err
 	return nil
 }
 
-// memoryOf returns the memory budget to charge a call to. An administrative call with a small body uses a separate
-// budget, unless it concerns a table.
+// memoryOf returns the memory budget to charge a call to. An administrative call with a small body uses a separate budget, unless
+// the call concerns a table.
 func (s *shares) memoryOf(c *Call) *budget.Memory {
 	const small = 16 << 10
 	r := c.Request
@@ -92,7 +91,8 @@ func (s *shares) memoryOf(c *Call) *budget.Memory {
 	return s.memory
 }
 
-// holdResponse counts a large response against the memory limit while the client reads it. It can fail only for an ordinary read.
+// holdResponse counts a large response against the memory limit while the client reads it. It never fails for a change or for an
+// operation on the cluster itself, whose responses must always be sent.
 func (s *shares) holdResponse(c *Call, body [][]byte, size int) (release func(), err error) {
 	if size < minHeldResponse {
 		return func() {}, nil

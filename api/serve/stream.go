@@ -90,7 +90,7 @@ func (w *streamWriter) flush() (err error) {
 	return err
 }
 
-// finish sends the rest of the buffer if the response was started before.
+// finish sends the rest of the buffer and ends the body. It does nothing if no part of the response has been sent yet.
 func (w *streamWriter) finish() error {
 	if w.to == nil {
 		return nil

@@ -14,7 +14,7 @@ type Target struct {
 	Object audit.Resource
 	// To is the object after a rename, the key that replaces a rotated one, or the holder of a grant. Otherwise it is nil.
 	To *audit.Resource
-	// Mode is empty for the plain form of the change.
+	// Mode names a variant of the change, such as a drop with a purge. It is empty for the plain form.
 	Mode audit.Mode
 }
 
@@ -31,7 +31,7 @@ const (
 // of a new key.
 func (c *Call) Target() *Target { return &c.allTargets()[0] }
 
-// SetTargets replaces the objects of a change by those that the handler has found, if there are any.
+// SetTargets replaces the audit targets of a change by the objects that the handler has found. It does nothing if found is empty.
 func (c *Call) SetTargets(found []Target) {
 	if len(found) > 0 {
 		c.targets = found[:min(len(found), maxTargets)]
@@ -58,7 +58,7 @@ func (c *Call) findTargets() {
 	c.targets = found[:min(len(found), maxTargets)]
 }
 
-// readDeniedBody reads the small body of a denied change, because it may name the object.
+// readDeniedBody reads the small body of a denied change, because the body may name the object for the audit record.
 func (c *Call) readDeniedBody() {
 	r := c.Request
 	if !c.Route.Body || c.Route.Targets == nil || c.Body != nil || r.ContentLength <= 0 || r.ContentLength > maxDeniedBody || r.Header.Get("Expect") != "" {

@@ -142,7 +142,8 @@ type jointFilter struct{ own, others authz.Filter }
 // Allows implements authz.Filter.
 func (f jointFilter) Allows(name string) bool { return f.own.Allows(name) && f.others.Allows(name) }
 
-// Ranges implements authz.Filter. Allows leaves out the names that the caller may not see.
+// Ranges implements authz.Filter. It returns only the other principal's ranges. That is safe, because Allows rejects the names
+// that the caller may not see.
 func (f jointFilter) Ranges() []state.NameRange { return f.others.Ranges() }
 
 // SetState implements ledger.StateFilter.

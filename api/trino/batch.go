@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// batch returns the indexes of the entries of a listing that the user may see. Like other listings, it is not audited.
+// batch returns the indexes of those listing entries that the user may see. Like other listings, a batch is not audited.
 func (q *request) batch() (any, error) {
 	operation, batch := q.action.Operation, q.action.Batch
 	if !strings.HasPrefix(operation, "Filter") {

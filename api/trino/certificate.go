@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// certificateMemory is how long a certificate counts as in use after its last request. A node can't tell whether
-// a newer certificate has replaced it or belongs to a second Trino.
+// certificateMemory is how long a certificate counts as in use after its last request. A node can't tell whether a newer
+// certificate replaces the older one or belongs to a second Trino.
 const certificateMemory = 24 * time.Hour
 
-// CertificateWatch tracks the earliest expiry of the client certificates in use. The nodes have no copy of these files.
+// CertificateWatch tracks the earliest expiry of the client certificates in use. It learns the expiry from connections, because
+// the nodes have no copy of the certificate files.
 type CertificateWatch struct {
 	mu            sync.Mutex
 	expires, seen time.Time

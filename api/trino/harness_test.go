@@ -28,7 +28,8 @@ const (
 	ordersFields = `{"id":1,"name":"id","type":"long","required":false},{"id":2,"name":"region","type":"string","required":false},` +
 		`{"id":3,"name":"Salary","type":"int","required":false}`
 
-	// policies let analysts read sales, with restrictions on orders, and etl write it. Interns write with restrictions.
+	// policies let analysts read the namespace sales, with restrictions on the table orders. They let etl write sales, and let
+	// interns write with restrictions.
 	policies = `
 permit (principal, action in [Floeberg::Action::"GetConfig", Floeberg::Action::"ListNamespaces"], resource == Floeberg::Warehouse::"default");
 permit (principal in Floeberg::Group::"analysts", action in Floeberg::Action::"Read", resource in Floeberg::Namespace::"default/sales");
@@ -175,7 +176,7 @@ func result[T any](l *lake, address, user string, action object) T {
 	return apitest.Decode[struct{ Result T }](l.t, l.request(address, user, action).Want(l.t, l.handler, 200)).Result
 }
 
-// allows reports whether Trino would continue a query. The query fails if a name matches no table, or two.
+// allows reports whether Trino would continue a query. The query fails if a name matches no table, or matches two tables.
 func (l *lake) allows(user string, action object) bool {
 	l.t.Helper()
 	w := l.request("allow", user, action).Of(l.handler)

@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// The query parameters of the URLs that Trino calls. Trino shows them to its users when a request fails.
+// The query parameters of the URLs that Trino calls. They must contain no secrets, because Trino shows the URLs to its users when
+// a request fails.
 const (
 	paramCatalogs = "catalogs"
 	paramOthers   = "other-catalogs"
@@ -71,7 +72,7 @@ func namesPointInTime(warehouse string) bool {
 	return isRevision || err == nil
 }
 
-// CheckPresent refuses a catalog that maps to a warehouse at a past point in time, because all statements in it would be denied.
+// CheckPresent refuses a catalog that maps to a warehouse at a past point in time, because all statements in that catalog would be denied.
 func (m Mapping) CheckPresent() error {
 	for _, catalog := range m.catalogs() {
 		if namesPointInTime(m.Warehouses[catalog]) {

@@ -46,8 +46,8 @@ func (q *request) literally(n name) authz.Resource {
 	return r
 }
 
-// namespace resolves a Trino schema to a namespace, ignoring case. Trino sends names in lower case, and may be
-// configured to match them case-insensitively.
+// namespace resolves a Trino schema to a namespace, ignoring case. Trino sends names in lower case, and may be configured to
+// match the catalog's names case-insensitively.
 func (q *request) namespace(n name) (object, error) {
 	o := object{q.warehouse(n), true}
 	o.Kind = authz.KindNamespace
@@ -107,8 +107,8 @@ func (q *request) relationIn(in authz.Resource, table string) (object, error) {
 }
 
 // existing looks up a table or view, and returns a denial if it is missing. Trino loads an object before it asks for
-// authorization, so a missing object has just been renamed or dropped. The permissions on its old name no longer apply
-// to it.
+// authorization, so a missing object has just been renamed or dropped. The permissions on the old name no longer apply to the
+// object.
 func (q *request) existing(n name) (object, error) {
 	o, err := q.relation(n)
 	if err == nil && !o.exists {
@@ -123,7 +123,7 @@ func relationKeys(in authz.Resource) map[authz.Kind]state.KeyRange {
 	}
 }
 
-// eachRelation calls fn for each table and view of a namespace, until it returns an error.
+// eachRelation calls fn for each table and view of a namespace, until fn returns an error.
 func (q *request) eachRelation(in authz.Resource, fn func(kind authz.Kind, name string) error) (failed error) {
 	for kind, keys := range relationKeys(in) {
 		err := q.state.Scan(keys, func(key []byte, _ state.Value) bool {
@@ -146,7 +146,7 @@ func (q *request) eachRelation(in authz.Resource, fn func(kind authz.Kind, name 
 // fewNames is the number of names up to which a scan is cheaper than another seek.
 const fewNames = 16
 
-// spellings returns the names in a range that differ from a name at most in case.
+// spellings returns the names in a key range that equal the argument of, if case is ignored.
 func (q *request) spellings(keys state.KeyRange, of string) ([]string, error) {
 	return q.spellingsAfter(keys, "", []rune(of))
 }

@@ -12,8 +12,8 @@ import (
 // if it is not, and another error if the check itself failed.
 type rule func(q *request, n name) error
 
-// rules maps each Trino operation on a catalog or its objects to the rule that authorizes it. An operation that is
-// neither here nor in enginePermissions is denied.
+// rules maps each Trino operation on a catalog or its objects to the rule that authorizes it. An operation that is not here, in
+// enginePermissions or in unsupported is always denied.
 var rules = map[string]rule{
 	"AccessCatalog":             onWarehouse(authz.ActionGetConfig),
 	"FilterCatalogs":            onWarehouse(authz.ActionGetConfig),
@@ -62,7 +62,7 @@ var rules = map[string]rule{
 	"CreateViewWithExecuteFunction": (*request).executeForView,
 }
 
-// unsupported has the operations that Trino can't do in a REST catalog, so they are denied in the warehouses.
+// unsupported has the operations that Trino can't do in a REST catalog, so they are denied in catalogs that map to a warehouse.
 var unsupported = []string{
 	"RenameSchema", "SetSchemaAuthorization", "SetTableAuthorization", "SetViewAuthorization", "CreateFunction", "DropFunction", "ShowCreateFunction",
 	"CreateMaterializedView", "RefreshMaterializedView", "SetMaterializedViewProperties", "DropMaterializedView", "RenameMaterializedView",
@@ -78,12 +78,12 @@ var enginePermissions = map[string]authz.Action{
 	"ViewQueryOwnedBy":         authz.ActionActAsEngine,
 	"FilterViewQueryOwnedBy":   authz.ActionActAsEngine,
 	"KillQueryOwnedBy":         authz.ActionActAsEngine,
-	// A new catalog could reach the tables under a name that the mapping lacks.
+	// A new Trino catalog could reach the same tables under a catalog name that the Mapping lacks, and so bypass their permissions.
 	"CreateCatalog": authz.ActionActAsEngine,
 	"DropCatalog":   authz.ActionActAsEngine,
 }
 
-// check returns nil if the user may do an operation, and otherwise a denial or a failure.
+// check returns nil if the user may do an operation, a denial if the user may not, and another error if the check itself failed.
 func (q *request) check(operation string, r *resource) error {
 	if permission, ok := enginePermissions[operation]; ok {
 		own := strings.HasSuffix(operation, "QueryOwnedBy") && r != nil && r.User != nil && r.User.User == q.identity.User
@@ -110,7 +110,8 @@ func (q *request) check(operation string, r *resource) error {
 	return decide(q, n)
 }
 
-// checkOtherCatalog admits only admins by default, because another catalog may reach the files of any table.
+// checkOtherCatalog authorizes an operation in a Trino catalog that maps to no warehouse. By default it admits only admins,
+// because such a catalog may reach the files of any table.
 func (q *request) checkOtherCatalog(n name) error {
 	if q.mapping.AllowOthers {
 		return nil
@@ -159,7 +160,8 @@ func (q *request) executeFunction(n name) error {
 	return q.actAsEngine(n)
 }
 
-// setSessionProperty keeps users from turning statistics on, in case the admin has turned them off to hide the bounds of filtered rows.
+// setSessionProperty keeps users from turning statistics on, in case the admin has turned statistics off because they reveal the
+// bounds of filtered rows.
 func (q *request) setSessionProperty(n name) error {
 	if s := q.action.Resource.Setting; s == nil || s.Property == "statistics_enabled" {
 		return q.actAsEngine(n)

@@ -30,7 +30,8 @@ func (q *request) read(n name) error {
 }
 
 // readMetadataTable is the rule for metadata tables such as orders$files. It requires unrestricted access to the base table,
-// because they expose the partitions and column bounds of all rows, and the base table's row filters can't be applied to them.
+// because metadata tables expose the partitions and column bounds of all rows, and the base table's row filters can't be applied
+// to a metadata table.
 func (q *request) readMetadataTable(n name) error {
 	if o, err := q.relation(n); err != nil {
 		return err
@@ -48,8 +49,8 @@ func (q *request) readMetadataTable(n name) error {
 	return q.RequireUnrestricted(o.Resource)
 }
 
-// readRows returns the restrictions with which the user may read the rows of a table or view. Trino reads a table's files for
-// the user, so the user needs that access too.
+// readRows returns the restrictions with which the user may read the rows of a table or view. Trino reads a table's files for the
+// user, so the user also needs read access to the files.
 func (q *request) readRows(on authz.Resource) (set, inapplicable restriction.Set, err error) {
 	load, err := q.needAccess(on.Kind.LoadAction(), on, authz.AccessNone)
 	var files authz.Decision

@@ -73,7 +73,7 @@ func (q *request) Decide(action authz.Action, on authz.Resource) (authz.Decision
 }
 
 func (q *request) needAccess(action authz.Action, on authz.Resource, access authz.Access) (authz.Decision, error) {
-	// The labels must be those of the table that has the name in this state.
+	// Read the labels from the request's state, so that they belong to the same table that the name was resolved to.
 	if _, err := on.ReadLabels(q.state); err != nil {
 		return authz.Decision{}, ledger.Unreadable(err)
 	}

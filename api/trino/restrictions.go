@@ -45,8 +45,8 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Include the inapplicable restrictions. If two tables have just swapped names, Trino may have loaded the other
-	// table. Its request for the masks of that table's columns must then fail.
+	// Include the inapplicable restrictions. If two tables have just swapped names, Trino may have loaded the other table.
+	// Trino's request for the masks of that table's columns must then fail.
 	translated, err := sqltext.Translate(slices.Concat(set, inapplicable), schemas)
 	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
 		return nil, deniedUnfit
@@ -57,9 +57,9 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 // swapWindowMs bounds the time between Trino's two consecutive requests for a table's masks and its filters.
 const swapWindowMs = 30_000
 
-// checkNoFilterLost fails a query if a row filter does not apply to the named table or view, but did apply under that
-// name a moment ago. Trino may have loaded the earlier object. Its request for row filters lists no columns, so the
-// node can't determine which object it loaded.
+// checkNoFilterLost fails a query if a row filter does not apply to the named table or view now, but did apply under that name
+// within the last swapWindowMs. Trino may have loaded the earlier object. Trino's request for row filters lists no columns, so
+// the node can't determine which object Trino loaded.
 func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.Set) error {
 	filters := slices.DeleteFunc(slices.Clone(inapplicable), func(r *restriction.Restriction) bool { return r.Filter == nil })
 	lost, err := q.appliedRecently(on, filters)
@@ -69,8 +69,8 @@ func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.
 	return err
 }
 
-// appliedRecently looks for restrictions that are inapplicable now, but applied to a table or view of this name within
-// the last swapWindowMs. The result may not include all of them.
+// appliedRecently looks for restrictions that are inapplicable now, but applied to a table or view of this name within the last
+// swapWindowMs. It stops at the first match, so the result may be incomplete.
 func (q *request) appliedRecently(on authz.Resource, inapplicable restriction.Set) (restriction.Set, error) {
 	if len(inapplicable) == 0 {
 		return nil, nil
@@ -121,8 +121,8 @@ func (q *request) schemaHistory(table authz.Resource) (*types.SchemaHistory, err
 	return q.user.SchemaHistory(t.Metadata, serve.Document{Name: "trino/" + string(t.ID), Revision: t.Revision})
 }
 
-// restrictionsAnywhere is like the method restrictions, but also accepts system tables and the tables of other
-// catalogs. For those it only checks the read permission.
+// restrictionsAnywhere is like the method restrictions, but also accepts system tables and the tables of other catalogs. For such
+// tables it only checks the read permission.
 func (q *request) restrictionsAnywhere(r *resource) (*sqltext.Restrictions, error) {
 	n := r.subject()
 	if q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema || q.isTableList(n) {
@@ -138,8 +138,8 @@ func (q *request) rows() (any, error) {
 	}
 	found, err := q.restrictionsAnywhere(q.action.Resource)
 	if ok, failed := allowed(err); !ok {
-		// Trino checks the read permission later. Hide all rows, so that a permission granted in between can't be used
-		// without its filter.
+		// Trino checks the read permission later. Hide all rows, so that a permission granted in between can't be used without
+		// the row filter that comes with it.
 		return []expression{{"false"}}, cmp.Or(failed, unsettled(err, q.action.Resource.subject()))
 	}
 	out := []expression{}

@@ -58,7 +58,7 @@ func TestRulesCoverTablesAndViewsWithTheColumn(t *testing.T) {
 	l.only("eve ida root", "InsertIntoTable", on("lake/sales/plain"))
 	same(t, l.filters("ann", "lake/sales/plain"))
 	same(t, l.masks("ann", "lake/sales/plain", "name varchar", "$path varchar"))
-	// Trino has loaded another table under this name.
+	// The columns don't match, so Trino must have loaded another table under this name. The request must fail.
 	l.request("masks", "ann", masksOf("lake/sales/plain", "name varchar", "salary integer")).Want(t, l.handler, 400)
 }
 

@@ -12,12 +12,12 @@ import (
 type Step struct {
 	// File is the path below Trino's folder, or "" if the text is not one of Trino's files.
 	File string `json:"file,omitempty"`
-	// Title names the place of the text.
+	// Title tells the user where the text belongs.
 	Title string `json:"title"`
 	Text  string `json:"text"`
 }
 
-// Setup returns the commands and files that connect a Trino to the nodes at an address with https.
+// Setup returns the commands and files that connect a Trino to the nodes. address is the nodes' HTTPS address.
 func Setup(address string, m Mapping) []Step {
 	address = strings.TrimRight(address, "/")
 	uri := func(path string) string { return nodeAddress(address) + path + "?" + m.query() }

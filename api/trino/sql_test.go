@@ -72,7 +72,7 @@ func TestMasksFitEachSchema(t *testing.T) {
 	same(t, l.masks("ann", "lake/sales/t", "old varchar", "n integer"), "old: 'XXXXXXXX'", hash(32))
 	same(t, l.masks("ann", "lake/sales/t", "new varchar", "n integer"), "new: 'XXXXXXXX'", hash(32))
 	same(t, l.masks("ann", "lake/sales/t", "new varchar", "n bigint", "old varchar"), "new: 'XXXXXXXX'", hash(64))
-	// The type "number" is unknown, so two schemas match equally well. Their masks for the column n differ, so it is masked with NULL.
+	// The type "number" is unknown, so two schemas match equally well. Their masks for the column n differ, so n is masked with NULL.
 	same(t, l.masks("ann", "lake/sales/t", "new varchar", "n number"), "new: 'XXXXXXXX'", "n: NULL")
 }
 

@@ -17,8 +17,8 @@ var reads = []string{
 	"SelectFromColumns", "CreateViewWithSelectFromColumns", "ShowFunctions", "FilterFunctions",
 }
 
-// openTables has the tables of Trino itself that all users may read, by schema. Trino filters their rows for the user, or
-// they say nothing about data.
+// openTables lists, by schema, the tables of Trino itself that all users may read. Either Trino filters such a table's rows for
+// the user, or the table reveals nothing about the data.
 var openTables = map[string][]string{
 	informationSchema: {"applicable_roles", "columns", "enabled_roles", "roles", "schemata", "table_privileges", "tables", "views"},
 	"jdbc": {

@@ -32,8 +32,8 @@ func (q *request) readForView(n name) error {
 	return deniedInvoker
 }
 
-// checkOpenToViews denies a table or view if it has a mask or filter for any principal, because the user who reads through the view is
-// unknown. It ignores the columns in the request, because Trino does not always name them in full.
+// checkOpenToViews denies a table or view if it has a mask or filter for any principal, because the user who reads through the
+// view is unknown. It ignores the columns in the request, because Trino does not always list these columns in full.
 func (q *request) checkOpenToViews(on authz.Resource) error {
 	rules, err := authz.ClosedRulesOver(q.state, on)
 	if err != nil {

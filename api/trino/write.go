@@ -30,7 +30,8 @@ func (q *request) change(n name) error {
 	case o.isView():
 		return authz.OpUpdate.On(o.Resource).Check(q)
 	}
-	// A restricted user could change hidden rows, count them, or copy a masked column into another one.
+	// Require unrestricted access. A restricted user could otherwise change hidden rows, count them, or copy a masked column into
+	// an unmasked column.
 	return inOrder(func() error { return q.commit(o.Resource) }, func() error { return q.RequireUnrestricted(o.Resource) })
 }
 
@@ -43,7 +44,7 @@ func (q *request) commit(table authz.Resource) error {
 	return err
 }
 
-// claim returns a denial unless the user may create a table or view under an unused name, or rename one to it.
+// claim returns a denial unless the user may create a table or view under an unused name, or rename a table or view to that name.
 func (q *request) claim(change authz.Change) error {
 	return cmp.Or(change.Check(q), checkNew(change.To.Name))
 }
@@ -54,7 +55,7 @@ func (q *request) replace(kind authz.Kind, o object, n name) error {
 	if err := q.change(n); err != nil || o.Name == n.Table {
 		return err
 	}
-	// A Trino that matches names case-sensitively creates a second table or view.
+	// The names differ in case, so a Trino that matches names case-sensitively would create a second table or view. Authorize that too.
 	o.Name = n.Table
 	return q.claim(authz.OpCreate.On(o.as(kind)))
 }
@@ -106,15 +107,15 @@ func (q *request) setProperties(n name) error {
 	return inOrder(func() error { return q.change(n) }, func() error { return q.checkProperties(n) })
 }
 
-// plainProperties are the properties of tables that name no location.
+// plainProperties are the table properties that every user may set, because they name no storage location.
 var plainProperties = []string{
 	"compression_codec", "delete_after_commit_enabled", "format", "format_version", "max_commit_retry", "max_previous_versions", "object_store_layout_enabled",
 	"orc_bloom_filter_columns", "orc_bloom_filter_fpp", "parquet_bloom_filter_columns", "parquet_writer_row_group_size", "partitioning", "sorted_by",
 	"target_max_file_size",
 }
 
-// checkProperties prevents ordinary users from setting storage locations or a row retention. The catalog would
-// authorize these properties with the permissions of Trino's API key instead of the user's.
+// checkProperties lets ordinary users set only plainProperties, and extra_properties that set no storage location or row
+// retention. The catalog would authorize the other properties with the permissions of Trino's API key instead of the user's.
 func (q *request) checkProperties(n name) error {
 	for property, value := range n.Properties {
 		if !slices.Contains(plainProperties, property) && (property != "extra_properties" || needsPermission(value)) {
@@ -149,7 +150,7 @@ func (q *request) tableProcedure(n name) error {
 func (q *request) createSchema(n name) error {
 	o, err := q.namespace(n)
 	if err == nil {
-		// Check the properties even if the schema exists, because it may be dropped before Trino creates it.
+		// Check the properties even if the schema exists, because another user may drop the schema before Trino runs the statement.
 		err = q.checkProperties(n)
 	}
 	if err != nil {

@@ -44,7 +44,8 @@ func TestRenamesNeedBothPlaces(t *testing.T) {
 	l.only("root", "RenameTable", on("lake/hr/pay"), on("lake/sales/new"))
 }
 
-// Trino's key may write everywhere, so the catalog would accept the folder of any table.
+// Trino's key may write everywhere, so the catalog would accept any table's directory as a location. Users must therefore not
+// choose locations.
 func TestUsersChooseNoLocations(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
@@ -80,7 +81,7 @@ func TestSchemas(t *testing.T) {
 	l.only("eve ida root", "CreateSchema", on("lake/sales")) // IF NOT EXISTS
 	l.only("eve root", "DropTable", on("lake/sales/orders")) // ida sees only some of its rows
 	l.only("eve root", "DropSchema", on("lake/sales"))
-	// With CASCADE, Trino drops the tables without asking about them.
+	// With CASCADE, Trino drops the tables without sending an authorization request for each table.
 	l.PutPolicies("default", policies+`forbid (principal == Floeberg::User::"trino:eve", action, resource == Floeberg::Table::"default/sales/items");`)
 	l.only("root", "DropSchema", on("lake/sales"))
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/newest"
 )
 
-// The errors. Metrics show the exact reason. Clients get the same response for every ErrUnauthenticated except
-// ErrMissing, so that it reveals nothing.
+// The errors. Metrics show the exact reason. Clients get the same response for every ErrUnauthenticated except ErrMissing, so
+// that the response reveals nothing about the credentials.
 var (
 	// ErrUnauthenticated is returned when the credentials are invalid. More specific errors, such as ErrMissing, wrap it.
 	ErrUnauthenticated = errors.New("authn: unauthenticated")
@@ -39,7 +39,7 @@ var (
 	ErrExpiredToken = fmt.Errorf("%w: expired token", ErrUnauthenticated)
 	// ErrOthersToken is returned when the token belongs to another principal than the caller.
 	ErrOthersToken = fmt.Errorf("%w: another's token", ErrUnauthenticated)
-	// ErrForeignToken is returned when a token to be renewed was not issued by a cluster.
+	// ErrForeignToken is returned when a client tries to renew a token that no floeberg cluster has issued.
 	ErrForeignToken = fmt.Errorf("%w: foreign token", ErrUnauthenticated)
 	// ErrLoginToken is returned when a client tries to renew a login token.
 	ErrLoginToken error = &TokenError{Word: "login_token", Err: errors.New("it can't be exchanged")}
@@ -91,8 +91,7 @@ type Credentials struct {
 	Malformed bool
 	// Certificate is the client certificate, verified by the listener, or nil.
 	Certificate *x509.Certificate
-	// Suspicious is true if many recent attempts from the same address failed. Then only the
-	// local state is checked.
+	// Suspicious is true if many recent attempts from the same address failed. An unknown key is then looked up only in the local state.
 	Suspicious bool
 }
 
@@ -128,9 +127,9 @@ const sessionSize, groupSize = 512, 64
 // Keys authenticates by API keys in the replicated state, by tokens issued for them, and by login tokens.
 type Keys struct {
 	opts Options
-	// sessions caches the sessions of valid credentials, keyed by their hash and the state's PermissionsVersion.
+	// sessions caches the sessions of valid credentials, keyed by the credentials' hash and the state's PermissionsVersion.
 	sessions *newest.Cache[Session]
-	// cutoffs caches the cutoffs, keyed by person and the state's PermissionsVersion.
+	// cutoffs caches each person's Cutoff, keyed by the person and the state's PermissionsVersion.
 	cutoffs *newest.Cache[Cutoff]
 	confirm chan struct{}
 	inQueue atomic.Int64
@@ -163,12 +162,12 @@ type Session struct {
 	authz.Principal
 	// EndsMs is the replicated time at which the API key expires, or 0.
 	EndsMs uint64
-	// validMs is the replicated time until which the session stays valid if its read set does not change.
+	// validMs is the replicated time until which the session stays valid if the records in its read set do not change.
 	validMs uint64
 }
 
-// Authenticate returns the principal of the credentials. It returns ErrUnauthenticated, or
-// ErrUnavailable if they can't be verified now.
+// Authenticate returns the principal of the credentials. It returns ErrUnauthenticated, or ErrUnavailable if the credentials
+// can't be verified now.
 func (k *Keys) Authenticate(ctx context.Context, c Credentials) (authz.Principal, error) {
 	p, err := k.Verify(ctx, c)
 	return p.Principal, err
@@ -243,7 +242,7 @@ func (k *Keys) lookUpCurrent(ctx context.Context, text string, hash []byte) (Ses
 		defer func() { <-k.confirm }()
 	case <-ctx.Done():
 	}
-	// If both cases are ready, select may have acquired the slot after the deadline.
+	// Check the context again. If both cases were ready, select may have acquired the slot after the deadline.
 	if err := ctx.Err(); err != nil {
 		return Session{}, unavailable(err)
 	}

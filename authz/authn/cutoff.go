@@ -12,15 +12,15 @@ import (
 
 // Cutoff is the point up to which a person's tokens are revoked.
 type Cutoff struct {
-	// Revision is the cutoff for login tokens and confirmed login codes. A restore or recovery raises it, because the
+	// Revision is the cutoff for login tokens and confirmed login codes. A restore or recovery raises this cutoff, because the
 	// restored state may lack a revocation.
 	Revision uint64
-	// TimeMs is the cutoff for the issue time of the identity provider's tokens. If it is 0, none of them is revoked.
+	// TimeMs is the cutoff for the issue time of the identity provider's tokens. If TimeMs is 0, none of these tokens is revoked.
 	TimeMs  uint64
 	ReadSet []authz.KeyRevision
 }
 
-// ReadCutoff returns the later of the cutoffs for a person's id and verified name.
+// ReadCutoff returns a person's cutoff. The person's id and verified name can each have a cutoff, and the later one applies.
 func ReadCutoff(v *state.View, p authz.Principal) (Cutoff, error) {
 	out := Cutoff{Revision: v.History.Continued}
 	for _, id := range []string{p.ID, p.NameID()} {

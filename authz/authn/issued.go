@@ -11,14 +11,13 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Nodes issue tokens for API keys. A token names its API key and has the permissions that the key has when the token is
-// used. It expires with the key at the latest.
+// Nodes issue tokens for API keys. A token names its API key and has the permissions that the key has when the token is used. The
+// token expires no later than the key.
 
-// maxIssuedBytes is the longest accepted token; real ones are a fifth as long.
+// maxIssuedBytes is the size limit for a token that a node has issued. Real tokens are a fifth as long.
 const maxIssuedBytes = 2048
 
-// issuerPrefix starts the issuer in tokens that nodes sign. Identity providers are URLs of
-// other schemes.
+// issuerPrefix is the prefix of the issuer claim in tokens that nodes sign. The issuer of an identity provider is a URL with another scheme.
 const issuerPrefix = "floeberg:"
 
 // claims are the claims of a token.
@@ -32,8 +31,8 @@ type claims struct {
 	ID      string `json:"jti"`
 }
 
-// issuerOf returns the issuer in a cluster's tokens. It contains the cluster's id, so tokens of
-// another cluster are refused even if a backup brought its signing keys here.
+// issuerOf returns the issuer in a cluster's tokens. The issuer contains the cluster's id, so another cluster's tokens are
+// refused even if that cluster's signing keys were restored here from a backup.
 func issuerOf(clusterID string) string { return issuerPrefix + clusterID }
 
 // IsToken reports whether text has the form of a signed token, and so can't be an API key.

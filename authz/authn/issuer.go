@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// signFor is how long a node signs with one key. A process creates its key when it issues the
-// first token, so nodes that issue none write nothing to the state.
+// signFor is how long a node signs with one key. A process creates its key when it issues the first token, so nodes that issue no
+// tokens write nothing to the state.
 const signFor = 24 * time.Hour
 
 // TokenLifetimeMs returns how long the tokens of a signing key are valid.
@@ -60,9 +60,9 @@ type signingKey struct {
 // Token is a signed token.
 type Token struct {
 	Text string
-	// Lifetime is how long it is valid from now on.
+	// Lifetime is how long the token is valid from now on.
 	Lifetime time.Duration
-	// Principal is the principal that it was issued for.
+	// Principal is the principal that the token was issued for.
 	Principal authz.Principal
 }
 
@@ -136,7 +136,7 @@ func (i *Issuer) currentKey(ctx context.Context, nowMs uint64) (*signingKey, err
 		}
 		i.current = key
 	}
-	// Restoring a backup may have removed the published key.
+	// Check that the public key is still in the state, because restoring a backup may have removed it.
 	known, err := i.isPublished(ctx, i.current.id)
 	if err != nil {
 		return nil, err

@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// KeyPrefix starts every generated key, so that scanners for leaked secrets find it.
+// KeyPrefix starts every generated key, so that scanners for leaked secrets recognize the key.
 const KeyPrefix = "fb_"
 
-// Limits of a key's length. Operators may choose their own first key. A shorter one could be
-// guessed. A longer one has no use, and hashing it would cost time.
+// Length limits for API keys, which operators may choose themselves at bootstrap. The minimum makes a key hard to guess. The
+// maximum bounds the time to hash it.
 const (
 	MinKeyBytes = 16
 	MaxKeyBytes = 512
@@ -32,7 +32,7 @@ func MintKey() string {
 	return KeyPrefix + base64.RawURLEncoding.EncodeToString(secret[:])
 }
 
-// LooksMinted reports whether a key has the form that MintKey gives it in all releases.
+// LooksMinted reports whether a key has the form of the keys that MintKey generates. That form is the same in all releases.
 func LooksMinted(key string) bool {
 	return strings.HasPrefix(key, KeyPrefix) && len(key) == len(KeyPrefix)+base64.RawURLEncoding.EncodedLen(mintedBytes)
 }
@@ -54,8 +54,8 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// HashKey returns the hash under which a key is stored. A plain hash is enough, because keys
-// are long and random. A slow hash would let anybody with wrong keys keep the node busy.
+// HashKey returns the hash under which a key is stored. A plain hash is enough, because keys are long and random. A slow hash
+// would let an attacker keep the node busy by sending wrong keys.
 func HashKey(key string) []byte {
 	sum := sha256.Sum256([]byte(key))
 	return sum[:]

@@ -14,8 +14,8 @@ const MaxNameBytes = 255
 // ErrNoName is returned for an empty name.
 var ErrNoName = errors.New("it is missing")
 
-// CheckName returns an error if an external name can't be used here, because it looks like
-// another one or can't be joined and shown safely.
+// CheckName returns an error if a name from another system is unusable. A name is unusable if it could be mistaken for another
+// name, or can't be safely joined with other names and displayed.
 func CheckName(name string) error {
 	switch {
 	case name == "":

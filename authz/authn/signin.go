@@ -8,18 +8,20 @@ import (
 // SignIn is the result of a person's sign-in at an identity provider.
 type SignIn struct {
 	IDToken string
-	// UserInfo has the provider's further claims about the token's subject. It is nil if the token says all that matters.
+	// UserInfo has the provider's further claims about the token's subject. It is nil if the provider has no needed claim that
+	// the token lacks.
 	UserInfo map[string]json.RawMessage
 }
 
 type signInKey struct{}
 
-// WithSignIn marks the request with which the console exchanges a sign-in for a login token. No client can send this mark.
+// WithSignIn adds a sign-in to the context of the request with which the console exchanges that sign-in for a login token. The
+// value travels only in the context, so no client can forge it.
 func WithSignIn(ctx context.Context, s SignIn) context.Context {
 	return context.WithValue(ctx, signInKey{}, s)
 }
 
-// SignInOf returns the sign-in of WithSignIn.
+// SignInOf returns the sign-in that WithSignIn has added to ctx.
 func SignInOf(ctx context.Context) (SignIn, bool) {
 	s, ok := ctx.Value(signInKey{}).(SignIn)
 	return s, ok

@@ -24,7 +24,7 @@ func (e *TokenError) Error() string {
 	return ErrUnauthenticated.Error() + ": " + e.Word + ": " + e.Err.Error()
 }
 
-// Unwrap makes it match ErrUnauthenticated.
+// Unwrap makes the error match ErrUnauthenticated.
 func (e *TokenError) Unwrap() []error { return []error{ErrUnauthenticated, e.Err} }
 
 // Authenticator authenticates requests.

@@ -117,8 +117,8 @@ func (a *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) e
 	return nil
 }
 
-// LiftedPolicySets returns the scopes of the policy sets whose limits on reading an object would be lifted by renaming
-// it; see [cedar.Sets.LiftedByRename].
+// LiftedPolicySets returns the scopes of the policy sets that would no longer forbid or restrict reading an object after its
+// rename. See [cedar.Sets.LiftedByRename].
 func (a *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error) {
 	f, err := a.policySets(v, from.Warehouse)
 	if err != nil {
@@ -229,7 +229,7 @@ func (a *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decis
 		return out, nil
 	}
 	if f.sets.UseLabels() {
-		// Read the labels even if no matching policy uses them, because callers cache decisions by their read set.
+		// Read the labels even if no matching policy uses them, because callers use a decision's read set to invalidate their caches.
 		labels, err := r.Resource.ReadMissingLabels(v)
 		if err != nil {
 			return authz.Decision{}, unavailable(err)

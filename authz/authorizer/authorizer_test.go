@@ -202,7 +202,7 @@ func TestADenialIsOfTheCurrentState(t *testing.T) {
 	}
 }
 
-// The read set of an allowed request covers the policy sets that decided, and those that did not exist.
+// The read set of an allowed request covers the policy sets that decided the request, and also the policy sets that did not exist yet.
 func TestRecheck(t *testing.T) {
 	t.Parallel()
 	n := &fakeState{}
@@ -294,7 +294,7 @@ func TestWhatADenialSaysIsMissing(t *testing.T) {
 	}
 }
 
-// The first admin can always fix the policies, even if they forbid it. This gives no other permission.
+// The bootstrap admin can always fix the policies, even if the policies forbid that. This exception gives no other permission.
 func TestBreakGlass(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{nobody, "permit ("} {

@@ -16,7 +16,7 @@ type setCache struct {
 	scopes sync.Map // maps a scope to its *cachedSet
 }
 
-// cachedSet is the newest set of a scope.
+// cachedSet is the newest compiled policy set of a warehouse or of the cluster.
 type cachedSet struct {
 	compiling sync.Mutex
 	newest    atomic.Pointer[compiled]

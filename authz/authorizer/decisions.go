@@ -13,8 +13,8 @@ import (
 const (
 	// maxDecisions limits the cached decisions. Each takes about a kB.
 	maxDecisions = 8192
-	// maxDeniedBytes limits the key of a cached denial, so that a principal without permissions can't fill the memory
-	// with long names.
+	// maxDeniedBytes limits the size of the cache key for a cached denial, so that a principal without permissions can't fill the
+	// memory with long names.
 	maxDeniedBytes = 1024
 )
 

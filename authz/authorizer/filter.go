@@ -31,8 +31,8 @@ func (a *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kin
 	return f, found.readSet, nil
 }
 
-// filter decides which entries of a listing are visible. It reads grants and labels from the same state as the
-// listing, so they need not be in the read set.
+// filter decides which entries of a listing are visible. It reads grants and labels from the same state as the listing, so grants
+// and labels need not be in the read set.
 type filter struct {
 	*cedar.Filter
 	authorizer *Authorizer

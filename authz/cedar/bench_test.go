@@ -21,8 +21,9 @@ func deepNamespace(i int) string {
 	return strings.Join(levels, "/")
 }
 
-// manyPolicies returns n typical policies, five for each team. Four of the five apply to the team's namespaces, some with a condition,
-// and the fifth applies to one table. One policy in twenty has no principal in its head.
+// manyPolicies returns n typical policies, five for each team. Four of the five apply to the team's namespaces, some with a
+// condition, and the fifth applies to one table. One policy in twenty has no principal in its head, the (principal, action,
+// resource) clause.
 func manyPolicies(n int) string {
 	var b strings.Builder
 	for i := range n {

@@ -98,8 +98,8 @@ func (p *policy) checkEntity(uid types.EntityUID, scope string) error {
 	return nil
 }
 
-// checkReach refuses a warehouse's policy that can never apply, because it concerns something
-// that only the cluster's policies decide about.
+// checkReach refuses a warehouse's policy that can never apply, because only the cluster's policies decide about the policy's
+// actions or resource.
 func checkReach(tree *ast.Policy, scope string) error {
 	if uid, ok := headEntity(tree.Resource); ok && (uid.Type == typeCluster || uid.Type == typePolicySet) {
 		return fmt.Errorf("only the cluster's policies decide about %s: move this policy from warehouse %q to them", uid, scope)
@@ -138,7 +138,7 @@ func reachable(a authz.Action) bool {
 	return false
 }
 
-// entitiesIn returns the entities that a policy names, in its head and its conditions.
+// entitiesIn returns the entities that a policy names, in its (principal, action, resource) clause and in its conditions.
 func entitiesIn(tree *ast.Policy) []types.EntityUID {
 	var out []types.EntityUID
 	for _, scope := range []ast.IsScopeNode{tree.Principal, tree.Action, tree.Resource} {
@@ -197,7 +197,7 @@ func unknownAction(uid types.EntityUID) error {
 	return fmt.Errorf("unknown action %q%s", string(uid.ID), suggestion(string(uid.ID), known))
 }
 
-// withFix adds a fix to a message of the validator, if one is known.
+// withFix appends advice on how to fix the problem to a message of Cedar's validator, if there is advice for that message.
 func withFix(text string) string {
 	switch {
 	case strings.Contains(text, noApplicableAction):

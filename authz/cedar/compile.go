@@ -24,7 +24,7 @@ import (
 //go:embed default.cedar
 var DefaultText string
 
-// Limits of a text. The library's parser and validator are recursive and compare expressions with each other. Without
+// Limits for a policy text. The library's parser and validator are recursive and compare expressions with each other. Without
 // limits, a text could crash the process or keep a CPU busy.
 const (
 	// MaxTextBytes is the longest text of a set: about ten thousand policies.
@@ -135,8 +135,8 @@ func (s *Set) texts(text string) iter.Seq2[*policy, string] {
 	}
 }
 
-// Load compiles policies that Compile accepted before, perhaps in another floeberg version. Names that this version
-// does not know match nothing.
+// Load compiles policies that Compile accepted before, perhaps in another floeberg version. If a policy uses a name that this
+// version does not know, that name matches nothing.
 func Load(text, scope string) (*Set, error) {
 	text = normalize(text)
 	if err := checkText(text); err != nil {
@@ -164,8 +164,8 @@ func Load(text, scope string) (*Set, error) {
 	return s, nil
 }
 
-// normalize removes a byte-order mark, and converts CR and CRLF line endings to LF. The parser supports neither the mark nor CR line
-// endings, so a comment would extend over all following lines.
+// normalize removes a byte-order mark, and converts CR and CRLF line endings to LF. The parser supports neither a byte-order mark
+// nor CR line endings. With CR endings, a comment would extend over all following lines.
 func normalize(text string) string {
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
 }

@@ -45,8 +45,7 @@ func (r Ref) compare(other Ref) int {
 	return cmp.Or(cmp.Compare(r.Scope, other.Scope), cmp.Compare(r.Line, other.Line), cmp.Compare(r.Policy, other.Policy))
 }
 
-// Failure is a policy that could not be evaluated. If it forbids, the request is denied; if it
-// permits, it is ignored.
+// Failure is a policy that could not be evaluated. A failing forbid policy denies the request. A failing permit policy is ignored.
 type Failure struct {
 	Ref
 	Message string
@@ -55,8 +54,8 @@ type Failure struct {
 // Result is the result of evaluating policies for a request.
 type Result struct {
 	Allowed bool
-	// Policies are those that decided. For a denial, they are the policies that forbid, or none
-	// if no policy permits.
+	// Policies lists the policies that decided the request. For a denial, it lists the forbid policies that apply. It is empty if
+	// the request was denied only because no policy permits it.
 	Policies []Ref
 	Failures []Failure
 	// Restrictions limit reading the loaded table, in the order of the policies.
@@ -67,14 +66,12 @@ type Result struct {
 	Grants []authz.KeyRevision
 }
 
-// Sets are the policy sets that decide about a request. If one set forbids it, the other can't
-// permit it.
+// Sets are the policy sets that decide about a request. A forbid policy in either set overrides the permits in both.
 type Sets struct {
 	Cluster *Set
-	// Warehouse is nil if the request concerns no warehouse, or one without policies of its
-	// own.
+	// Warehouse is nil if the request concerns no warehouse, or if the warehouse has no policies of its own.
 	Warehouse *Set
-	// Grants permit in addition to the sets. It may be nil.
+	// Grants can permit a request in addition to the policy sets. The field may be nil.
 	Grants Grants
 }
 
@@ -106,8 +103,9 @@ func (s Sets) Decide(r authz.Request) Result {
 	return s.forbidLikeModel(s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource), &r)
 }
 
-// forbidLikeModel extends the forbid policies on a dbt model to the temporary tables and views that dbt creates for it, which
-// contain the same rows. Policies that forbid only changes are ignored, because dbt must be able to drop the temporary objects.
+// forbidLikeModel extends the forbid policies on a dbt model to the temporary tables and views that dbt creates for the model,
+// because they contain the same rows. Policies that forbid only changes are ignored, because dbt must be able to drop the
+// temporary objects.
 func (s Sets) forbidLikeModel(d Result, r *authz.Request) Result {
 	model, isTemporary := r.Resource.Model()
 	if !isTemporary {
@@ -182,10 +180,10 @@ func hasNames(r authz.Resource) bool {
 	return false
 }
 
-// warehouseDecides reports whether the policies and grants of a warehouse apply. They decide about the contents
-// of the warehouse. Only the cluster's policies decide about the warehouse's own settings, such
-// as the location of its files, and about changes of its policies. Otherwise their author could
-// reach the files of other warehouses, or lock everybody out for good.
+// warehouseDecides reports whether the policies and grants of a warehouse apply. They decide about the contents of the warehouse.
+// Only the cluster's policies decide about the warehouse's own settings, such as the location of its files, and about changes of
+// the warehouse's policies. Otherwise the author of a warehouse's policies could reach the files of other warehouses, or lock
+// everybody out for good.
 func warehouseDecides(a authz.Action, r authz.Resource) bool {
 	switch r.Kind {
 	case authz.KindNamespace, authz.KindTable, authz.KindView:
@@ -208,21 +206,22 @@ func contextRecord(r *authz.Request) types.Record {
 		"referenced_by":  types.NewSet(referring...),
 	}
 	if addr := r.Context.Source.Unmap().WithZone(""); addr.IsValid() {
-		// If the address is unknown, the attribute is missing. A policy that uses it fails, and a failing policy gives
+		// If the address is unknown, the attribute is missing. A policy that uses the attribute fails, and a failing policy gives
 		// no permission.
 		m["source_ip"] = types.IPAddr(netip.PrefixFrom(addr, addr.BitLen()))
 	}
 	return types.NewRecord(m)
 }
 
-// addContext completes the request. Few policies use the context, and it costs as much as their evaluation.
+// addContext adds the Cedar context to the request. The context is built only on demand, because few policies use it, and
+// building it costs as much as evaluating the policies.
 func (q *preparedRequest) addContext() {
 	if q.request.Context.Len() == 0 {
 		q.request.Context = contextRecord(q.asked)
 	}
 }
 
-// candidates returns the policies whose heads can match a resource.
+// candidates returns the policies whose (principal, action, resource) clause can match a resource.
 func (q *preparedRequest) candidates(resource types.EntityUID) []*policy {
 	var out []*policy
 	var columns [32]uint32

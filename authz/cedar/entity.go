@@ -21,8 +21,7 @@ type entities struct {
 	labels *state.Labels
 	// made caches the entities of this request, which are few.
 	made []types.Entity
-	// place is the parent of the resource. around is the set of place and all its ancestors. Both are reused for all
-	// entries of a listing.
+	// place is the parent of the resource. The set around contains place and all its ancestors. Both are reused for all entries of a listing.
 	place  types.EntityUID
 	around types.EntityUIDSet
 }
@@ -91,8 +90,8 @@ func (e *entities) buildUser() types.Entity {
 	return types.Entity{UID: e.user, Parents: types.NewEntityUIDSet(parents...), Attributes: types.NewRecord(attrs)}
 }
 
-// buildResource makes a warehouse or something in one. The requested resource lists everything that contains it as
-// parents, so that the library evaluates "is it in X" at once. Other entities list only their direct parent.
+// buildResource builds the entity for a warehouse or for an object in a warehouse. The requested resource lists all its ancestors
+// as parents, so that the library can evaluate "resource in X" in one step. Other entities list only their direct parent.
 func (e *entities) buildResource(uid types.EntityUID) (types.Entity, bool) {
 	names := strings.Split(string(uid.ID), "/")
 	if len(names) < minNames(uid.Type) {
@@ -129,7 +128,7 @@ func (e *entities) buildResource(uid types.EntityUID) (types.Entity, bool) {
 	return out, true
 }
 
-// labelSet has each label as KEY and as KEY=VALUE.
+// labelSet returns a Cedar set that contains each label twice: as KEY and as KEY=VALUE.
 func labelSet(labels map[string]string) types.Set {
 	names := make([]types.Value, 0, 2*len(labels))
 	for key, value := range labels {

@@ -17,13 +17,13 @@ var ErrInvalid = errors.New("cedar: invalid policies")
 type PolicyError struct {
 	// Policy is the policy's name, or "" if the error concerns the whole text.
 	Policy string
-	// Line and Column are the place of the error, or of the policy if that is unknown. They count
-	// from 1; 0 is unknown.
+	// Line and Column are the place of the error, or the start of the policy if the exact place is unknown. They count from 1; 0
+	// means unknown.
 	Line, Column int
 	// Message describes the error and how to fix it.
 	Message string
-	// Written has the names in a refused id of a namespace, table or view, to look for the intended
-	// one. Its kind is "" for other errors.
+	// Written has the names from an invalid id of a namespace, table or view, so that the caller can search for the object that
+	// the author meant. Written.Kind is "" for other errors.
 	Written authz.Resource
 	// wrong is the part of the policy that causes the error, or "".
 	wrong string
@@ -38,7 +38,7 @@ func (e *PolicyError) locate(policy string) {
 	e.advance(before)
 }
 
-// advance moves the error's line and column to the end of the text before.
+// advance moves the error's line and column forward, past the text in the argument before.
 func (e *PolicyError) advance(before string) {
 	if lines := strings.Count(before, "\n"); lines > 0 {
 		e.Line, e.Column = e.Line+lines, 1

@@ -13,7 +13,7 @@ type Outcome string
 const (
 	// OutcomeApplies means that the policy permits or forbids the request.
 	OutcomeApplies Outcome = "applies"
-	// OutcomeConditions means that the head matches and the conditions do not hold.
+	// OutcomeConditions means that the policy's head, the (principal, action, resource) clause, matches, but its conditions do not hold.
 	OutcomeConditions Outcome = "conditions do not hold"
 	// OutcomeHead means that the policy's head does not match, because it names a different type or resource.
 	OutcomeHead Outcome = "head does not match"

@@ -10,9 +10,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Filter decides about the entries of a listing: the resources of one kind directly
-// in one place. Policies that do not depend on the entry are evaluated once. It is not safe
-// for concurrent use.
+// Filter decides about the entries of a listing: the resources of one kind directly in one warehouse or namespace. Policies that
+// do not depend on the entry are evaluated once. A Filter is not safe for concurrent use.
 type Filter struct {
 	sets            Sets
 	kind            authz.Kind
@@ -28,7 +27,7 @@ type Filter struct {
 	granted []string
 	// byName are the policies whose conditions depend on the entry's name.
 	byName []policyNames
-	// heads has, for each set, the entry names that appear in the heads of its policies.
+	// heads has, for each policy set, the entry names that its policies mention in their (principal, action, resource) clause.
 	heads [2][]string
 	asked policyList // reused by Allows for the policies that the library evaluates
 	// Labels returns the labels of an entry. It is required if Sets.UseLabels.
@@ -147,7 +146,7 @@ func (f *Filter) allowsName(name string) bool {
 	return d.Allowed || allowed && len(d.Policies) == 0
 }
 
-// AllowsAll returns true only if each entry is allowed, and no policy for the action has a row filter or a mask for it.
+// AllowsAll returns true only if each entry is allowed, and no policy for the action has a row filter or a mask for any entry.
 func (f *Filter) AllowsAll() bool {
 	limits := func(p policyNames) bool { return p.Forbid || p.restriction != nil }
 	hasExceptions := len(f.heads[0])+len(f.heads[1]) > 0 || slices.ContainsFunc(f.byName, limits)
@@ -159,8 +158,8 @@ func (c child) entry(name string) types.EntityUID {
 	return types.NewEntityUID(c.kind, types.String(c.parent+"/"+EscapeName(name)))
 }
 
-// Ranges returns ranges that contain all names that the filter can allow, in byte
-// order and without overlap. A listing reads no entry outside them.
+// Ranges returns ranges that contain all names that the filter can allow, in byte order and without overlap. A listing reads no
+// entry outside these ranges.
 func (f *Filter) Ranges() []state.NameRange {
 	switch {
 	case f.denied:

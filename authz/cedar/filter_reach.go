@@ -7,10 +7,11 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// TopNamespaces implements authz.TreeFilter. It reads the heads of the principal's permits, and ignores their conditions.
+// TopNamespaces implements authz.TreeFilter. It reads the (principal, action, resource) clause of each permit for the principal,
+// and ignores their conditions.
 func (f *Filter) TopNamespaces(actions ...authz.Action) (names []string, all bool) {
 	q := f.preparedRequest
-	// In these cases the filter has not read the grants on and below the top-level namespaces, so it can't rule out any of them.
+	// In these cases the filter has not read the grants on and below the top-level namespaces, so it can't rule out any namespace.
 	if f.allowed || f.denied || q.asked.Action != authz.ActionLoadNamespace || q.asked.Resource.Kind != authz.KindWarehouse {
 		return nil, true
 	}

@@ -16,9 +16,9 @@ import (
 type Grants interface {
 	// Over returns the grants on a resource and on its ancestors.
 	Over(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
-	// OnEntries returns the grants on the tables and views directly in a place.
+	// OnEntries returns the grants on the tables and views directly in a namespace.
 	OnEntries(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
-	// InChildren returns grants on or below the resource's child namespaces: at least one for each child that has any.
+	// InChildren returns grants on or below the resource's child namespaces: at least one grant for each child that has grants.
 	InChildren(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
 }
 
@@ -99,7 +99,7 @@ func (s Sets) decideWithGrants(q *preparedRequest, of policyList, r authz.Resour
 	return d
 }
 
-// grantedAll reports whether a grant on or above the place of a listing permits all of its entries.
+// grantedAll reports whether a grant on the listed warehouse or namespace, or on one of its ancestors, permits all entries of the listing.
 func (s Sets) grantedAll(q *preparedRequest, place authz.Resource) bool {
 	if s.Grants == nil {
 		return false

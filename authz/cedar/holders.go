@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Holders returns the groups and users that the policies name, as authz.Principal.Holders writes them. It may repeat one.
+// Holders returns the groups and users that the policies name, in the notation of authz.Principal.Holders. The result may contain duplicates.
 func (s *Set) Holders() (holders []string) {
 	for _, p := range s.policies {
 		for _, uid := range entitiesIn(p.syntaxTree()) {
@@ -21,7 +21,7 @@ func (s *Set) Holders() (holders []string) {
 	return holders
 }
 
-// PlacesBelow returns the resources below top that appear in permit policies. It may repeat one.
+// PlacesBelow returns the resources below top that appear in permit policies. The result may contain duplicates.
 func (s *Set) PlacesBelow(top authz.Resource) (places []authz.Resource) {
 	for _, p := range s.policies {
 		for _, uid := range entitiesIn(p.syntaxTree()) {

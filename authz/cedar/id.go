@@ -218,7 +218,7 @@ func checkPath(uid types.EntityUID, id string, fewest, most int) error {
 	return nil
 }
 
-// intendedName guesses the name that the author of a badly escaped name had in mind.
+// intendedName guesses which name a policy's author meant by a badly escaped name.
 func intendedName(text string) string {
 	var b []byte
 	for i := 0; i < len(text); i++ {

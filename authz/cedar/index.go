@@ -9,9 +9,9 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// index finds the policies whose heads can match a request, so that the others need not be
-// evaluated. It is a table: one row for each principal and one column for each resource that a
-// head names. Row 0 and column 0 are for heads that name none.
+// index finds the policies whose heads can match a request, so that the other policies need not be evaluated. A head is a
+// policy's (principal, action, resource) clause. The index is a table with one row for each principal and one column for each
+// resource that a head names. Row 0 is for heads that name no principal, and column 0 is for heads that name no resource.
 type index struct {
 	principals map[types.EntityUID]uint32
 	resources  map[types.EntityUID]uint32
@@ -23,7 +23,7 @@ type index struct {
 // cell is a row and a column of the table.
 type cell struct{ principal, resource uint32 }
 
-// child is the resources of a type that are directly in a parent.
+// child identifies the resources of one type that are directly in one parent.
 type child struct {
 	kind   types.EntityType
 	parent string

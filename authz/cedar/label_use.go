@@ -26,7 +26,8 @@ func (s Sets) LabelUse() authz.LabelUse {
 	return use
 }
 
-// addTestedLabels adds the labels of the policy's masks, and all strings of its conditions.
+// addTestedLabels adds to tested each label that the policy might depend on: the labels that its masks name, and every string
+// literal in its conditions.
 func (p *policy) addTestedLabels(tested map[string]bool) {
 	if p.restriction != nil {
 		for _, mask := range p.restriction.Masks {
@@ -53,7 +54,7 @@ func (p *policy) labelCanPermit() bool {
 	return false
 }
 
-// testsOnlyPresence reports whether each use of labels in an expression is an unnegated test for fixed ones.
+// testsOnlyPresence reports whether each use of labels in an expression is an unnegated test for the presence of fixed labels.
 func testsOnlyPresence(n ast.IsNode) bool {
 	if !readsLabels(n) {
 		return true

@@ -20,19 +20,18 @@ const (
 // Mention is an entity that a policy names by its id.
 type Mention struct {
 	Type, ID string
-	// Resource is the entity if it is a warehouse, something in one, or its policy set. Otherwise
-	// its kind is "".
+	// Resource is set if the entity is a warehouse, an object in a warehouse, or a warehouse's policy set. Otherwise Resource.Kind is "".
 	Resource authz.Resource
-	// NeverEqual is true if a condition compares the principal with the entity by == or !=, though
-	// the entity is no user.
+	// NeverEqual is true if a condition compares the principal with the entity by == or !=, although the entity is not a user and
+	// so can never equal the principal.
 	NeverEqual bool
 
 	policy *policy
 	text   string // of the policy
 }
 
-// Mentions returns the entities that the policies of a compiled text name, once for each policy.
-// It leaves out actions, the cluster and its policy set, which always exist.
+// Mentions returns the entities that the policies of a compiled text name, once for each policy. It leaves out actions, the
+// cluster and the cluster's policy set, because these always exist.
 func (s *Set) Mentions(text string) iter.Seq[Mention] {
 	return func(yield func(Mention) bool) {
 		for p, own := range s.texts(text) {
@@ -109,7 +108,7 @@ func comparedWithPrincipal(tree *ast.Policy) map[types.EntityUID]bool {
 // String returns the entity as policies write it.
 func (m Mention) String() string { return Entity(m.Type, m.ID) }
 
-// Problem returns a message with the place of the mention in the text.
+// Problem returns an error with the given message, located at the mention's position in the policy text.
 func (m Mention) Problem(message string) *PolicyError {
 	e := m.policy.problem(message)
 	e.wrong = m.String()

@@ -13,13 +13,13 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// nameSet is the names of the entries for which an expression holds. To compare a
-// name is far cheaper than to call the library, which needs an entity for each entry.
+// nameSet describes the listing entries for which an expression holds, by their names. Comparing a name is far cheaper than
+// calling the Cedar library, which needs an entity for each entry.
 type nameSet struct {
 	// match reports whether a name is in the set; nil matches all names.
 	match func(name string) bool
-	// exact is true if the expression is true for every name in the set, and can't cause an evaluation error for any name. Otherwise
-	// the library must evaluate it for each name in the set.
+	// exact is true if the expression is true for every name in the set, and can't cause an evaluation error for any name.
+	// Otherwise the library must evaluate the expression for each name in the set.
 	exact bool
 	// ranges contain all names in the set.
 	ranges []state.NameRange
@@ -129,8 +129,8 @@ func (l listing) names(n ast.IsNode) nameSet {
 	return nameSet{match: noNames.match} // it fails
 }
 
-// value returns the value of an expression that is the same for all entries, or nil
-// if it is not, or can't be evaluated.
+// value returns an expression's value if that value is the same for all entries. It returns nil if the value differs between
+// entries, or if the expression can't be evaluated.
 func (l listing) value(n ast.IsNode) types.Value {
 	if !l.isShared(n) {
 		return nil
@@ -142,8 +142,8 @@ func (l listing) value(n ast.IsNode) types.Value {
 	return v
 }
 
-// isShared reports whether an expression has the same value for all entries: it uses
-// nothing of the resource but its type and the attributes that all entries share, and no labels.
+// isShared reports whether an expression has the same value for all entries. Such an expression uses no labels. Of the resource,
+// it uses only the type and the attributes that all entries share.
 func (l listing) isShared(n ast.IsNode) bool {
 	shared := true
 	ast.Inspect(ast.NewNode(n), func(n ast.IsNode) bool {
@@ -171,15 +171,16 @@ func isResource(n ast.IsNode) bool {
 	return ok && v.Name == "resource"
 }
 
-// isName reports whether an expression evaluates to the resource's name. In a listing of top-level namespaces, resource.top does so too.
+// isName reports whether an expression evaluates to the resource's name. In a listing of top-level namespaces, resource.top also
+// evaluates to the name.
 func (l listing) isName(n ast.IsNode) bool {
 	a, ok := n.(ast.NodeTypeAccess)
 	return ok && isResource(a.Arg) && (a.Value == "name" ||
 		a.Value == "top" && l.entries.kind == typeNamespace && strings.IndexByte(l.entries.parent, '/') < 0)
 }
 
-// namesEqualTo returns the names of the entries for which an expression that identifies them
-// equals one of the values.
+// namesEqualTo returns the names of the entries for which n equals one of the values. The expression n is the resource or its
+// name; see identifies.
 func (l listing) namesEqualTo(n ast.IsNode, values ...types.Value) nameSet {
 	var names []string
 	for _, v := range values {
@@ -210,7 +211,7 @@ func (l listing) namesEqualTo(n ast.IsNode, values ...types.Value) nameSet {
 
 func matchPattern(p types.Pattern) nameSet {
 	out := nameSet{match: func(name string) bool { return p.Match(types.String(name)) }, exact: true, ranges: everyName}
-	// If the pattern begins with text, so do the names. The library shows this only as JSON.
+	// If the pattern begins with literal text, all matching names have that prefix. The library exposes a pattern's parts only as JSON.
 	var parts []json.RawMessage
 	var first struct{ Literal string }
 	data, err := p.MarshalJSON()

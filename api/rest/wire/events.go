@@ -23,11 +23,11 @@ type Event struct {
 	Actor       map[string]string `json:"actor,omitempty"`
 	// Operation describes the change. Its members depend on its operation-type.
 	Operation map[string]any `json:"operation"`
-	// Revision, Summary and RowsChanged are not in Iceberg's proposal.
+	// Revision, Summary and RowsChanged are floeberg's extensions. Iceberg's proposal for the events endpoint does not have them.
 	Revision uint64 `json:"x-revision"`
 	Summary  string `json:"x-summary,omitempty"`
 	// RowsChanged lists the branches on which a reader of this table name may now find different rows. Maintenance changes no rows.
 	RowsChanged []string `json:"x-rows-changed"`
-	// Hidden is set if the updates are only an outline.
+	// Hidden is set if a mask or filter hides details of the updates from the caller. See management.HiddenFiles.
 	Hidden string `json:"x-hidden,omitempty"`
 }

@@ -63,8 +63,8 @@ type Namespace struct {
 	Properties map[string]string `json:"properties"`
 }
 
-// JSON returns the namespace as JSON. It never has null for the properties, which would mean that
-// they are not supported.
+// JSON returns the namespace as JSON. The properties are never null, because null would tell the client that the catalog does not
+// support properties.
 func (n Namespace) JSON() []byte {
 	o := object{make([]byte, 0, 256)}
 	o.begin()
@@ -75,8 +75,7 @@ func (n Namespace) JSON() []byte {
 	return o.dst
 }
 
-// UpdatedProperties is the result of a change of properties. Empty lists are written
-// too, because clients do not check for missing ones.
+// UpdatedProperties is the result of a change of properties. Empty lists are written too, because clients can't handle a missing list.
 type UpdatedProperties struct {
 	Updated []string `json:"updated"`
 	Removed []string `json:"removed"`

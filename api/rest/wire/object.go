@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// object appends JSON objects without reflection, for long responses and frequent ones.
+// object builds JSON objects without reflection. It is used for responses that are long or frequent.
 type object struct{ dst []byte }
 
 func (o *object) begin() { o.dst = append(o.dst, '{') }

@@ -59,9 +59,9 @@ type Commit struct {
 
 var emptyList = json.RawMessage("[]")
 
-// ParseCommit reads the body of a commit. The identifier in it is checked but not used:
-// the path names the table or view, and released clients prepend their own name of the
-// catalog. As in Iceberg's own parser, a missing list is an empty one.
+// ParseCommit reads the body of a commit. It validates the body's identifier, but the identifier is not used: the URL path names
+// the table or view, and released clients prepend their own name for the catalog to the identifier. As in Iceberg's own parser, a
+// missing list counts as empty.
 func ParseCommit(body []byte) (*Commit, error) {
 	var raw struct {
 		Identifier   *rawIdentifier  `json:"identifier"`
@@ -127,7 +127,7 @@ type Loaded struct {
 	// Restrictions holds the encoded read restrictions that the client must apply, or nil if there are none.
 	Restrictions []byte
 	Labels       Labels
-	// Hidden is set if Metadata is only an outline.
+	// Hidden is set if Metadata is only an outline, which omits the details that a mask or filter hides. See management.HiddenFiles.
 	Hidden string
 }
 

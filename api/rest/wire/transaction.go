@@ -50,8 +50,7 @@ func ParseTransaction(body []byte) ([]TableChange, error) {
 	return out, nil
 }
 
-// arrayField checks that a field is an array. As in Iceberg's own parser, a missing one is
-// empty.
+// arrayField checks that a field is an array. As in Iceberg's own parser, a missing array counts as empty.
 func arrayField(field string, raw json.RawMessage) (json.RawMessage, error) {
 	raw = jsonbody.Present(raw)
 	switch {

@@ -11,14 +11,14 @@ import (
 // ErrOtherTable is returned when no schema of the table has the columns that Trino asks about.
 var ErrOtherTable = errors.New("no schema of the table has these columns")
 
-// Column is a top-level column as Trino names it and its type.
+// Column is the name and the type of a top-level column, as Trino reports them.
 type Column struct{ Name, Type string }
 
 // isHidden reports whether a name may be that of a column that Trino adds, such as $path.
 func isHidden(name string) bool { return strings.HasPrefix(name, "$") }
 
-// Masks returns the SQL that replaces each column, or "" if the column stays. The columns may be those of any schema,
-// because a query can read an old snapshot.
+// Masks returns the SQL that replaces each column, or "" if the column is not masked. The columns may come from any of the
+// table's schemas, because a query can read an old snapshot.
 func (r *Restrictions) Masks(columns []Column) ([]string, error) {
 	out := make([]string, len(columns))
 	if len(r.bound.Masked()) == 0 && !r.set.DependsOnColumns() {

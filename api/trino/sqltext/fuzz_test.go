@@ -26,7 +26,7 @@ func tokens(sql string) (code string, texts []string) {
 	return code, texts
 }
 
-// FuzzText checks that names and values arrive unchanged, and never alter the code around them.
+// FuzzText checks that names and values arrive unchanged, and never alter the surrounding SQL.
 func FuzzText(f *testing.F) {
 	for _, seed := range []string{"a", `"`, "'", `x" OR true --`, "') OR ('' = '", `\'`, "%s %[1]d", "/*", "İ😀\n\x00"} {
 		f.Add(seed, seed, seed)

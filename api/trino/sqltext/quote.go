@@ -17,7 +17,7 @@ var ErrUntranslatable = errors.New("the restriction can't be translated for Trin
 func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 func text(value string) string      { return "'" + strings.ReplaceAll(value, "'", "''") + "'" }
 
-// literalPrefixes has the word before the quoted text of a literal.
+// literalPrefixes maps each type to the SQL keyword that precedes the quoted text of its literals.
 var literalPrefixes = map[types.Kind]string{
 	types.KindBoolean: "BOOLEAN ", types.KindInt: "INTEGER ", types.KindLong: "BIGINT ",
 	types.KindFloat: "REAL ", types.KindDouble: "DOUBLE ", types.KindDecimal: "DECIMAL ",

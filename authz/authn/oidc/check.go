@@ -28,8 +28,9 @@ func CheckIssuer(ctx context.Context, client *Client, issuer string) error {
 // ErrClientRejected is returned if an issuer does not accept the console as its client.
 var ErrClientRejected = errors.New("the identity provider rejects the client ID or the secret")
 
-// CheckClient redeems an invented authorization code. The issuer's refusal shows whether it accepts the client (RFC 6749, 5.2),
-// unless it checks the code first. An error other than ErrClientRejected means that the check was impossible.
+// CheckClient tests the client's id and secret by trying to redeem an invented authorization code. The issuer's error shows
+// whether the issuer accepts the client (RFC 6749, 5.2), unless the issuer checks the code first. An error other than
+// ErrClientRejected means that the check was impossible.
 func (s *SignIn) CheckClient(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, s.Client.Client), fetchTimeout)
 	defer cancel()
@@ -37,7 +38,7 @@ func (s *SignIn) CheckClient(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The library would try both styles too, but return only the second refusal.
+	// Try both authentication styles here. The oauth2 library would try both too, but would return only the second error.
 	styles := []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams}
 	if s.ClientSecret == "" {
 		styles = styles[1:]

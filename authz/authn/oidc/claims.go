@@ -22,7 +22,7 @@ var errClaimType = errors.New("wrong type")
 
 // Mapping defines how the claims of a token become a principal.
 type Mapping struct {
-	// Tenant is the claim with the tenant. It is optional. If it is set, tokens without it are refused, because a
+	// Tenant is the claim with the tenant. It is optional. If Tenant is set, tokens without that claim are refused, because a
 	// principal without a tenant has wider access.
 	Tenant string
 	// Name is the claim with the verified name. The default is the verified email address.
@@ -46,7 +46,7 @@ const IDPrefix = authz.SubjectPrefix
 // claims are the claims of a token.
 type claims map[string]json.RawMessage
 
-// find returns the claim of a name. If there is none, dots in the name separate the names of
+// find returns the claim with the given name. If no claim has exactly that name, find treats the name as a dotted path through
 // nested objects.
 func (c claims) find(name string) (json.RawMessage, bool) {
 	if raw, ok := c[name]; ok {
@@ -99,7 +99,7 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 	if err := authn.CheckName(subject); err != nil {
 		return authz.Principal{}, refusal(wordClaims, "sub: %w", err)
 	}
-	// An issuer contains no fragment, so the first # ends it and ids are unique.
+	// An issuer URL contains no fragment, so the first # marks the end of the issuer. This keeps the ids unique.
 	p := authz.Principal{ID: IDPrefix + issuer + "#" + subject, Name: displayName(subject, all), AuthMethod: authz.AuthOIDC}
 	p.VerifiedName, p.Email = authz.FoldName(m.verifiedName(subject, all)), authz.FoldName(all.name("email"))
 	var err error
@@ -118,7 +118,7 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 	return p, nil
 }
 
-// lacking checks the claims that supply the groups and the verified name, and returns the names of those that are missing.
+// lacking returns the names of the missing claims among those that supply the groups and the verified name.
 func (m Mapping) lacking(all claims) []string {
 	return all.lacking(m.Groups, cmp.Or(m.Name, "email"), cmp.Or(m.Name, "email_verified"))
 }
@@ -176,8 +176,8 @@ func (m Mapping) tenant(all claims) (string, error) {
 var errOverage = errors.New("the identity provider left out the groups, because the principal has too many: " +
 	"make it send only groups assigned to the application, or use app roles and --oidc-groups-claim roles")
 
-// overage reports whether Entra ID left out the groups because there are too many for a token.
-// Without them, policies that forbid something to a group would not apply.
+// overage reports whether Entra ID left out the groups because there are too many for a token. Without the groups, policies that
+// forbid something to a group would not apply.
 func (m Mapping) overage(all claims) bool {
 	if _, ok := all.find(m.Groups); ok || m.Groups == "" {
 		return false
@@ -187,8 +187,8 @@ func (m Mapping) overage(all claims) bool {
 	return elsewhere[m.Groups] != nil || m.Groups == "groups" && all["hasgroups"] != nil
 }
 
-// groups returns the groups in the token, except built-in ones, and the groups that Names maps
-// them to.
+// groups returns the principal's groups: the token's groups without built-in names, plus the groups that m.Names assigns. See
+// authn.MapGroups.
 func (m Mapping) groups(id string, all claims, omit func(group string, reason error)) ([]string, error) {
 	listed, err := m.groupClaim(all)
 	if err != nil {
@@ -226,7 +226,7 @@ func (m Mapping) verifiedName(subject string, all claims) string {
 	if email := all.name("email"); verified && authz.IsPersonName(email, "") {
 		return email
 	}
-	// Okta's access tokens have the address only as the subject, and user:SUBJECT must match them.
+	// Okta's access tokens have the email address only in the subject claim. Grants to user:SUBJECT must still match these tokens.
 	if _, stated := all["email_verified"]; !stated && authz.IsPersonName(subject, "") {
 		return subject
 	}

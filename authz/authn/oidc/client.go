@@ -19,8 +19,8 @@ const maxDocument = 1 << 20
 // maxRedirects is the largest number of redirects; all must stay on one host.
 const maxRedirects = 3
 
-// CheckURL returns an error if a URL can't be used for an issuer or its keys. It must use
-// HTTPS, or others could substitute their own keys. Loopback addresses may use HTTP.
+// CheckURL returns an error if a URL can't be used for an issuer or its keys. It must use HTTPS, or an attacker could substitute
+// their own keys. Loopback addresses may use HTTP.
 func CheckURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
@@ -39,7 +39,7 @@ func loopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// Client fetches documents of issuers. It limits time and size and follows no redirect to
+// Client fetches documents of issuers. It limits the duration of a request and the size of a response, and follows no redirect to
 // another host.
 type Client struct {
 	*http.Client

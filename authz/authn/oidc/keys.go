@@ -25,8 +25,7 @@ import (
 const (
 	// fetchTimeout limits a whole fetch.
 	fetchTimeout = 10 * time.Second
-	// maxKeys is the number of keys kept for an issuer. A token without a key id is checked
-	// against each.
+	// maxKeys is the number of keys kept for an issuer. A token without a key id is checked against each of these keys.
 	maxKeys = 32
 	// minRSABits is the shortest accepted RSA key.
 	minRSABits = 2048
@@ -46,8 +45,8 @@ type attempt struct {
 
 type attemptKey struct{}
 
-// fetches are the running fetches. Requests share them, so they end with Tokens and not with a
-// request.
+// fetches tracks the running fetches of issuers' keys. Several requests can share a fetch, so only Tokens.Close cancels it, and
+// not the end of a request.
 type fetches struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -60,7 +59,7 @@ type keySet struct {
 	issuer  string
 	opts    *Options
 	fetches *fetches
-	// probeRequests wakes Watch.
+	// probeRequests wakes Tokens.Watch, which then probes the issuer.
 	probeRequests chan struct{}
 
 	mu      sync.Mutex
@@ -115,8 +114,7 @@ func verify(token *jose.JSONWebSignature, header jose.Header, keys []jose.JSONWe
 	return nil, err
 }
 
-// canVerify reports whether a key can verify signatures of an algorithm: its type, strength and
-// purpose.
+// canVerify reports whether a key can verify signatures of an algorithm. It checks the key's type, strength and purpose.
 func canVerify(key jose.JSONWebKey, algorithm jose.SignatureAlgorithm) bool {
 	if key.Use != "" && key.Use != "sig" || key.Algorithm != "" && key.Algorithm != string(algorithm) {
 		return false
@@ -132,8 +130,8 @@ func canVerify(key jose.JSONWebKey, algorithm jose.SignatureAlgorithm) bool {
 	return false
 }
 
-// cached returns the cached keys. It starts a refresh in the background if they are old, and
-// returns none if they are too old to trust.
+// cached returns the cached keys. It starts a refresh in the background if the keys are old, and returns no keys if they are too
+// old to trust.
 func (k *keySet) cached() []jose.JSONWebKey {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -162,13 +160,13 @@ func (k *keySet) refreshed(ctx context.Context) ([]jose.JSONWebKey, error) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	// If the last fetch failed, it is unknown whether the issuer has the key.
+	// Also return the last fetch's error. After a failed fetch, it is unknown whether the issuer has the token's key.
 	return k.keys, k.failure
 }
 
-// startFetch returns the pending fetch, or starts one. A fetch waits until RefetchEvery has passed since the last, so that
-// tokens with unknown keys can't cause constant requests. If the last one failed, it returns nil instead of waiting.
-// The caller holds the mutex.
+// startFetch returns the pending fetch, or starts a new one. A new fetch waits until RefetchEvery has passed since the previous
+// fetch, so that tokens with unknown keys can't cause constant requests. If the previous fetch failed, startFetch returns nil
+// instead of waiting. The caller holds the mutex.
 func (k *keySet) startFetch() (flight <-chan struct{}) {
 	if k.flight != nil {
 		return k.flight
@@ -204,7 +202,7 @@ func (k *keySet) startFetch() (flight <-chan struct{}) {
 	return done
 }
 
-// fetch reads the issuer's configuration, and then the keys at the address in it.
+// fetch reads the issuer's configuration, and then the keys from the address that the configuration names.
 func (k *keySet) fetch(ctx context.Context) (_ []jose.JSONWebKey, err error) {
 	defer background.Recover(k.opts.Logger, &err)
 	provider, err := oidc.NewProvider(oidc.ClientContext(ctx, k.opts.Client.Client), k.issuer)
@@ -239,8 +237,7 @@ func (k *keySet) fetch(ctx context.Context) (_ []jose.JSONWebKey, err error) {
 	return readKeys(body)
 }
 
-// readKeys parses a key set. It skips keys that can't verify tokens, because providers publish
-// others too.
+// readKeys parses a key set. It skips keys that can't verify tokens, because providers also publish keys for other purposes.
 func readKeys(body []byte) ([]jose.JSONWebKey, error) {
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`

@@ -53,10 +53,10 @@ type Options struct {
 	Verified func(authz.Principal)
 	// Skew is the tolerated difference between the clocks of issuers and nodes. Default 30 s.
 	Skew time.Duration
-	// RefetchEvery is the shortest time between two fetches. A token with an unknown key waits for the next one. Default 1 s.
+	// RefetchEvery is the shortest time between two fetches. A token with an unknown key waits for the next fetch. Default 1 s.
 	RefetchEvery time.Duration
-	// RefreshAfter is the age at which cached keys are fetched again, so that keys that an
-	// issuer withdraws become invalid here. Default 5 min.
+	// RefreshAfter is the age at which cached keys are fetched again, so that this node stops accepting a key after the issuer
+	// has withdrawn it. Default 5 min.
 	RefreshAfter time.Duration
 	// KeepFor is how long cached keys remain valid while the issuer can't be reached. Default
 	// 24 h.
@@ -106,12 +106,13 @@ type Tokens struct {
 	opts    Options
 	issuers map[string]*issuer
 	fetches fetches
-	// sessions caches the sessions of valid tokens, keyed by their hash and fetches.done.
+	// sessions caches the sessions of valid tokens, keyed by the token's hash and fetches.done, so each successful fetch of keys
+	// invalidates the cache.
 	sessions *newest.Cache[session]
 	warned   sync.Map // the logged problems of tokens
 }
 
-// session is the result of verifying a token. It holds until the token expires or the keys are no longer cached.
+// session is the result of verifying a token. A session is valid until the token expires or the issuer's keys are no longer cached.
 type session struct {
 	authz.Principal
 	expires time.Time
@@ -124,7 +125,7 @@ type issuer struct {
 	verifier *oidc.IDTokenVerifier
 }
 
-// New returns an authenticator. It contacts an issuer when the first of its tokens arrives.
+// New returns an authenticator. It contacts an issuer only when the first token from that issuer arrives.
 func New(opts Options) (*Tokens, error) {
 	if err := opts.setDefaults(); err != nil {
 		return nil, err
@@ -219,7 +220,7 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	return p, err
 }
 
-// warnOnce logs a problem with an issuer's tokens when it occurs first.
+// warnOnce logs a problem with an issuer's tokens, but only the first time that the problem occurs.
 func (t *Tokens) warnOnce(issuer, subject string, problem error) {
 	if _, logged := t.warned.LoadOrStore(issuer+" "+problem.Error(), true); !logged {
 		t.opts.Logger.Warn("groups are missing in tokens of an identity provider; each problem is logged once",
@@ -227,8 +228,8 @@ func (t *Tokens) warnOnce(issuer, subject string, problem error) {
 	}
 }
 
-// check checks the times, the audience and the other claims of a token with a valid signature. It returns when
-// the token is no longer accepted.
+// check checks the times, the audience and the other claims of a token with a valid signature. It returns the time from which the
+// token is no longer accepted.
 func (t *Tokens) check(token *oidc.IDToken, all claims) (expires time.Time, err error) {
 	if !slices.ContainsFunc(audiencesOf(token, all), func(a string) bool { return slices.Contains(t.opts.Audiences, a) }) {
 		return expires, refusal(wordAudience, "audience %q is not accepted", token.Audience)

@@ -361,7 +361,8 @@ func TestUnknownKeysAreFetchedOncePerSecond(t *testing.T) {
 	}
 }
 
-// Dex and Keycloak sign with a new key as soon as they publish it, and Spark does not retry after a 401.
+// Dex and Keycloak sign with a new key as soon as they publish it, and Spark does not retry after a 401. So the node must accept
+// a new key at once.
 func TestNewKeyIsAcceptedRightAfterAFetch(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -405,8 +406,8 @@ func TestOddGroups(t *testing.T) {
 	}
 }
 
-// TestGroupOverage checks that the log says once why tokens without their groups are refused,
-// and that a token whose groups are in another claim is accepted.
+// TestGroupOverage checks that the log explains, once, why tokens are refused if the provider has omitted their groups. It also
+// checks that a token is accepted if its groups are in another claim.
 func TestGroupOverage(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()

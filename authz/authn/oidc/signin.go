@@ -19,8 +19,7 @@ import (
 // between Begin and Finish, so that another node can finish.
 type SignIn struct {
 	Issuer, ClientID, ClientSecret string
-	// Scopes are requested besides openid. The default is those of DefaultScopes that the issuer
-	// publishes.
+	// Scopes are requested besides openid. By default, SignIn requests each scope in DefaultScopes that the issuer publishes.
 	Scopes []string
 	// Mapping names the claims to fetch from the UserInfo endpoint if the ID token lacks them.
 	Mapping Mapping
@@ -79,8 +78,8 @@ func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (o
 		return authn.SignIn{}, fmt.Errorf("reading the ID token: %w", err)
 	}
 	if out.UserInfo, err = s.userInfo(ctx, provider, token, own); err != nil {
-		// Fail if a configured claim is missing: without the groups claim, the masks for those groups would not apply
-		// to the user. A missing verified email address only costs the user the grants to that address.
+		// Fail if a configured claim is missing: without the groups claim, the masks for those groups would not apply to the
+		// user. A missing verified email address is tolerated, because the user only loses the grants to that address.
 		if required := own.lacking(s.Mapping.Groups, s.Mapping.Name); len(required) > 0 {
 			return authn.SignIn{}, fmt.Errorf("UserInfo: %w; let the nodes call that endpoint, or make the provider put %q into the ID token", err, required)
 		}
@@ -91,7 +90,7 @@ func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (o
 	return out, nil
 }
 
-// userInfo returns the provider's UserInfo response if it has groups or a name that the ID token's own claims lack, or else nil.
+// userInfo returns the provider's UserInfo claims if they supply groups or a name that the ID token lacks. Otherwise it returns nil.
 func (s *SignIn) userInfo(ctx context.Context, provider *oidc.Provider, access *oauth2.Token, own claims) (claims, error) {
 	lacking := s.Mapping.lacking(own)
 	if len(lacking) == 0 {

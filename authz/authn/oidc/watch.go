@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// outageInterval limits the time between two tests of an issuer that has failed.
+// outageInterval limits the time between two probes of an issuer that has failed.
 const outageInterval = 3 * time.Second
 
 // Watch probes the issuers at an interval until the context ends. Without probes, the cached keys would hide an outage from this node,
@@ -45,8 +45,8 @@ func (k *keySet) isUsed() bool {
 	return !k.tried.IsZero() || !k.probed.IsZero()
 }
 
-// probe tests whether the issuer's keys can be fetched. It is not recorded as a fetch, because that would delay the next fetch for a
-// token with an unknown key.
+// probe tests whether the issuer's keys can be fetched. A probe is not recorded as a fetch, because that would delay the next
+// fetch for a token with an unknown key.
 func (k *keySet) probe(ctx context.Context) error {
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, fetchTimeout)
@@ -70,7 +70,7 @@ func (k *keySet) setOutage(err error) {
 	}
 }
 
-// CheckedSince reports whether the last complete test of an issuer began at or after a time. If not, it asks Watch for a test.
+// CheckedSince reports whether the last completed probe of an issuer began at or after since. If not, it asks Watch to probe the issuer.
 func (t *Tokens) CheckedSince(name string, since time.Time) bool {
 	issuer, known := t.issuers[name]
 	if !known {
