@@ -41,7 +41,7 @@ func (g *GrantReader) HeldOver(holder string, r Resource) iter.Seq[Grant] {
 	}
 }
 
-// OnEntries returns a principal's grants on the tables and views that are directly in the namespace place.
+// OnEntries returns p's grants on the tables and views that are directly in the given namespace.
 func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		more := true

@@ -93,8 +93,8 @@ type patchChain struct {
 	missing []piece
 }
 
-// add must be called first with the value's patch, and then with each newer value in order. It reports whether the chain needs
-// another value.
+// add fills in missing parts of the old value from v, and reports whether another call is needed. Pass the old value's patch
+// first, and then the key's newer versions, oldest first.
 func (c *patchChain) add(v Value) bool {
 	pieces := []piece{{end: len(v.Data), text: v.Data}}
 	if v.Patch {

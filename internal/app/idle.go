@@ -16,8 +16,8 @@ const (
 	idleBytes = 16 << 20
 )
 
-// returnMemory returns memory to the machine once after the start, and whenever the node becomes idle. Go keeps the
-// memory of the last load otherwise.
+// returnMemory releases unused memory to the operating system when the node first becomes idle, and again after each busy period.
+// Otherwise Go would keep the memory that the busy period needed.
 func returnMemory(ctx context.Context) {
 	ticker := time.NewTicker(idlePeriod)
 	defer ticker.Stop()

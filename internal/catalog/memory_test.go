@@ -81,7 +81,7 @@ func TestFilesThatFitInto64MB(t *testing.T) {
 	}
 }
 
-// withHistory registers a table with snapshots of the given size.
+// withHistory registers a table whose snapshot list is about size bytes of JSON.
 func (s *site) withHistory(t *testing.T, c *Catalog, name string, size int) Identifier {
 	t.Helper()
 	id := ident("ns", name)

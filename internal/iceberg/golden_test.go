@@ -37,8 +37,8 @@ const (
 	goldenMetadata = "s3://b/t/metadata/prev.json"
 )
 
-// tableDifferences are the cases in which we do something else than Java, each
-// with the reason. want is our error, or nil where we accept.
+// tableDifferences lists the cases in which floeberg deliberately differs from Iceberg's Java library. why gives the reason. want
+// is the expected error, or nil if floeberg accepts the input.
 var tableDifferences = map[string]struct {
 	why  string
 	want error

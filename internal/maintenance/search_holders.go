@@ -69,7 +69,7 @@ func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
 	return holders, nil
 }
 
-// usersOfOtherDirectories returns the ids of the tables that use files in directories that they don't own. Such tables have a USES claim.
+// usersOfOtherDirectories returns the ids of the tables that use files in directories that they don't own. Such tables have a USES or USES_BELOW claim.
 func usersOfOtherDirectories(v *state.View) (map[string]bool, error) {
 	return state.Derive(v, "users of other directories", func(v *state.View) (map[string]bool, error) {
 		all, err := claims.In(v, state.SpaceRange(state.SpaceClaim))

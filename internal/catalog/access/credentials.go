@@ -46,9 +46,9 @@ func (o *Offer) Period(location string) int64 {
 	return (time.Now().Unix() + int64(crc32.ChecksumIEEE([]byte(location)))) / length
 }
 
-// Credentials returns credentials for a grant. The grant's first location must be the table's own. If the store
-// can't limit credentials to a location, that location is left out. The parameter needed is the number of leading
-// locations that must not be left out. Concurrent calls for the same grant share one request to the store.
+// Credentials returns vended credentials for g.Locations. The first location must be the table's own. If the store can't limit
+// credentials to g.Locations[i], Credentials omits that location, or fails if i < needed. Concurrent calls with the same g and
+// needed share one request to the store.
 func (o *Offer) Credentials(ctx context.Context, g storage.Grant, needed int) (Credentials, error) {
 	if o.Store.Config.IsReadOnly() {
 		if o.Store.Issuer.Lifetime() == 0 { // These are the store's own credentials, which no grant limits.

@@ -252,7 +252,7 @@ func (p *Predicate) legacyJSON(op, column string) []byte {
 	return append(dst, '}')
 }
 
-// AppendJSON appends the filter as JSON. For each comparison, it appends the comparison's JSON field.
+// AppendJSON appends the filter to dst as JSON. Comparisons are already encoded in Filter.JSON, and are copied unchanged.
 func (f *Filter) AppendJSON(dst []byte) []byte {
 	switch f.Op {
 	case OpFalse:

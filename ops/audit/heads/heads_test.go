@@ -42,7 +42,8 @@ func TestPublish(t *testing.T) {
 	}
 }
 
-// Verification reports a log that began in an emptied data directory, but still succeeds. It fails for a deleted or truncated log.
+// If a node starts a new audit log because its data directory was emptied, verification succeeds with a note. Verification fails
+// if only the log was deleted, or if the log was truncated.
 func TestNewLog(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
