@@ -229,6 +229,42 @@ func TestErasureReportsBlockerUntilItEnds(t *testing.T) {
 	}
 }
 
+// The files of a client's failed commit stay for up to 17 days: 3 until they are orphans, 7 until the next search, and 7 of the delete delay.
+// TestMonths can't check this, because no setting shortens the first two periods.
+func TestErasureOfFailedCommits(t *testing.T) {
+	t.Parallel()
+	const longestDays = 17
+	inLakeWith(t, map[string]string{inherit.EraseWithin: "30d", catalog.PropMaintenance: "all"}, func(t *testing.T, l *lake) {
+		// Give the run's own metadata files the virtual time, because the orphan search reads the store's clock from them.
+		l.before.Store(new(func(c *worker.Call) error {
+			if atStep("orphans: listing")(c) {
+				l.pass(0)
+			}
+			return nil
+		}))
+		l.keepScheduling()
+		var orphans []string
+		for today := range 33 {
+			l.deleteOneRow(false)
+			orphans = append(orphans, parquetOf(l, idRow{new(int64(4))}).Path)
+			settle()
+			l.pass(2 * time.Hour) // Maintenance commits only in the gap after the daily job.
+			settle()
+			e := l.erasure()
+			if e.Overdue {
+				t.Fatalf("day %d: the deadline was missed: %+v", today, e)
+			}
+			if written := today - longestDays; written >= 0 && slices.Contains(l.files(), orphans[written]) {
+				t.Fatalf("day %d: the orphan of day %d still exists: %+v", today, written, e)
+			}
+			l.pass(22 * time.Hour)
+		}
+		if l.erasure().Through.IsZero() {
+			t.Errorf("not erased: %+v", l.erasure())
+		}
+	})
+}
+
 func TestErasureBeginsAgainAfterRollback(t *testing.T) {
 	t.Parallel()
 	for _, clientExpires := range []bool{false, true} {
