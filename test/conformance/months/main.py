@@ -101,6 +101,8 @@ with ThreadPoolExecutor(4) as pool:
         jobs = [pool.submit(at_time, day, job, day, rng.uniform(0.02, 0.3) * DAY) for job in (work.upsert, work.update)]
         for job in [*jobs, pool.submit(at_time, day, work.rebuild)]:
             job.result()
+        # A failed upsert leaves orphan files, which stay for three real days. Stop here, or they would look like a missed erasure deadline later.
+        assert not (MONTHS and work.failures), f"a job lost a conflict; day {day} has reached {(time.time() - start) / DAY:.1f}: {work.failures}"
         if day % 7 == 6:
             floeberg(f"reclaim --older-than {HISTORY}s --yes")
         work.check_rows(["upserts", "updates", DELETES[day % len(DELETES)]])
@@ -119,6 +121,5 @@ usage, listed = floeberg("usage --refresh -o json")["total"]["total_bytes"], sum
 print(f"usage {usage}, listing {listed}; {len(work.failures)} of {2 * DAYS} jobs failed: {work.failures}")
 assert abs(usage - listed) <= listed / 20
 if MONTHS:
-    assert not work.failures
     for figures in zip(*excess, strict=True):
         assert max(figures[-DAYS // 4 :]) <= 1.1 * max(figures[: -DAYS // 4]), f"the bucket still grows: {figures}"
