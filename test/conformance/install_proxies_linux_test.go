@@ -35,7 +35,7 @@ func TestInstallSecondDay(t *testing.T) {
 	third.Run("systemctl stop keepalived")
 	s.awaitStatus(`(?s)tolerance +0.*WARNINGS.*HAProxy does not respond`, "no machine holds")
 	first.Run("systemctl stop keepalived")
-	s.awaitStatus(`(?s)node1: keepalived is stopped.*no machine holds`, "several")
+	s.awaitStatus(`(?s)no machine holds.*node1: keepalived is stopped`, "several")
 	for _, m := range s.machines {
 		m.Run("floeberg proxy update")
 	}
