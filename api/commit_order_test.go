@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// The timestamps in the snapshot log must increase, even if a new snapshot has an older timestamp than the previous one. That happens if
-// a writer's clock is behind, or if a replacement of the table was prepared before the last commit.
+// The timestamps in the snapshot log must increase, even if a new snapshot has an older timestamp than the previous snapshot. A snapshot
+// can be older if the writer's clock is behind, or if the writer began to replace the table before the last commit.
 func TestSnapshotLogEndsWithTheCurrentSnapshotInTimeToo(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

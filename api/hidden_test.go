@@ -7,8 +7,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// A response that depends on a name's labels would reveal that the name has been used. The test calls each route while
-// labels hide a table and a view, and again after the objects and their labels are deleted. The responses must match.
+// A table or view that labels hide must look the same as one that never existed. Otherwise a response would reveal that the name has been
+// used. The test calls each route while labels hide a table and a view, and again after the objects and their labels are deleted. The
+// responses must match.
 func TestHiddenByLabelsLooksMissing(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -56,7 +57,8 @@ func TestHiddenByLabelsLooksMissing(t *testing.T) {
 	}
 	for i, a := range asks {
 		missing := seen(a.Of(s))
-		// The manual documents this exception: a handler validates a permitted request before it looks up the table.
+		// A missing table may get a 400 or 406 where a hidden table gets a 404, because a handler validates a permitted request before it
+		// looks up the table. The manual documents this exception.
 		faulty := strings.HasPrefix(missing, "400") || strings.HasPrefix(missing, "406")
 		if missing != hidden[i] && (!faulty || !strings.HasPrefix(hidden[i], "404")) {
 			t.Errorf("%s: %s %s %s: hidden:\n%s\nmissing:\n%s", a.As, a.Method, a.Path, a.Body, hidden[i], missing)

@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// scannedRevisions reads the whole timeline, and returns a revision for each event at or below a name. If follow is true, it also
-// includes the earlier events of objects that a rename or an undrop has moved to or below the name.
+// scannedRevisions reads the whole timeline, and returns a revision for each event at or below a name. A rename or an undrop can move an
+// object into that subtree. If follow is true, the result also includes the object's events from before the move.
 func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
 	l.t.Helper()
 	v, err := l.Log.State()

@@ -47,8 +47,8 @@ func (l *lake) parents() (ids []int64) {
 	return ids
 }
 
-// Iceberg 1.12 commits Flink's deletion vectors only if the oldest ancestor has no parent. So the id of an expired
-// parent is removed in tables with upserts, and preserved in all other tables.
+// Iceberg 1.12 commits Flink's deletion vectors only if the oldest remaining ancestor snapshot has no parent id. So in a table with
+// upserts, the catalog removes a snapshot's parent id once the parent has expired. All other tables keep the id.
 func TestUpsertsForgetExpiredParents(t *testing.T) {
 	t.Parallel()
 	const appended, upserted = `"operation":"append"`, `"operation":"overwrite","flink.job-id":"j"`

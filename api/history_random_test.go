@@ -154,8 +154,8 @@ func content(t *testing.T, responses map[string]string) map[string]string {
 	return out
 }
 
-// This test builds a random history with undos. Each undo must restore the content of its point in time, and reads of
-// the past must return the original responses. Replaying the feed must produce the current tables.
+// This test builds a random history with undos. Each undo must restore the content that the catalog had at the undo's target time. A read
+// of a past state must return the response that was given at that time. Replaying the change feed must produce the current tables.
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {

@@ -363,7 +363,8 @@ func TestLabelsOfAbsentColumnsAndVacantNames(t *testing.T) {
 	f.wantRead("t", "masked:")
 }
 
-// A reader must not change the namespace's location. Otherwise it could choose the directory in which the labeled table is rebuilt.
+// A reader must not change the location of a namespace that has a labeled table. Otherwise the reader could choose the directory in which
+// that table is rebuilt.
 func TestLabelsGuardTheLocationOfTheirNamespace(t *testing.T) {
 	t.Parallel()
 	f := newLabelFixture(t)

@@ -219,8 +219,8 @@ func queryParameter(p management.Parameter) (object, error) {
 
 func ref(kind, name string) object { return object{"$ref": "#/components/" + kind + "/" + name} }
 
-// merge returns a copy of base to which the members of more are added. If both have a member of the same name, two objects are
-// merged recursively, and any other value in more wins.
+// merge returns a copy of the first object with the members of the second object added. If both have a member with the same name, the
+// second value wins, except that two nested objects are merged recursively.
 func merge(base, more object) object {
 	out := object{}
 	maps.Copy(out, base)

@@ -46,7 +46,7 @@ func schemaNames(routes []serve.Route) map[reflect.Type]string {
 	return names
 }
 
-// direction says whether a body is a request or a response. Requests may have unknown fields, and null for any pointer.
+// direction says whether a body is a request or a response. A request may have unknown fields, and may set any pointer field to null.
 type direction bool
 
 const inRequest, inResponse direction = true, false

@@ -15,7 +15,8 @@ const lent = tenantPolicies + `
 	@id("lent") @row_filter("false")
 	permit (principal in Floeberg::Tenant::"beta", action, resource in Floeberg::Warehouse::"default");`
 
-// No route returns a table to a restricted caller unless the client enforces restrictions. The response then includes the restrictions.
+// A restricted caller gets a table's metadata only if its client enforces restrictions, and the response then includes the restrictions.
+// This holds for every route.
 func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 	t.Parallel()
 	// Restricted callers may see the list of changes, which has the names of properties but not their values.

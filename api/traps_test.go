@@ -73,8 +73,9 @@ func TestTrapNamesThatAreTakenForEachOther(t *testing.T) {
 	}
 }
 
-// The character that separates namespace levels in a URL path is not a separator in a request body. A name with that separator,
-// or with a zero-width or bidirectional control character, is refused or not found, regardless of the caller's permissions.
+// The character that separates namespace levels in a URL path is not a separator in a request body. A name must not contain that separator,
+// a zero-width character or a bidirectional control character. A request with such a name is refused or gets "not found", regardless of the
+// caller's permissions.
 func TestTrapNamesThatForge(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -123,8 +124,8 @@ func TestTrapPropertiesThatGivePermissions(t *testing.T) {
 	}
 }
 
-// The source of a request is the address that a trusted proxy saw. If that address is unknown, the node uses no other address
-// instead. A permit that depends on the source then does not apply, but a forbid that depends on the source does.
+// The source of a request is the address that a trusted proxy saw. If that address is unknown, the node does not fall back to another
+// address. Policies that depend on the source then fail closed: a permit does not apply, and a forbid does apply.
 func TestTrapSourceAddresses(t *testing.T) {
 	t.Parallel()
 	behind := newTenants(t, func(o *serve.Options) {

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// An undo can't revert a format upgrade, so after the first transaction the table still differs from its target state.
-// That must not block the undo's second transaction.
+// An undo can't revert a format upgrade, so after the undo's first transaction the table still differs from its target state. This
+// difference must not block the undo's second transaction.
 func TestWhatAnUndoKeepsDoesNotStopItsNextTransaction(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

@@ -14,7 +14,8 @@ import (
 const adminAndWriters = `permit (principal in Floeberg::Group::"admin", action, resource);
 	permit (principal, action in [Floeberg::Action::"Read", Floeberg::Action::"Write"], resource);`
 
-// The undo of a swap moves the new table away from the name only if the undo can restore the old table under that name.
+// Undoing a table swap must not leave the name unused. The undo moves the new table away only if it can restore the old table under that
+// name.
 func TestUndoOfASwapLeavesTheNameFilled(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

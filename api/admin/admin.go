@@ -51,7 +51,7 @@ type Options struct {
 	Config operate.Config
 	// Logins handles logins. Its zero value refuses every login.
 	Logins login.Logins
-	// Workers handles the messages of remote workers. It is nil if this node hands out no work to remote workers.
+	// Workers handles the messages from remote workers. It is nil if this node gives no tasks to remote workers.
 	Workers func(context.Context, *worker.Message) (*worker.Response, error)
 	// Previews reads the first rows of tables. It may be nil.
 	Previews *maintenance.Previews
@@ -96,8 +96,8 @@ func allRoutes(o Options) []serve.Route {
 	return routes
 }
 
-// recheckPermissions wraps the handler of a change that runs no transaction. Other changes detect a revoked permission because
-// their transaction has the authorization's read set as a precondition. The wrapper replaces that check: it waits until the node
+// recheckPermissions wraps the handler of a change that runs no transaction. A transaction would fail after a revocation, because it
+// requires that the records used for authorization (the read set) are unchanged. The wrapper makes the same check: it waits until the node
 // has applied all acknowledged changes, and then validates the read set.
 func recheckPermissions(cluster operate.Cluster, change serve.Handler) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

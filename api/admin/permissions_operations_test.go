@@ -90,8 +90,8 @@ func (o *operationsTest) must(as, request string) *httptest.ResponseRecorder {
 	return w
 }
 
-// withholding returns alternative policies, each of which denies ann the given permission. The permission is written as
-// "ACTION KIND NAME", or as "unrestricted TABLE".
+// withholding returns several policy texts. Each text takes the given permission away from the user ann in a different way. The argument
+// has the form "ACTION KIND NAME" or "unrestricted TABLE".
 func withholding(permission string) []string {
 	const ann = `principal in Floeberg::Group::"staff"`
 	words := strings.Fields(permission)

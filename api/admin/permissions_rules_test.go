@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/admintest"
 )
 
-// Each request is refused if the table has a mask that the caller may not drop. The request succeeds if the mask is on another
-// column. The request also succeeds if the caller may drop the mask, unless the response contains the table's metadata.
+// Each request is refused if the table has a mask and the caller has no permission to drop that mask. The request succeeds if the mask is
+// on another column. If the caller may drop the mask, the request succeeds too, except for requests that return the table's metadata.
 func TestRulesCannotBeLifted(t *testing.T) {
 	t.Parallel()
 	const table = "GET " + admintest.WarehousesPath + "/default/namespaces/a/tables/t"

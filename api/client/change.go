@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// PostCatalog posts a change to the Iceberg REST path that CatalogPath builds from namespace and more. If namespace is nil, the path is
-// that of the top-level namespaces.
+// PostCatalog posts a change to the Iceberg REST path CatalogPath(ctx, namespace, more...). A nil namespace selects the endpoint for
+// top-level namespaces, /v1/{prefix}/namespaces.
 func (c *Client) PostCatalog(ctx context.Context, body any, namespace []string, more ...string) error {
 	path, err := c.CatalogPath(ctx, namespace, more...)
 	if err != nil {
@@ -42,9 +42,9 @@ func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation st
 	return last.MetadataLocation, err
 }
 
-// Rename renames a table or a view, or moves it to another namespace of its warehouse. Masks and filters may not apply under the
-// new name. The server allows such a rename if the caller may drop these masks and filters. management.OpPreviewRename lists the
-// affected masks and filters.
+// Rename renames a table or a view, or moves it to another namespace of its warehouse. Some masks and filters might stop applying under the
+// new name. In that case, the server allows the rename only if the caller has the permission to drop them. management.OpPreviewRename lists
+// the affected masks and filters.
 func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 	cfg, err := c.configured(ctx)
 	if err != nil {

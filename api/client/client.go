@@ -72,8 +72,8 @@ type Client struct {
 	opts  Options
 	bases []string
 	reads *http.Client
-	// changes is the HTTP client for writes. It opens a new connection for each request. If a reused connection broke,
-	// net/http would retry the write by itself, although the server may have received it.
+	// changes is the HTTP client for writes. It never reuses a connection, because net/http automatically retries a request if a reused
+	// connection breaks. The server might then receive the write twice.
 	changes *http.Client
 	// floeberg is true once the server has responded as a floeberg node. Other catalogs refuse floeberg's extensions.
 	floeberg atomic.Bool
@@ -283,7 +283,8 @@ func (c *Client) send(ctx context.Context, r *request) ([]byte, error) {
 	}
 }
 
-// withRefusal adds an earlier refusal to the error of a retry that got no response. The refusal is usually the real cause.
+// withRefusal combines the error of a retry that got no response (err) with the server's error response to an earlier attempt (said). The
+// earlier response usually names the real cause.
 func withRefusal(said *Error, err error) error {
 	if said == nil {
 		return err
@@ -319,8 +320,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// mayRepeat reports whether a request that got no response may be sent to another node. A read always may. A change may only if
-// it was certainly not sent.
+// mayRepeat reports whether a request that got no response may be sent to another node. A read can always be repeated. A change can be
+// repeated only if it certainly did not reach the first node.
 func mayRepeat(r *request, err error) bool {
 	if _, notSent := errors.AsType[*notSentError](err); notSent || !r.change() {
 		return true

@@ -13,7 +13,8 @@ import (
 type config struct {
 	prefix    string // escaped
 	separator string
-	// uri is the address that the server tells clients to use instead of their configured address, or "".
+	// uri is the server's advertised address, which clients should use instead of their configured address. It is "" if the server
+	// advertises none.
 	uri       string
 	endpoints []string
 }
@@ -75,11 +76,11 @@ func (c *Client) Announces(ctx context.Context, endpoint string) bool {
 	return err == nil && slices.Contains(cfg.endpoints, endpoint)
 }
 
-// FollowConfig switches a single-server client to the address that the server's configuration advertises, if there is one. Call it before
-// other requests.
+// FollowConfig switches a single-server client to the address that the server advertises in its configuration, if any. Call it before other
+// requests.
 //
-// The client never switches from HTTPS to HTTP. If it has credentials or custom headers, it does not switch to another host or port
-// either. FollowConfig returns the advertised address if it has ignored that address, and otherwise "".
+// The client ignores an advertised address that would downgrade HTTPS to HTTP. A client with credentials or custom headers also ignores an
+// address with another host or port. FollowConfig returns the ignored address, or "" if none was ignored.
 func (c *Client) FollowConfig(ctx context.Context) (ignored string, err error) {
 	cfg, err := c.configured(ctx)
 	if err != nil || cfg.uri == "" {

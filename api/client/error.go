@@ -95,9 +95,9 @@ func IsForbidden(err error) bool {
 	return errors.As(err, &e) && e.Status == http.StatusForbidden && e.Type != ""
 }
 
-// IsUnsupported reports whether a server refused a listing because the namespace does not exist, or because the server lacks the
-// feature. It accepts each status that catalogs without views or nested namespaces send. Only a refusal of the first page counts:
-// a later refusal means that the listing is incomplete.
+// IsUnsupported reports whether a server refused a listing because the namespace does not exist, or because the server lacks the feature.
+// Catalogs without views or nested namespaces respond with various statuses, and all of these count. The result is false for an error after
+// the first page, because the listing is then supported but incomplete.
 func IsUnsupported(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Page <= 1 && slices.Contains([]int{http.StatusNotFound, http.StatusBadRequest,

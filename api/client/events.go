@@ -17,7 +17,7 @@ type EventQuery struct {
 	SinceMs int64 `json:"since-timestamp-ms,omitempty"`
 	// Names limits the feed to these objects and everything below them.
 	Names []Name `json:"catalog-objects-by-name,omitempty"`
-	// After is the point in time after which the feed begins if there is no token. It overrides SinceMs.
+	// After is a point in time. If the query has no token, the feed begins after this point. After overrides SinceMs.
 	After string `json:"-"`
 	// Wait is how long the server may wait for an event.
 	Wait time.Duration `json:"-"`
@@ -59,7 +59,7 @@ func (e *Event) Object() Name {
 	return append(append(Name{}, id.Namespace...), id.Name)
 }
 
-// ChangesRows reports whether the event may have changed the rows that a reader finds on a branch under the table's name.
+// ChangesRows reports whether a query of this table name on the given branch may return different rows after the event.
 func (e *Event) ChangesRows(branch string) bool {
 	if e.RowsChanged != nil {
 		return slices.Contains(e.RowsChanged, branch)

@@ -8,8 +8,9 @@ import (
 	"github.com/google/uuid"
 )
 
-// ImportTable registers a table of another catalog and adds directories to it, in one transaction. To overwrite an existing table, pass
-// the location of its current metadata file as the argument replaced. If the table has a different metadata file, the response is 404.
+// ImportTable registers a table of another catalog and adds directories to the table, in one transaction. To overwrite an existing table,
+// set the argument replaced to the location of that table's current metadata file. If the existing table has a different metadata file, the
+// response is 404.
 func (c *Client) ImportTable(ctx context.Context, name Name, metadataLocation, replaced string, folders []string) error {
 	path, err := c.namespacePath(ctx, name)
 	if err != nil {

@@ -52,8 +52,8 @@ func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]Hist
 	if err != nil {
 		return nil, err
 	}
-	// Writers' clocks differ, so timestamps are used only for snapshots that have no sequence number. Snapshots with the same
-	// timestamp are ordered by when they were added.
+	// Sort by sequence number, because the clocks of writers differ. Snapshots without a sequence number are sorted by timestamp, and then
+	// by the order in which they were added.
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b HistoryEntry) int {
 		return cmp.Or(cmp.Compare(b.Sequence, a.Sequence), cmp.Compare(b.TimestampMs, a.TimestampMs))

@@ -28,8 +28,8 @@ func (c *Client) checksInputs(r *request) bool {
 	return c.opts.Description != nil && strings.HasPrefix(r.path, managementPrefix)
 }
 
-// checkBeforeSending refuses a request if the node would ignore one of its parameters or fields. Such an input appears in this
-// binary's description of the API, but not in the node's description.
+// checkBeforeSending refuses a request if the node would ignore one of the request's parameters or fields. A node ignores a parameter or
+// field that is in this binary's OpenAPI description, but not in the node's description.
 func (c *Client) checkBeforeSending(ctx context.Context, base string, r *request) error {
 	if !c.checksInputs(r) {
 		return nil
@@ -84,9 +84,11 @@ func (c *Client) descriptionOf(ctx context.Context, base string) (*description, 
 	return d, nil
 }
 
-// checkResponse returns an error if the node seems to have ignored a field of a change. It assumes this if a field is in the request and
-// in this binary's response type, but is missing from the response. checkBeforeSending is not enough behind a load balancer: the API
-// description may have come from a newer node than the one that responded.
+// checkResponse returns an error if the node seems to have ignored a field of a change. A field counts as ignored if the request sets it
+// and the response lacks it, although this binary's response type has the field.
+//
+// checkBeforeSending is not enough behind a load balancer: the API description may have come from a newer node than the node that
+// responded.
 func (c *Client) checkResponse(r *request, response []byte, parsed any) error {
 	if !c.checksInputs(r) || len(r.body) == 0 {
 		return nil
@@ -112,7 +114,8 @@ func fieldsOf(object []byte) (fields map[string]json.RawMessage) {
 	return fields
 }
 
-// fieldsSet returns the sorted names of the fields whose value is not zero. An older node behaves as if a new field were zero.
+// fieldsSet returns the sorted names of the fields whose value is not zero. Fields with a zero value are safe to send to an older node,
+// because ignoring a field has the same effect as its zero value.
 func fieldsSet(body []byte) []string {
 	fields := fieldsOf(body)
 	maps.DeleteFunc(fields, func(_ string, value json.RawMessage) bool {

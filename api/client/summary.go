@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// Summary has the counts of a snapshot's summary. Records are the rows in data files, including those that delete files hide.
-// Engines omit a count of additions or removals if it is 0.
+// Summary has the counts of a snapshot's summary. "Records" means the rows in data files, including rows that a delete file has since
+// deleted. Engines omit a count of additions or removals if the count is 0.
 type Summary struct {
 	Operation string `json:"operation"`
 	// Maintenance names the kind of work if the catalog's maintenance wrote the snapshot.

@@ -33,8 +33,8 @@ type Table struct {
 	Refs             []Ref             `json:"refs"`
 	Properties       map[string]string `json:"properties"`
 	Schemas          Schemas           `json:"-"`
-	// Hidden is management.HiddenFiles if a mask applies to the caller, and management.HiddenCounts if a row filter
-	// applies. MetadataLocation is then empty, and the snapshot summaries have fewer fields.
+	// Hidden is management.HiddenFiles if a mask applies to the caller, and management.HiddenCounts if a row filter applies. In both cases,
+	// MetadataLocation is empty and the snapshot summaries have fewer fields.
 	Hidden string `json:"hidden,omitempty"`
 	Labels
 }

@@ -9,8 +9,9 @@ import (
 
 const delegationHeader = "header.X-Iceberg-Access-Delegation"
 
-// These instructions make an engine trust an object store's private CA. They come before the notes that create trust files for
-// the catalog's CA, so those files include the store's CA too.
+// These instructions make an engine trust an object store's private CA. They are printed before the instructions for the catalog's CA. The
+// order matters: the later instructions create trust files from the CAs that are already trusted, so those files include the store's CA
+// too.
 const (
 	pythonStoreCA = "set SSL_CERT_FILE and REQUESTS_CA_BUNDLE to a file with that CA and the public ones."
 	systemStoreCA = "add that CA to the system's, with update-ca-certificates or update-ca-trust."

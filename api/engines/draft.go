@@ -42,7 +42,8 @@ func (d *draft) noteCommands(text string, commands ...string) {
 	d.out.Notes = append(d.out.Notes, Note{Text: text, Code: strings.Join(commands, "\n") + "\n", Shell: true})
 }
 
-// chooseVersion replaces the requested engine version by the matching supported version, which is the form that the names of the jars use.
+// chooseVersion replaces the requested engine version by the matching supported version, such as 3.5 for 3.5.1. The names of the jars
+// contain the version in this form.
 func (d *draft) chooseVersion() error {
 	for _, version := range d.engine.versions {
 		if d.Version == "" || strings.HasPrefix(d.Version+".", version+".") {
@@ -59,9 +60,9 @@ func (d *draft) chooseVersion() error {
 	return nil
 }
 
-// key returns the text to use as the API key in the configuration. If the target has no key, the method adds a note on how to
-// supply one, and returns variable. That argument is the engine's expression for reading keyVariable. If variable is empty too,
-// the method returns KeyPlaceholder.
+// key returns the text to use as the API key in the configuration. If the target has no key, the method adds a note on how to supply a key.
+// It then returns the argument variable, which is the engine's expression for reading keyVariable from the environment. If that argument is
+// empty, the method returns KeyPlaceholder.
 func (d *draft) key(variable string) string {
 	switch {
 	case d.Key != "":

@@ -35,9 +35,9 @@ func duckdb(d *draft) {
 		}
 	}
 	if d.way == management.DelegateCredentials {
-		// If a table was changed after the transaction began, DuckDB 1.5 reads an older metadata file. DuckDB has not applied the
-		// table's credentials at that point, so it sends the request to AWS. With this setting, DuckDB finds the older snapshot
-		// in the catalog's response instead.
+		// If a table was changed after the transaction began, DuckDB 1.5 reads an older metadata file. At that point DuckDB has not yet
+		// applied the table's vended credentials, so it sends the read to its default endpoint, AWS. With this setting, DuckDB finds the
+		// older snapshot in the catalog's response instead.
 		d.line("SET GLOBAL iceberg_use_metadata_log = false;")
 	}
 	// A notebook may run these lines again. Detach first, because ATTACH OR REPLACE would keep the old API key.

@@ -66,9 +66,9 @@ func (d *draft) trustByEnvironment() {
 // javaCatalog returns the catalog properties for a Java client, including the API key. The argument variable is the
 // engine's expression for reading the key from the environment; see [draft.key].
 func (d *draft) javaCatalog(variable string) []setting {
-	// Iceberg 1.12 retries connection resets and server errors by default, but can't be configured to retry a timeout.
-	// This socket timeout makes a request to a dead machine fail after one minute instead of three. It leaves HAProxy
-	// the 35 seconds that it needs to fail over from a frozen node.
+	// Iceberg 1.12 retries connection resets and server errors by default, but can't be configured to retry a timeout. This socket timeout
+	// makes a request to a dead machine fail after one minute instead of three. One minute is still enough for HAProxy, which needs 35
+	// seconds to fail over from a frozen node.
 	settings := append(d.catalog(), setting{"rest.client.socket-timeout-ms", "60000"})
 	if !d.NeedsKey {
 		return settings

@@ -6,8 +6,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// pythonTrust is the Python code that trusts a private CA. It sets environment variables, because PyIceberg's ssl.cabundle
-// setting applies to neither its signer nor its object store client, and REQUESTS_CA_BUNDLE overrides the setting.
+// pythonTrust is the Python code that trusts a private CA. It sets environment variables instead of PyIceberg's ssl.cabundle setting, for
+// two reasons. The setting does not apply to PyIceberg's signer and object store client, and REQUESTS_CA_BUNDLE overrides the setting.
 const pythonTrust = `# Trust the catalog's authority, the public ones, and the system's.
 public = os.environ.get("REQUESTS_CA_BUNDLE") or certifi.where()
 files = {%s, public, ssl.get_default_verify_paths().cafile}

@@ -70,8 +70,9 @@ func (t *Target) private() bool { return t.secure() && t.CA != "" }
 
 func (t *Target) pathStyle() bool { return strings.EqualFold(t.Settings[s3PathStyle], "true") }
 
-// check rejects values that can't be quoted safely in an engine's configuration. Spark, Trino and Kafka Connect expand ${…},
-// which can refer to the engine's secrets. A warehouse's manager could use such a value to send these secrets to another store.
+// check rejects values that can't be quoted safely in an engine's configuration. Spark, Trino and Kafka Connect expand ${…}, which can
+// refer to the engine's secrets. By putting ${…} into a store endpoint, a warehouse's manager could make the engine send its secrets to
+// another server.
 func (t *Target) check() error {
 	values := [][2]string{{"the address", t.Address}, {"the warehouse's name", t.Warehouse}, {"the key", t.Key}, {"the CA's path", t.CA}}
 	for _, key := range []string{s3Endpoint, s3Region, gcsEndpoint} {

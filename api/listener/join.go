@@ -10,10 +10,11 @@ import (
 	"sync"
 )
 
-// JoinWrites calls write, buffers its output, and passes that output to the operating system in one piece. The caller must limit
-// the size. Without JoinWrites, net/http would send the first 4 KiB early. If the node were killed then, half a response would be
-// sent, and a load balancer could no longer retry the request. HTTP/2 responses are not buffered, because they share a
-// connection.
+// JoinWrites calls the function write, buffers its output, and passes the output to the operating system in one piece. The caller must
+// limit the output's size.
+//
+// Without JoinWrites, net/http would send the first 4 KiB early. If the node were killed just after that, the load balancer would have half
+// a response, and could no longer retry the request. HTTP/2 responses are not buffered, because they share a connection.
 func JoinWrites(w http.ResponseWriter, r *http.Request, write func() error) (err error) {
 	c, ok := r.Context().Value(connKey{}).(*joiningConn)
 	if !ok || r.ProtoMajor != 1 {

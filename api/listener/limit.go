@@ -25,8 +25,8 @@ type Limits struct {
 	Refused func(limit string)
 }
 
-// limitedListener immediately closes a connection that exceeds a limit. If the connection waited instead, the client would not
-// learn that it should try another node.
+// limitedListener immediately closes a connection that exceeds a limit, so that the client tries another node. If the connection were
+// queued instead, the client would just wait.
 type limitedListener struct {
 	*net.TCPListener
 	Limits

@@ -56,8 +56,8 @@ const (
 type Options struct {
 	// Address is where to listen.
 	Address string
-	// Returning is true if the node is rejoining its cluster. The server then refuses connections until AwaitReady opens the
-	// port. Returning has no effect with port 0, because the node would lose the port that the system has assigned.
+	// Returning is true if the node is rejoining its cluster. The server then keeps its port closed until AwaitReady opens it. Returning
+	// has no effect with port 0: the system assigns the port in that case, and closing the port would lose it.
 	Returning bool
 	// TLS is nil for plain HTTP.
 	TLS    *TLS
@@ -207,9 +207,10 @@ func (s *Server) URL() string {
 // Handle passes all requests to h from now on.
 func (s *Server) Handle(h http.Handler) { s.starting.serve(h) }
 
-// AwaitReady waits until the node is ready, and then starts accepting connections. It starts accepting earlier if the node stalls
-// or takes too long. The progress function returns the time at which the node last made progress. AwaitReady returns nil if ctx
-// ends, because the node is fully set up by then and can shut down normally.
+// AwaitReady waits until the node is ready, and then starts accepting connections. It stops waiting early if the node stalls or takes too
+// long. The progress function returns the time at which the node last made progress.
+//
+// If ctx ends, AwaitReady returns nil instead of an error, because the node is already fully set up and can shut down normally.
 func (s *Server) AwaitReady(ctx context.Context, ready func() error, progress func() time.Time) error {
 	if s.isAccepting() {
 		return nil

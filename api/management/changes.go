@@ -42,8 +42,8 @@ func (c *Change) Label() string {
 	return c.Operation
 }
 
-// Holder returns a label that distinguishes the changed object from other objects that have had the given name. The label is "current",
-// "now NEW-NAME" or "dropped UUID-PREFIX".
+// Holder says where the changed object is now, because several objects may have had the given name over time. The result is "current", "now
+// NEW-NAME" or "dropped UUID-PREFIX".
 func (c *Change) Holder(name []string) string {
 	switch {
 	case slices.Equal(c.Today, name) || c.UUID == nil:

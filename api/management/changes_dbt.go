@@ -66,7 +66,7 @@ func GroupChanges(changes []Change) (groups []ChangeGroup) {
 	return groups
 }
 
-// OpenBuilds counts the dbt builds that are incomplete in a list of changes, because their first step precedes the list's oldest change.
+// OpenBuilds counts the dbt builds of which the list has only the later steps. These builds began before the oldest change in the list.
 func OpenBuilds(changes []Change) int {
 	open := map[string]bool{}
 	for _, c := range changes {
@@ -104,8 +104,8 @@ func (c *Change) isDbt(step, operation string) bool {
 	return c.Dbt != nil && c.Dbt.Step == step && c.Operation == operation
 }
 
-// newestBuild returns how many of a model's newest changes belong to one build, and the index of the change that modified the
-// model itself. The index is -1 if the changes are not a build.
+// newestBuild finds a model's newest dbt build. length is the number of changes in that build. main is the index of the change that
+// modified the model itself, or -1 if the model's newest changes are not a build.
 func newestBuild(changes []Change, indexes []int) (length, main int) {
 	last := &changes[indexes[0]]
 	// An incremental build merges the staged rows into the model, and then drops the staged table.

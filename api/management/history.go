@@ -21,8 +21,8 @@ type History struct {
 	Shortened []ShortenedHistory `json:"shortened_warehouses,omitempty" doc:"The warehouses whose history begins after oldest_revision."`
 }
 
-// ShortenedHistory describes a warehouse whose history was trimmed further than that of the other warehouses. It has the warehouse's
-// oldest available point in time.
+// ShortenedHistory describes a warehouse whose history is shorter than the other warehouses' histories, because more of it was trimmed. The
+// fields give the oldest point in time that is still available.
 type ShortenedHistory struct {
 	Warehouse      string    `json:"warehouse"`
 	OldestRevision uint64    `json:"oldest_revision"`

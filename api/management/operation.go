@@ -36,8 +36,8 @@ type Declaration struct {
 	// Returns describes the response. Status defaults to 200, or to 204 if the response has no body.
 	Returns string
 	Status  int
-	// Index is true if the response has a log index. Only operations on the cluster itself need to set it. The OpenAPI
-	// description documents the index for all other operations anyway.
+	// Index is true if the response has a log index. Set it only for operations on the cluster itself. For all other operations, the
+	// OpenAPI description documents the index regardless of this field.
 	Index bool
 	// Errors maps a status to the name of the OpenAPI response component that describes it. Its entries add to or replace the usual errors.
 	Errors map[int]string
@@ -57,7 +57,8 @@ var pageToken, pageSize = Parameter{Name: "page_token"}, Parameter{Name: "page_s
 // None is the request or the response of an operation without that body.
 type None struct{}
 
-// Operation is a declaration with the types of its bodies, and the arguments of one call. Its methods return copies.
+// Operation combines a Declaration with the arguments of one call. The type parameters are the types of the request and response bodies.
+// The methods return modified copies.
 type Operation[Request, Response any] struct {
 	Declaration Declaration
 	Arguments   Arguments

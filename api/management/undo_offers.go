@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// jobSpan is the longest pause between two changes that still count as steps of one table swap or recursive drop. It does not
-// limit changes of the requested name itself.
+// jobSpan is the longest pause between two changes that still count as steps of one table swap or recursive drop. For a swap of exactly the
+// name that was passed to UndoOffers, the pause may have any length.
 const jobSpan = 10 * time.Minute
 
 // UndoOffer is a group of changes that are undone together, the newest first. Before is the revision of the oldest change in the group.
@@ -15,9 +15,9 @@ type UndoOffer struct {
 	Before  uint64   `json:"before"`
 }
 
-// UndoOffers groups the changes at and below a name, so that no undo stops in the middle of a table swap. The newest group comes
-// first. The result omits maintenance and label changes. If an object was moved to or below the name, the result also omits that
-// object's changes from before the move.
+// UndoOffers groups the changes at and below a name, so that no undo stops in the middle of a table swap. The newest group comes first. The
+// result omits maintenance and label changes. If an object was moved here from elsewhere, the result also omits the object's changes from
+// before the move.
 func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
 		return c.Maintenance || c.Operation == "label" || !within(c.Path, name) && !within(c.From, name)
@@ -45,7 +45,7 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 	}
 	switch isNamespace := c.Kind == "namespace"; {
 	case slices.Contains([]string{"create", "register", "rename", "undrop"}, c.Operation):
-		// Just before this change, the name had no object. If an earlier drop or rename freed the name, both changes are undone together.
+		// This change gave an unused name to an object. If an earlier drop or rename had freed that name, both changes are undone together.
 		o, i := previous(func(o *Change) bool {
 			return (o.Kind == "namespace") == isNamespace && (slices.Equal(o.Path, c.Path) || slices.Equal(o.From, c.Path))
 		})
@@ -57,7 +57,7 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 			n++
 		}
 	case c.Operation == "drop":
-		// This drop ends a swap if the dropped table was renamed earlier, and another table was then renamed to its old name.
+		// This drop is the last step of a swap if the earlier steps were: rename this table from A to B, then rename another table to A.
 		o, i := previous(func(o *Change) bool { return o.UUID != nil && c.UUID != nil && *o.UUID == *c.UUID })
 		if within(o.From, name) && slices.ContainsFunc(older[:i], func(next Change) bool {
 			return next.From != nil && slices.Equal(next.Path, o.From) && next.Revision > o.Revision

@@ -37,8 +37,8 @@ func (r *Rows) Text(number func(uint64) string) string {
 	return "about " + count
 }
 
-// RowsByName returns a function that formats two row counts for a step's table name: now, and after the undo. The name
-// may belong to a different table after the undo. A count is "-" if no table has the name.
+// RowsByName returns a function that formats two row counts for a step: the count now, and the count after the undo. Both counts are looked
+// up by the step's table name, so they may come from two different tables. A count is "-" if no table has the name at that time.
 func (p *UndoPreview) RowsByName() func(*UndoStep) (now, after string) {
 	key := func(path []string) string { return fmt.Sprintf("%q", path) }
 	today, then := map[string]string{}, map[string]string{}

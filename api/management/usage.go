@@ -101,8 +101,8 @@ type MeasureUsage struct {
 // UsageOrders are the values of the parameter sort. The first is the default.
 var UsageOrders = []string{"total", "live", "held", "waiting", "unreferenced", "age", "name"}
 
-// ReleaseStatement returns a Spark SQL statement that lets a table's last append expire like other snapshots. By default, that snapshot
-// is retained for streaming readers.
+// ReleaseStatement returns a Spark SQL statement that lets the snapshot of a table's last append expire like any other snapshot. By
+// default, that snapshot is retained for streaming readers.
 func ReleaseStatement(table []string) string {
 	quoted := make([]string, len(table))
 	for i, name := range table {

@@ -15,9 +15,11 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Access logs each request and calls events.RequestDone. Server errors are logged at warn, refused changes at info, and all other
-// requests at debug: a busy catalog has thousands a second. The argument slow is a threshold: a request that takes at least that
-// long is also logged at warn, with the reason. 0 disables this. The tracer traces requests; nil traces none.
+// Access logs each request and calls events.RequestDone. Server errors are logged at the level warn, and refused changes at info. All other
+// requests are logged at debug, because a busy catalog has thousands a second.
+//
+// A request that takes at least the duration slow is also logged at warn, with the reason. A duration of 0 disables this log line. If
+// tracer is nil, requests are not traced.
 func Access(logger *slog.Logger, events Events, slow time.Duration, tracer *trace.Tracer) gin.HandlerFunc {
 	slowRequests := &slowLog{limit: slow, logger: logger}
 	return func(c *gin.Context) {

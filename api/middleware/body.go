@@ -133,8 +133,8 @@ type source struct {
 	compressed bool
 }
 
-// wire reads the raw body. It stores the first read error, because a decompressor may return a different error instead. It also
-// limits the compressed size, to stop an endless stream that decompresses to nothing.
+// wire reads the raw body, before decompression. It stores the first read error, because a decompressor may replace that error with its
+// own. It also limits the compressed size, to stop an endless stream that decompresses to nothing.
 type wire struct {
 	io.Reader
 	left int64

@@ -86,7 +86,8 @@ func (b *buckets[K]) empty(key K, clock func() time.Time) bool {
 	return ok && bucket.TokensAt(clock()) < 1
 }
 
-// part returns this node's part of the limit. If there are more nodes than requests per second, each node still allows an occasional request.
+// part returns the rate and the burst size for this node's share of the limit. The burst size is at least 1, so a node allows an occasional
+// request even if its share is below one request per second.
 func (b *buckets[K]) part(now time.Time) (perSecond rate.Limit, most int) {
 	each := float64(b.perSecond) / float64(b.share.of(now))
 	return rate.Limit(each), max(1, int(math.Ceil(each*rateWindow.Seconds())))

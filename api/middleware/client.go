@@ -24,8 +24,8 @@ type Proxies struct {
 	Trusted []netip.Prefix
 	// AlsoTrusted reports whether a further address currently belongs to a proxy. Optional.
 	AlsoTrusted func(netip.Addr) bool
-	// Header is the header that all trusted proxies set: ForwardedFor (the default) or Forwarded. The other header is ignored,
-	// because a proxy passes that header on unchanged, so the client may have forged it.
+	// Header is the header that all trusted proxies set: ForwardedFor (the default) or Forwarded. The other of these two headers is
+	// ignored. The client may have forged it, because the proxies pass it on unchanged.
 	Header string
 	// PublicURL is the address of the catalog for all clients, whatever proxies state. Optional.
 	PublicURL *url.URL
@@ -111,8 +111,9 @@ func parseForwarded(element string) netip.Addr {
 	return parseHop(forwardedParameter(element, "for"))
 }
 
-// forwardedParameter returns a parameter of one element of the header Forwarded, or "" if the parameter is missing or repeated.
-// No valid value has a comma or a semicolon, so an unclosed quote further left can't change the result.
+// forwardedParameter returns a parameter from one element of a Forwarded header, or "" if the parameter is missing or repeated. Splitting
+// at commas and semicolons can ignore quotes, because no valid value contains these characters. A client therefore can't change the result
+// by sending an unclosed quote earlier in the header.
 func forwardedParameter(element, parameter string) (found string) {
 	seen := false
 	for pair := range strings.SplitSeq(element, ";") {

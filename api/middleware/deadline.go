@@ -68,9 +68,9 @@ func sooner(end time.Time, while time.Duration) time.Time {
 // the connection. Draining is needed because many clients read the response only after they have sent the whole body.
 const unreadBody = 2 * time.Second
 
-// BoundReads limits the time in which a body must arrive, and the time without any progress. The deadline is removed at the end
-// of the body: the HTTP server keeps reading the connection to detect a disconnect, and an expired deadline would look as if the
-// client had disconnected.
+// BoundReads sets two timeouts for a request body: whole for the entire body, and stalled for any period without progress. The read
+// deadline is removed at the end of the body. The HTTP server keeps reading the connection to detect a disconnect, and would mistake an
+// expired deadline for a disconnect.
 func BoundReads(whole, stalled time.Duration) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		if c.Request.Body == nil || c.Request.Body == http.NoBody {

@@ -29,9 +29,9 @@ func (s slot) release() {
 // rejectionTimeout is the time in which an HTTP/2 client must read the response to a request that got no slot.
 const rejectionTimeout = 250 * time.Millisecond
 
-// Admit gives a request a slot in the pool of its client address. The request holds the slot until MoveSlot replaces the slot or
-// the response is sent. A request that gets no slot continues, because it may have a valid API key. Such a request must not wait
-// for anything: see HasSlot.
+// Admit gives a request a slot in the pool of its client address. The request holds the slot until MoveSlot replaces the slot or the
+// response is sent. If no slot is free, the request still continues, because it may have a valid API key and get a slot from another pool.
+// While it has no slot, the request must not wait for anything: see HasSlot.
 func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		r := requestOf(c.Request.Context())
@@ -41,8 +41,8 @@ func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 		if c.Request.ProtoMajor < 2 || c.Writer.Size() <= 0 {
 			return
 		}
-		// Flush now, before the slot is released. Otherwise the server would send the end of the response after the handler has
-		// returned, and a client that stops reading could block one goroutine per stream without using any slot.
+		// Flush now, while the request still holds its slot. Otherwise the server would send the end of the response after the handler has
+		// returned. A client that stops reading could then block one goroutine per stream without using any slot.
 		if r.slot.pool == nil {
 			// If this fails, the usual deadline stays.
 			_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(rejectionTimeout))

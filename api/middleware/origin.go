@@ -19,9 +19,10 @@ const (
 	corsMaxAge  = "600"
 )
 
-// Origins decides which web pages may use this node from a browser. Pages of allowed origins may do what any client may. Pages of
-// other origins can't make changes, whatever credentials the browser has. Otherwise any web page could make changes through a
-// visitor's browser if authentication is off or a network is trusted. Cookies are not used, so credentials mode is not allowed.
+// Origins decides which web pages may use this node from a browser. Pages of allowed origins may do everything that other clients may do.
+// Pages of other origins can't make changes, whatever credentials the browser has. Without this rule, any web page could make changes
+// through a visitor's browser if authentication is off or the visitor's network is trusted. Origins does not allow the CORS credentials
+// mode, because the API uses no cookies.
 func Origins(allowed []string, p Proxies) gin.HandlerFunc {
 	known := make(map[string]bool, len(allowed))
 	for _, origin := range allowed {

@@ -16,8 +16,9 @@ var (
 	publicPath   = regexp.MustCompile(`^(/\.*[A-Za-z0-9_~@:+=-][A-Za-z0-9_~@:+=.-]*)*$`)
 )
 
-// Public returns the address at which the client of a request reaches the catalog: PublicURL, or what trusted proxies state, or
-// else the request's own scheme and host. The result's path is empty, or begins with a slash and does not end with one.
+// Public returns the address at which the client of a request reaches the catalog. It uses the first of these that is available: PublicURL,
+// the address in the headers of trusted proxies, or the request's own scheme and host. The result's path is either empty or has the form
+// "/prefix", without a trailing slash.
 func (p Proxies) Public(r *http.Request) (url.URL, error) {
 	if p.PublicURL != nil {
 		return *p.PublicURL, nil

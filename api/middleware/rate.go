@@ -44,8 +44,8 @@ const (
 	LimitFailures  = "failures"
 )
 
-// rateWindow sets the burst size: a client may use this period's quota at once. Load comes in bursts, above all from
-// query planners.
+// rateWindow sets the burst size: a client may send at once as many requests as its rate allows in this period. Bursts are normal,
+// especially from query planners.
 const rateWindow = 10 * time.Second
 
 // RateOptions are the limits, in requests per second for the whole cluster; 0 sets no

@@ -46,14 +46,15 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 		f.permissions, err = c.FileAccess(ctx, table)
 	}
 	if f.permissions == authz.AccessWrite && c.MayBeOutdated() {
-		// Grant only read access. An engine removes orphan files without a commit, so an engine with outdated metadata would
-		// delete the files of the commits that this node has not applied yet.
+		// Grant only read access, because this node may lack recent commits. An engine with outdated metadata would mistake the files of
+		// those commits for orphan files and delete them. The catalog could not stop it, because orphan file removal needs no commit.
 		f.permissions = authz.AccessRead
 	}
 	return f, err
 }
 
-// identity returns the part of the ETag that depends on the access to files. That part changes before the response's credentials expire.
+// identity returns the part of the ETag that depends on the access to files. The result changes before the vended credentials expire, so a
+// client does not get a 304 for a response with expired credentials.
 func (f *fileAccess) identity(t *catalog.Table) string {
 	if f.offer == nil || f.offer.Way == warehouse.DelegateNothing {
 		return ""
@@ -208,9 +209,8 @@ func tablePath(t *catalog.Table, table authz.Resource) string {
 	return "v1/" + escape(prefixOf(t.Warehouse, t.PastRevision)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
 }
 
-// tableForCredentials loads the table for which a request wants credentials. If the request names a staged location, the result
-// is the staged table until that table is committed. The call fails with a conflict if another table has been created under the
-// name meanwhile.
+// tableForCredentials loads the table for which a request wants credentials. If the request names the location of a staged table that is
+// not committed yet, it returns the staged table. The call fails with a conflict if another table has taken the name meanwhile.
 func (a *api) tableForCredentials(ctx context.Context, c *serve.Call) (*catalog.Table, error) {
 	staged := stagedPaths(c, nil)
 	if staged == nil || c.Read.Revision != 0 {

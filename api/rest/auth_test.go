@@ -252,7 +252,7 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 			t.Errorf("%v", w.Header())
 		}
 	}
-	// The node does not store that refusal as the response for the Idempotency-Key, so the retry can succeed.
+	// The node does not store the 503 as the response for the Idempotency-Key, so the retry can succeed.
 	meanwhile = func() {}
 	commit.want(t, h, 200)
 	// A stale read does not wait for a read index, so it misses a concurrent revocation.

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// etag returns the ETag of a table in the form that this client sees. The table's metadata version and the policies determine the
-// read restrictions. The argument access identifies the file access that the response grants.
+// etag returns the ETag of a table in the form that this client sees. The read restrictions are covered too, because they follow from the
+// table's metadata version and the policies. The argument access identifies the file access that the response grants.
 func etag(c *serve.Call, t *catalog.Table, refsOnly bool, reading serve.Reading, access string) string {
 	what := "all"
 	if refsOnly {
@@ -26,9 +26,13 @@ func viewTag(c *serve.Call, v *catalog.View) string {
 	return tag(c, v, "view")
 }
 
-// tag hashes everything that a response depends on and that is equal on all nodes: the warehouse and its settings, the table or
-// view with its metadata version and labels, the requested part, the principal and its groups, and the access delegation. Two
-// principals never share an ETag, because they may get different credentials or columns.
+// tag hashes the inputs of a response that are equal on all nodes:
+//   - the warehouse and its settings
+//   - the table or view, with its metadata version and labels
+//   - the requested part and the access delegation
+//   - the principal and its groups
+//
+// Two principals never share an ETag, because they may get different credentials or columns.
 func tag(c *serve.Call, t *catalog.Table, what string) string {
 	all := make([]byte, 0, 512)
 	addNumber := func(n uint64) { all = binary.BigEndian.AppendUint64(all, n) }

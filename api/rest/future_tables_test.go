@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Credentials stay valid after a table is dropped or its staging is abandoned. If the table had its namespace's location, these
-// credentials would give access to tables that are created there later.
+// A table must not get the same location as a namespace. The table's credentials stay valid after the table is dropped or its staging is
+// abandoned, and would give access to the tables that are later created in the namespace.
 func TestNoTableGetsTheLocationOfANamespace(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

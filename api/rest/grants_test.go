@@ -21,7 +21,7 @@ func (s *site) putGrant(warehouse, namespace, level string) (key []byte) {
 	return key
 }
 
-// laggingNode returns a node that keeps authorizing with the state as it is now, until it loads a table.
+// laggingNode returns a node whose authorizer is stuck at the state from the time of this call. The node catches up when it loads a table.
 func (s *site) laggingNode(adjust ...func(*nodeOptions)) http.Handler {
 	s.t.Helper()
 	old, err := s.Log.State()
@@ -71,8 +71,8 @@ func TestCredentialsFollowAGrantOnALaggingNode(t *testing.T) {
 	}
 }
 
-// Reusing a directory whose purge is pending needs an extra permission, which the handler checks after the other permissions. A
-// lagging node must notice that this permission was revoked.
+// To reuse the directory of a table that awaits its purge, the caller needs an extra permission. The handler checks this permission last. A
+// lagging node must still notice that the permission was revoked.
 func TestRevokedOwnerTakesNoFolderOnALaggingNode(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

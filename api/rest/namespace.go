@@ -55,9 +55,9 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return namespaceReply(info), nil
 }
 
-// existsForWriter reports whether the namespace already exists and the caller is only a writer: a grant lets the caller write in
-// the namespace, but the caller may not create the namespace. Such a caller must get a conflict instead of a denial: jobs run
-// "create namespace if not exists" before they write, and fail on any other error.
+// existsForWriter reports whether the namespace exists and the caller is only a writer. A writer has a grant to write in the namespace, but
+// has no permission to create the namespace. A writer must get a conflict instead of a denial, because jobs run "create namespace if not
+// exists" before they write, and tolerate only a conflict.
 func (a *api) existsForWriter(ctx context.Context, c *serve.Call, on authz.Resource) bool {
 	if creates, err := c.Decide(ctx, authz.ActionCreateNamespace, on.Parent()); err != nil || !creates.LacksPermit() {
 		return false

@@ -185,10 +185,11 @@ func (a *api) scan(ctx context.Context, c *serve.Call, q *wire.PlanScan, reading
 	return t, s, err
 }
 
-// planningModeOf returns "client" or "server" for the side that should plan a table's scans, or "" to let the client
-// choose. For a table with row lineage it returns "client", which overrides the client's own setting. Rows inherit
-// their lineage from sequence numbers, which a server's plan lacks. An engine that rewrites files from such a plan
-// would lose the lineage permanently.
+// planningModeOf returns which side should plan a table's scans: "client", "server", or "" to let the client choose.
+//
+// For a table with row lineage it returns "client", which overrides the client's own setting. Rows inherit their lineage from sequence
+// numbers, and a server-side plan has no sequence numbers. An engine that rewrites files from a server-side plan would lose the lineage
+// permanently.
 func planningModeOf(t *catalog.Table) string {
 	switch {
 	case iceberg.HasRowLineage(t.Metadata):
@@ -253,8 +254,8 @@ func parseTask(text string) (*wire.PlanScan, planner.Part, error) {
 	return q, part, nil
 }
 
-// outdated converts err to a "plan does not exist" refusal if the plan id or plan task is invalid or no longer matches
-// the table, for example because its snapshot has expired. It returns other errors unchanged.
+// outdated converts err to a "plan does not exist" refusal if err means that a plan id or plan task is unusable. Either the id or task is
+// malformed, or it no longer matches the table, for example because its snapshot has expired. Other errors are returned unchanged.
 func outdated(kind ledger.Kind, err error) error {
 	if errors.Is(err, errNoTask) || errors.Is(err, formaterr.ErrInvalid) {
 		return ledger.RefuseBecause(kind, err, "The plan does not exist (%v): plan the scan again", err)

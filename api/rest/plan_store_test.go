@@ -166,8 +166,8 @@ func TestPlanThatTakesTooLong(t *testing.T) {
 	}
 }
 
-// Each request reads the manifest list and all delete files again. However long that takes, the request must also
-// process some data files, or the client would never finish.
+// Each request of a plan reads the manifest list and all delete files again. Even if these reads use up the request's time budget, the
+// request must still process some data files. Otherwise the client would never finish.
 func TestSlowPlanMakesProgress(t *testing.T) {
 	t.Parallel()
 	store, h := slowSite(t)

@@ -38,8 +38,8 @@ func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	// Require access to the table's files. The response has the metadata location, with which the caller could register the table
-	// under a name that no policy protects.
+	// Require access to the table's files. The response contains the metadata location. With that location, the caller could register the
+	// table under a name that no policy protects, and then read the files.
 	switch access, err := c.FileAccess(ctx, onTable(c)); {
 	case err != nil:
 		return nil, err

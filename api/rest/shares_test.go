@@ -159,7 +159,8 @@ func TestRequestsWithoutAKeyAreBounded(t *testing.T) {
 		}
 		ask{method: "POST", path: "/v1/oauth/tokens", as: "-"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/v1/config"}.want(t, c.h, 200)
-		// An unknown key gets a 503 instead of a 401, because another node may have just created the key.
+		// An unknown key gets a 503 instead of a 401. Another node may have just created the key, and without a free slot this node can't
+		// check.
 		ask{method: "GET", path: "/v1/config", as: "new"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/health", as: "-"}.want(t, c.h, 200)
 		elsewhere, w := form.request(), httptest.NewRecorder()

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// signingPeriod is the interval at which a caller's repeated signing requests are audited. It is also the lifetime
-	// of a signature.
+	// signingPeriod is the minimum time between two audit records for a caller's repeated signing requests. It is also the lifetime of a
+	// signature.
 	signingPeriod = 15 * time.Minute
 	// maxSignings limits the entries in the cache of recently audited signing requests.
 	maxSignings = 10_000
@@ -51,9 +51,9 @@ func (a *api) allowSigning(ctx context.Context, c *serve.Call, out *wire.Access,
 	return nil
 }
 
-// distinctTimeout returns PyIceberg's default timeout in seconds, plus a fraction derived from the table. This forces a
-// separate S3 client for each table: PyIceberg shares one client, and thus one signing endpoint, between tables with
-// equal settings. Varying any other of those settings would break clients that use their own keys.
+// distinctTimeout returns PyIceberg's default timeout in seconds, plus a fraction that is derived from the table. PyIceberg shares one S3
+// client, and thus one signing endpoint, between tables with equal settings. A distinct timeout forces a separate S3 client for each table.
+// The timeout is the only setting that can vary without breaking clients that use their own storage keys.
 func distinctTimeout(table []byte) string {
 	return fmt.Sprintf("60.%012d", xxh3.Hash(table)%1e12)
 }

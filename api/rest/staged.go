@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The catalog stores nothing about a staged table. The client therefore sends the table's directories with each request for remote
-// signing or for new credentials. Each such request is checked as if it staged a new table with those directories.
+// The catalog stores nothing about a staged table. The client therefore sends the table's directories with each request for remote signing
+// or for new credentials. The catalog checks each of these requests as if the client were staging a new table with those directories.
 const (
 	// stagedLocation is the parameter and the signing property with the table's location.
 	stagedLocation = "location"

@@ -16,8 +16,8 @@ type probe struct {
 	hidden, absent ask
 }
 
-// probes returns probes for tables and views in a visible and in a hidden namespace, and for namespaces. The resource's
-// path determines which policies are evaluated, so both requests of a probe use paths with equivalent policies.
+// probes returns the probes to measure: for namespaces, and for tables and views in both a visible and a hidden namespace. Both requests of
+// a probe use paths with equivalent policies, because the path determines which policies are evaluated, and so affects the timing.
 func probes() (all []probe) {
 	add := func(name, method, body, hidden, absent string) {
 		at := func(path string) ask {

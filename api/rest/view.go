@@ -80,9 +80,10 @@ func (a *api) loadView(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 	return viewReply(c, v)
 }
 
-// pastViewReply returns a past version of a view, modified so that querying it fails in Trino. Trino would otherwise read the
-// current tables, because Trino's views name the catalog in which they were created. An error response is not an option: Trino
-// would drop the message, and each listing of the catalog's columns would fail.
+// pastViewReply returns a past version of a view, modified so that a query of the view fails in Trino. The unmodified view would read the
+// current tables instead of the past ones, because a Trino view names the Trino catalog in which it was created.
+//
+// An error response is not an option: Trino would not show the message, and every listing of the catalog's columns would fail.
 func pastViewReply(c *serve.Call, v catalog.View) (*serve.Reply, error) {
 	view, err := iceberg.ParseView(bytes.Join(v.Metadata, nil))
 	if err != nil {

@@ -32,10 +32,12 @@ func (c *Call) acceptsOldState() bool {
 	return c.Read.Consistency != cluster.Linearizable && !c.Route.Operates && c.server.opts.Ledger != nil
 }
 
-// beginOldRead prepares a bounded or stale read. It waits until the node has applied the client's last change. The wait
-// uses a slot of the principal, because many clients may share an address. The call is authenticated again afterwards,
-// since that change may have revoked a key. The time of the last read index is noted before the state is read: a later
-// read index would make the response look newer than it is.
+// beginOldRead prepares a bounded or stale read. It waits until the node has applied the client's last change. It authenticates the call
+// first, so that the wait uses one of the principal's request slots: many clients may share an address and its slots. The call is
+// authenticated again after the wait, because the awaited change may have revoked the key.
+//
+// beginOldRead also records when the node's state was last known to be current. It must record this time before the state is read, or the
+// response could look newer than it is.
 func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
 	if !c.acceptsOldState() {
 		return nil
@@ -51,8 +53,8 @@ func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
 	return err
 }
 
-// renewReadIndex gets a new read index if the last one is too old for a bounded read. The handler would renew the index too, but
-// the response would then report the age of the old index.
+// renewReadIndex gets a new read index if the last one is too old for a bounded read. The handler's own read would also renew the index,
+// but too late: c.currentAt is already set by then, so the response would report the age of the old index.
 func (s *server) renewReadIndex(ctx context.Context, c *Call) error {
 	if !c.acceptsOldState() || c.Read.Consistency != cluster.Bounded || time.Since(c.currentAt) <= c.Read.MaxStaleness {
 		return nil

@@ -150,8 +150,8 @@ func (c *Call) circumstances(at time.Time) audit.Circumstances {
 	return out
 }
 
-// recordOutcome writes the outcome of an allowed change to the audit log, once for each object. It also writes outcomes for a
-// denied change of several objects, because the record of the denial names only one of the objects.
+// recordOutcome writes the outcome of an allowed change to the audit log, with one record for each changed object. If a change of several
+// objects was denied, it writes these records too, because the denial's own record names only one of the objects.
 func (c *Call) recordOutcome(rep *Reply, err error) {
 	targets := c.targets
 	switch {
@@ -191,10 +191,12 @@ func recordOf(ctx context.Context, p *authz.Principal) audit.Record {
 	}
 }
 
-// Credentials records in the audit log that the principal gets credentials for a resource. Call it before vending the
-// credentials. The argument kind names their type, and details is written as JSON. Neither argument may contain the credentials.
-// If Credentials returns an error, the caller must not vend them. It also fails if the client can't enforce the table's read
-// restrictions, because credentials for the table's files would bypass these restrictions.
+// Credentials records in the audit log that the principal gets credentials for a resource. Call it before vending the credentials, and
+// don't vend them if it returns an error. The argument kind names the type of the credentials, and details is written as JSON. Neither
+// argument may contain the credentials.
+//
+// Credentials also returns an error if the client can't enforce the table's read restrictions, because direct access to the table's files
+// would bypass the restrictions.
 func (c *Call) Credentials(ctx context.Context, kind string, resource authz.Resource, details any) error {
 	if resource.Kind == authz.KindTable {
 		if _, err := c.Reading(ctx, resource); err != nil {

@@ -21,8 +21,8 @@ import (
 
 // Authorizer decides whether a principal may do something.
 type Authorizer interface {
-	// Authorize decides a request. If firm is true, a denial is based on a state that is confirmed to be current, or an
-	// error is returned.
+	// Authorize decides a request. If firm is true, Authorize confirms that its state is current before it returns a denial. It returns an
+	// error if it can't confirm this.
 	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error)
 	// Filter returns a listing filter for the direct children of r.Resource that have the given kind. It also returns
 	// the filter's read set.
@@ -86,8 +86,8 @@ func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resourc
 	return filter, c.addToReadSet(readSet)
 }
 
-// Sees reports whether the principal may perform an action. Unlike Authorize, it writes no denial to the audit log. It is meant for
-// listings, where the client has not asked for the omitted entry.
+// Sees reports whether the principal may perform an action. Unlike Authorize, it writes no denial to the audit log. Use it to omit entries
+// from a listing, because the client did not ask for those entries by name.
 func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Resource) bool {
 	decision, err := c.Decide(ctx, action, resource)
 	return err == nil && decision.Allowed && c.addToReadSet(decision.ReadSet) == nil
@@ -101,8 +101,8 @@ func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.R
 	return c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
 }
 
-// consult is like Decide, but adds the decision's read set to the call's read set, even for a denial. If the state was stale, the
-// later check of the read set detects that.
+// consult is like Decide, but adds the decision's read set to the call's read set, even for a denial. If the decision used a stale state,
+// the later check of the call's read set fails.
 func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Decision, error) {
 	r := c.AuthzRequest(action, resource)
 	r.Context.Access = access

@@ -9,9 +9,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// protectCommittedFiles turns the denial of a retried commit into an unknown outcome if an earlier attempt has succeeded. A token
-// can expire, or a permission end, between a lost response and the retry. After a 401, 403 or 404, Iceberg's Java client would
-// then delete files that the committed table still needs.
+// protectCommittedFiles replaces the denial of a retried commit with an "unknown outcome" error if an earlier attempt has succeeded. The
+// retry can be denied if the first response was lost, and the caller's token or permission ended before the retry. After a 401, 403 or 404,
+// Iceberg's Java client would delete the commit's files, although the table now needs them.
 func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 	keyedCommit := c.Route.Action == authz.ActionCommitTable && c.idempotencyKey != ""
 	if !keyedCommit || c.server.opts.Ledger == nil {
@@ -24,12 +24,12 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 	unknown := ledger.Refuse(ledger.KindCommitUnknown, "This commit was refused with status %d, but an earlier attempt may have succeeded; "+
 		"check your credentials and permissions, and load the table before you write again", status)
 	if status == http.StatusUnauthorized && c.UsesJava() {
-		// An earlier attempt may still be running, because the expiry of its token does not abort it. This applies only
-		// to Java: other clients need the 401 to renew their token.
+		// An earlier attempt may still be running and succeed, because a request is not aborted when its token expires. Only Java clients
+		// get the unknown outcome here. Other clients need the 401 to renew their token.
 		return unknown
 	}
-	// Read the local state, because an unknown caller must cause no work on other nodes. The local state is recent enough: if it
-	// has the revocation that caused this denial, it also has all earlier commits.
+	// Read the local state, because an unauthenticated caller must not cause work on other nodes. The local state is recent enough: if it
+	// contains the revocation that caused this denial, it also contains all commits from before that revocation.
 	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
 	if err != nil {
 		return err

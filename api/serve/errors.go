@@ -66,9 +66,9 @@ type errorResponse struct {
 	// errorType is the name by which Iceberg's clients choose their exception.
 	errorType string
 	message   string
-	// retryAfter is the Retry-After header in seconds; 0 omits it. With the header, Iceberg's Java client retries even a change
-	// without an Idempotency-Key, so set retryAfter only if nothing was proposed to the Raft log. Java gives up after six
-	// attempts, so a value of 2 makes Java retry for ten seconds. DuckDB and PyIceberg ignore the header.
+	// retryAfter is the Retry-After header in seconds; 0 omits the header. Set it only if nothing was proposed to the Raft log, because the
+	// header makes Iceberg's Java client retry even a change that has no Idempotency-Key. Java gives up after six attempts, so a value of 2
+	// makes Java retry for ten seconds. DuckDB and PyIceberg ignore the header.
 	retryAfter int
 }
 
@@ -116,9 +116,9 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindAlreadyExists:       {status: http.StatusConflict, errorType: "AlreadyExistsException"},
 	ledger.KindNotEmpty:            {status: http.StatusConflict, errorType: "NamespaceNotEmptyException"},
 	ledger.KindCommitFailed:        {status: http.StatusConflict, errorType: "CommitFailedException"},
-	// An unknown outcome must never be a 502, 503 or 504. Older Java clients retry those statuses without an Idempotency-Key, or
-	// delete files that the commit needs. Java 1.12 retries a 500 with its Idempotency-Key. DuckDB retries a 500 without a key,
-	// and the catalog recognizes the commit by its snapshot.
+	// An unknown outcome must never be a 502, 503 or 504. After those statuses, older Java clients either retry without an Idempotency-Key,
+	// or delete files that the commit needs. A 500 is safe. Java 1.12 retries it with the same Idempotency-Key. DuckDB retries it without a
+	// key, but the catalog recognizes the repeated commit by its snapshot.
 	ledger.KindCommitUnknown: {status: http.StatusInternalServerError, errorType: "CommitStateUnknownException"},
 	ledger.KindRevoked:       {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryBusy},
 	ledger.KindUnavailable:   {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryUnavailable},
@@ -173,7 +173,7 @@ var otherErrors = []struct {
 	{archive.ErrDamaged, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
 	{archive.ErrForeign, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
 	{archive.ErrNewerFormat, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
-	// These messages tell clients neither where the cluster key is nor what is wrong with it. Operators find both in the status and the log.
+	// These messages don't reveal the cluster key's location or the details of the problem. Operators find both in the status and the log.
 	{secret.ErrRefused, errorResponse{status: http.StatusConflict, errorType: "SecretKeyException"}},
 	{secret.ErrNoKey, errorResponse{status: http.StatusConflict, errorType: "SecretKeyException"}},
 	{secret.ErrWrongKey, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "This node can't read the cluster's secrets: its --secret-key is not the cluster's key; 'floeberg secret status' shows which it has", retryAfter: retryUnavailable}},

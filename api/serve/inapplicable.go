@@ -23,7 +23,7 @@ type inapplicable struct {
 	revision uint64
 }
 
-// Applying returns those restrictions in set that apply to the columns of the table or view on. It uses this node's state.
+// Applying filters set down to the restrictions that apply to the columns of the given table or view. It uses this node's state.
 func (c *Call) Applying(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, error) {
 	set, _, err := c.split(ctx, on, set)
 	return set, err
@@ -127,8 +127,8 @@ func (s *server) applyingTo(ctx context.Context, seen *catalog.ObjectVersion, se
 	return applying, nil
 }
 
-// recheckInapplicable returns authn.ErrChanged if an ignored restriction has become applicable since the decision. The table's
-// record is not in the read set, because each commit changes that record.
+// recheckInapplicable returns authn.ErrChanged if an ignored restriction has become applicable since the decision. The read set can't
+// detect this, because it omits the table's record. If it included that record, every commit to the table would restart the call.
 func (c *Call) recheckInapplicable(ctx context.Context) error {
 	if len(c.authorization.inapplicable) == 0 {
 		return nil
@@ -142,7 +142,7 @@ func (c *Call) recheckInapplicable(ctx context.Context) error {
 		if d.revision == v.Revision {
 			continue
 		}
-		// Check the intermediate states too: a table may have existed under this name only while the handler was reading.
+		// Check the intermediate states too. A table may have taken this name and lost it again while the handler was running.
 		between, err := v.ReplacedAfter(state.TableKey(c.server.warehouseOf(d.on), d.on.Namespace, d.on.Name), d.revision)
 		if err != nil {
 			return ledger.Unreadable(err)

@@ -56,8 +56,8 @@ type checker struct {
 	ctx     context.Context
 	call    *Call
 	audited bool
-	// past is set if the change concerns a past version of an object. That object's name may now be unused, or belong
-	// to another object.
+	// past is set if the change concerns a past version of an object. The name that the object had then may now be unused, or belong to
+	// another object.
 	past *catalog.ObjectVersion
 }
 
@@ -103,7 +103,8 @@ func (k checker) RequireUnrestricted(table authz.Resource) error {
 	return nil
 }
 
-// load decides whether the principal may load k.past or, if that is nil, the object that has the name now.
+// load decides whether the principal may load an object. The object is the past version k.past, if that is set. Otherwise it is the object
+// that currently has the given name.
 func (k checker) load(name authz.Resource, access authz.Access) (authz.Decision, error) {
 	if k.past != nil {
 		return k.call.consultPast(k.ctx, k.call.authorizer, k.past, access)

@@ -26,17 +26,17 @@ const (
 	zstdWindow = 1 << 20
 )
 
-// packer compresses responses. It caches the compressed document, and appends the rest of the response uncompressed to
-// the same gzip or zstd stream. That rest varies between clients, for example in its read restrictions. Caching whole
-// responses would mean compressing each variant again after every commit, at 10 ms per megabyte.
+// packer compresses responses. A response consists of a document that is the same for all clients, and a tail that varies between clients,
+// for example in its read restrictions. packer caches the compressed document, and appends the tail uncompressed to the same gzip or zstd
+// stream. Caching whole responses would mean compressing each variant again after every commit, at 10 ms per megabyte.
 type packer struct {
 	cache       *newest.Cache[packed]
 	packing     singleflight.Group
 	compressors [encodingZstd + 1]sync.Pool // each takes a megabyte
 }
 
-// Document is the cache key for all pieces of a response except the last. These pieces are identical in responses with
-// the same name and revision. Only the newest revision is cached. The zero value names no document.
+// Document is the cache key for the shared part of a response, which is all of Reply.Body except the last piece. Responses with the same
+// Name and Revision have the same shared part. Only the newest revision is cached. The zero value names no document.
 type Document struct {
 	Name     string
 	Revision uint64

@@ -92,9 +92,9 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 	return catalog.NamespaceObject, r.Namespace
 }
 
-// authorizeVersion decides a request under each name of an object, and combines the restrictions. A dropped object also requires
-// ActionLoadDropped. If the principal dropped the object itself (see isOwnDrop), or if the object was rebuilt, that action needs no
-// permit, but no policy may forbid it.
+// authorizeVersion decides a request under each name of an object, and combines the restrictions. For a dropped object, the principal also
+// needs ActionLoadDropped. In two cases it is enough that no policy forbids ActionLoadDropped: if the principal dropped the object itself
+// (see isOwnDrop), or if the object was rebuilt.
 func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (joint authz.Decision, err error) {
 	actions := []authz.Action{r.Action}
 	own, readSet, err := isOwnDrop(ctx, a, r, s, firm)
@@ -129,9 +129,12 @@ func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *cat
 	return joint, nil
 }
 
-// isOwnDrop reports whether the principal dropped the object itself and may still access it. For that, the principal
-// must be allowed to load the object and to create it under its last name, and no policy may forbid ActionLoadDropped.
-// It also returns the read set of these decisions.
+// isOwnDrop reports whether the principal dropped the object itself and may still access it. Access requires all of these:
+//   - The principal may load the object.
+//   - The principal may create an object under the dropped object's last name.
+//   - No policy forbids ActionLoadDropped.
+//
+// isOwnDrop also returns the read set of these decisions.
 func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (own bool, readSet []authz.KeyRevision, err error) {
 	if !s.Dropped || s.DroppedBy == "" || s.DroppedBy != r.Principal.ID {
 		return false, nil, nil
@@ -198,9 +201,9 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 	return decision, err
 }
 
-// authorizeEarlierBuild decides about a dropped object that was rebuilt. The principal must be allowed to read the successor, and
-// all of the successor's restrictions must apply to the dropped object too. A restriction can fail to apply because the dropped
-// object has its own labels, or because that object lacks the columns that were added or renamed later.
+// authorizeEarlierBuild decides about a dropped object that a rebuild has replaced with a successor. The principal must be allowed to read
+// the successor. In addition, every restriction on the successor must also apply to the dropped object. A restriction might not apply if
+// the dropped object has different labels, or lacks a column that was added or renamed later.
 func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.ObjectVersion, firm bool) (authz.Decision, error) {
 	successor, err := s.NoteRebuild(today, a.server.schemaHistories)
 	if successor == nil {

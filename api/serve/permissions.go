@@ -26,15 +26,16 @@ type permissions struct{ c *Call }
 func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	on := authz.Resource{Kind: authz.KindTable, Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name}
 	ctx := p.c.Request.Context()
-	// The caller must also have no read restrictions on the other table. If that table is dropped later, the caller's table becomes the
-	// only owner of the shared directory.
+	// The caller must also have no read restrictions on the table whose directory it wants to share. If that table is dropped later, the
+	// caller's table becomes the only owner of the directory.
 	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
 }
 
-// DropsToUnregister reports whether the caller is Trino. Trino's DROP TABLE always asks for a purge, so a drop without a purge
-// comes from unregister_table. Trino sends the same headers as Spark, so the caller counts as Trino if it is a trusted engine, or
-// if the principal's name contains "trino". The name check is needed because a Trino without access control must not be a trusted
-// engine.
+// DropsToUnregister reports whether a drop without a purge means "unregister" for this caller, which is true for Trino. Trino's DROP TABLE
+// always asks for a purge, so a drop without a purge comes from its unregister_table procedure.
+//
+// Trino sends the same headers as Spark, so it is recognized by its principal: either the principal is a trusted engine, or its name
+// contains "trino". The name covers a Trino without access control, which must not be a trusted engine.
 func (p permissions) DropsToUnregister() bool {
 	caller := &p.c.Principal
 	return slices.Contains(caller.Groups, authz.GroupTrustedEngine) || strings.Contains(strings.ToLower(caller.Name), "trino")
@@ -50,9 +51,9 @@ func (p permissions) MayTake(claim *state.Claim) (bool, error) {
 	return len(binding) == 0, err
 }
 
-// RequireUsable returns an error if the given columns would activate a restriction that prevents the caller from
-// changing or dropping the table or view. It checks the restrictions that the call has ignored so far, because the
-// object did not exist or lacked the restricted columns.
+// RequireUsable keeps callers from locking themselves out of a table or view. It returns an error if the given columns would activate a
+// restriction under which the caller could neither change nor drop the object. It checks the restrictions that the call has ignored so far,
+// because the object did not exist or lacked the restricted columns.
 func (p permissions) RequireUsable(path []string, view bool, columns func() ([]string, error)) error {
 	c, kind := p.c, catalog.TableObject
 	if view {
@@ -106,8 +107,8 @@ func (p permissions) MayDropRules(scope state.RuleScope, view bool) (bool, error
 	return decision.Allowed, err
 }
 
-// MayLocateIn reports whether the caller may choose a location in a namespace's directory. The check applies only if a
-// grant has allowed the change. A principal that policies allow may choose any unclaimed directory.
+// MayLocateIn reports whether the caller may choose a location in a namespace's directory. The check applies only if the change was allowed
+// by a grant. If the change was allowed by a policy, the caller may choose any unclaimed directory.
 func (p permissions) MayLocateIn(namespace []string) bool {
 	c, ctx := p.c, p.c.Request.Context()
 	if c.authorization.grantedIn == nil {
@@ -124,8 +125,8 @@ func (p permissions) MayOwnViews(inherited bool) (bool, error) {
 	if !p.c.server.opts.GuardViewOwners {
 		return true, nil
 	}
-	// Decide adds nothing to the read set. That is safe, because the call's read set already covers the cluster's policies and
-	// the caller's groups.
+	// Decide adds nothing to the read set, but nothing is needed: the call's read set already covers the cluster's policies and the
+	// caller's groups.
 	decision, err := p.c.Decide(p.c.Request.Context(), authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
 	return decision.Allowed && !inherited, err
 }

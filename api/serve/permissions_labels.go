@@ -14,8 +14,8 @@ func (p permissions) PoliciesUseLabels(v *state.View, warehouse string) (bool, e
 	return use.Any, err
 }
 
-// RequireLabelMove returns an error if moving labels to a new name would give more access to that name, or would disable a label
-// that a policy depends on. It refuses with status 400, because Trino would hide the message of a 403.
+// RequireLabelMove checks a move of labels to a new name. It returns an error if the arriving labels would widen the access to that name,
+// or would disable a label that a policy depends on. The error has the status 400, because Trino would hide the message of a 403.
 func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) error {
 	use, err := p.c.authorizer.LabelUse(v, move.Warehouse)
 	if err != nil || !use.Any {

@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// Prefilter returns a cheap test for skipping objects that authorizeVersion would deny. The test checks the load permission. If
-// another principal dropped the object, it also checks ActionLoadDropped. The test uses only the name ranges of the listing
-// filters, which don't depend on labels.
+// Prefilter returns a cheap test for skipping objects that authorizeVersion would deny. The test checks the load permission, and also
+// ActionLoadDropped if another principal dropped the object. It only compares the object's name with the name ranges of the listing
+// filters, so it needs no labels.
 func (p permissions) Prefilter(warehouse string) catalog.Prefilter {
 	names := p.c.ByNamespace()
 	return func(kind catalog.ObjectKind, path catalog.Path, droppedBy string) (bool, error) {
@@ -53,8 +53,9 @@ func (c *Call) treeFilter(warehouse string) (authz.TreeFilter, error) {
 	return tree, err
 }
 
-// NamespaceDecisions speeds up a scan by deciding once for each action, kind and namespace, instead of once for each object. It
-// does not notice later changes of permissions, so open the scanned state before the first decision.
+// NamespaceDecisions speeds up a scan by deciding once for each action, kind and namespace, instead of once for each object. The cached
+// decisions miss later changes of permissions. So open the view to scan before the first decision, or the view could be newer than the
+// decisions.
 type NamespaceDecisions struct {
 	c     *Call
 	known map[string]*namespaceDecision

@@ -178,8 +178,8 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	var recheck error
 	switch {
 	case !c.Route.Change && c.Read.Consistency == cluster.Stale:
-		// A stale read is authorized on the local state, so only the ignored restrictions are rechecked. They need a recheck
-		// because the name may belong to another table by now.
+		// A stale read is authorized on the local state, so its permissions need no recheck. Recheck only the restrictions that were
+		// ignored as inapplicable, because the name may now belong to another table to which they do apply.
 		recheck = c.recheckInapplicable(ctx)
 	case !c.Route.Change || dependsOnState(err):
 		recheck = c.Recheck(ctx)
@@ -265,8 +265,8 @@ func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {
 // this size, compression takes longer than sending the uncompressed response.
 const maxPlainChange = 64 << 10
 
-// encodingOf returns how to compress a reply. For reads, the choice depends on the size of the document alone, so that all
-// responses with the same document derive their ETags in the same way.
+// encodingOf returns how to compress a reply. For a read, the choice depends only on the size of the metadata document, and not on the
+// client-specific rest. The encoding is part of the ETag, so the choice must be the same for all responses with the same document.
 func (s *server) encodingOf(c *Call, rep *Reply) encoding {
 	longest, size := 0, 0
 	for _, piece := range rep.Body {

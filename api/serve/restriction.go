@@ -23,9 +23,9 @@ const CapabilitiesHeader = "X-Iceberg-Client-Capabilities"
 // readRestrictions is the capability of a client that applies read restrictions.
 const readRestrictions = "read-restrictions"
 
-// Reading represents the permission to see a table's metadata, with the read restrictions that apply. Only a Call creates one,
-// and every function that shows a table or gives access to its files requires a Reading. So a client that does not apply
-// restrictions gets nothing.
+// Reading represents the permission to see a table's metadata, with the read restrictions that apply. Every function that shows a table or
+// gives access to its files requires a Reading. Only a Call can create a Reading, and it refuses if the client would not apply the
+// restrictions. So no handler can leak a restricted table to such a client.
 type Reading struct {
 	table           authz.Resource
 	set             restriction.Set
@@ -51,9 +51,11 @@ func (r Reading) Identity() string {
 	return r.set.Digest()
 }
 
-// Bind returns the restrictions that a reader of this metadata document must apply, or nil if there are none. If the restrictions
-// don't fit the table's schema, Bind returns an error, and nothing of the table may be read. name is the document's cache key, as
-// in Reply.Document. today is the table's current metadata if document is an older version, and otherwise nil.
+// Bind returns the restrictions that a reader of this metadata document must apply, or nil if there are none. If the restrictions don't fit
+// the table's schema, Bind returns an error, and nothing of the table may be read.
+//
+// The argument name is the document's cache key, as in Reply.Document. If the document is an older version of the table, the argument today
+// is the current metadata; otherwise it is nil.
 func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restriction.Bound, error) {
 	if len(r.set)+len(r.inapplicable) == 0 {
 		return nil, nil
@@ -144,8 +146,8 @@ func restrictedBy(set restriction.Set) string {
 	return "the policies restrict"
 }
 
-// restrictions returns the read restrictions of a table. The result is empty if the principal may not load the table. Such a
-// principal sees only as much as its other permissions allow, such as the permission to commit.
+// restrictions returns the read restrictions of a table. The result is empty if the principal may not load the table at all. The principal
+// then sees only the data that its other permissions reveal, for example in the response to a commit.
 func (c *Call) restrictions(ctx context.Context, table authz.Resource) (set restriction.Set, asked map[string]uint64, err error) {
 	for _, k := range c.authorization.loads {
 		if k.table.Is(table) {

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Route is one operation. An operation can be added only to a table of routes, which defines the operation's path and its
-// required permission.
+// Route is one operation. Every operation must be declared as a Route in a route table, so every operation has a path and a required
+// permission.
 type Route struct {
 	// Declaration is set by Bind. It is nil for the Iceberg protocol, which has its own description.
 	Declaration *management.Declaration
@@ -28,11 +28,11 @@ type Route struct {
 	// Action and Resource define the permission that is required. New returns an error if either is missing.
 	Action   authz.Action
 	Resource func(*Call) authz.Resource
-	// Needs is an optional operation whose permissions are checked on Resource, instead of Action alone. Action must be
-	// the first of those permissions.
+	// Needs is optional. If it is set, all permissions that this authz.Operation requires are checked on Resource, and not only Action.
+	// Action must be the first of those permissions.
 	Needs authz.Operation
-	// Checks declares the permission check that Handle must perform before it changes anything or responds. Checks is required
-	// for a change with ByBody. It is also required if Action is GetConfig, because every user has that permission.
+	// Checks declares the permission check that Handle must perform before it changes anything or responds. Checks is required for a change
+	// that sets ByBody. It is also required if Action is GetConfig: every user has that permission, so it protects nothing.
 	Checks Check
 	// Change is true if the operation is a write. A write accepts an Idempotency-Key, but has no consistency option.
 	Change bool
@@ -42,12 +42,12 @@ type Route struct {
 	// Targets returns the changed objects for the audit log. Targets is needed only if these objects differ from Resource. It is
 	// called before the body is read and again afterwards, even if the body is invalid.
 	Targets func(*Call) []Target
-	// Store is true if a read waits for the object store. Such a read counts against the limit of changes, so that a slow store
+	// Store is true if a read waits for the object store. The read then uses one of the request slots for changes, so that a slow store
 	// does not block other reads.
 	Store bool
-	// Operates is true if the operation works on the cluster itself instead of the replicated state. Such an operation must work
-	// without a leader, so the permission is checked against this node's state. A change has no transaction to carry the read
-	// set, so Handle must call Call.Recheck.
+	// Operates is true if the operation works on the cluster itself instead of the replicated state. The operation must work without a
+	// leader, so the permission is checked against this node's state. If the operation is a change, Handle must call Call.Recheck, because
+	// no transaction will detect a revoked permission.
 	Operates bool
 	// Sensitive is true if the audit log must have a record of an allowed read.
 	Sensitive bool
@@ -74,9 +74,12 @@ func Bind[Request, Response any](op management.Operation[Request, Response], r R
 	return r
 }
 
-// Check identifies the permission check that a handler must perform. Its value is an authz.Operation to pass to
-// Call.Require, an authz.Action to pass to Call.Authorize, ChecksHistory or ChecksNothing. A read may use Call.Preview
-// or Call.Sees for the check instead.
+// Check identifies the permission check that a handler must perform. Its value is one of these:
+//   - an authz.Operation, which the handler passes to Call.Require
+//   - an authz.Action, which the handler passes to Call.Authorize
+//   - ChecksHistory or ChecksNothing
+//
+// The handler of a read may use Call.Preview or Call.Sees for the check instead.
 type Check string
 
 const (

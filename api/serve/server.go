@@ -90,7 +90,8 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 			return nil, fmt.Errorf("serve: route %s %s makes a change, but its operation %q is not in audit.Operations", r.Method, r.Path, r.Operation)
 		}
 		engine.Handle(r.Method, ginPath(r.Path), setRoute(r.Path), s.serve(r))
-		// Paths without a prefix belong to the default warehouse. The exception is a path of a warehouse that is itself named "namespaces".
+		// Also serve each route without the prefix, for the default warehouse. A warehouse named "namespaces" then needs its own routes,
+		// because its paths begin with /v1/namespaces too.
 		if path, ok := strings.CutPrefix(r.Path, "/v1/{prefix}"); ok {
 			engine.Handle(r.Method, ginPath("/v1"+path), setRoute(r.Path), s.serve(r))
 			if strings.HasPrefix(path, "/namespaces") {

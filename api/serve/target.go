@@ -12,7 +12,8 @@ import (
 // Target is an object of a change, as the audit log names it.
 type Target struct {
 	Object audit.Resource
-	// To is the object after a rename, the key that replaces a rotated one, or the holder of a grant. Otherwise it is nil.
+	// To is the change's second object: the new name in a rename, the new key in a key rotation, or the holder in a grant. It is nil for
+	// other changes.
 	To *audit.Resource
 	// Mode names a variant of the change, such as a drop with a purge. It is empty for the plain form.
 	Mode audit.Mode

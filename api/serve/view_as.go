@@ -54,8 +54,8 @@ func (c *Call) viewAs(ctx context.Context) error {
 	return nil
 }
 
-// withPerson looks up other among the users of identity providers, and completes it. The groups and the tenant come
-// from the user's last sign-in if ViewAsHeader sets neither and the caller may list keys.
+// withPerson looks up the viewed principal among the users of identity providers, and fills in its details. If ViewAsHeader sets neither
+// groups nor a tenant, both come from the user's last sign-in, provided that the caller may list keys.
 func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Principal, error) {
 	find := c.server.opts.FindPerson
 	if find == nil {
@@ -72,8 +72,8 @@ func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Pri
 	return *found, nil
 }
 
-// withKey resolves other.ID, an API key's name or id, to the id of the key's principal, provided that the caller may
-// list keys. If onlyID is true, it also copies the key's groups and tenant.
+// withKey treats other.ID as the name or id of an API key, and replaces it with the id of the key's principal. If onlyID is true, withKey
+// also copies the key's groups and tenant. It changes nothing unless the caller may list keys.
 func (c *Call) withKey(ctx context.Context, other authz.Principal, onlyID bool) (authz.Principal, error) {
 	l := c.server.opts.Ledger
 	if l == nil || other.Type == authz.TypeUser || !c.Sees(ctx, authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}) {
@@ -142,8 +142,8 @@ type jointFilter struct{ own, others authz.Filter }
 // Allows implements authz.Filter.
 func (f jointFilter) Allows(name string) bool { return f.own.Allows(name) && f.others.Allows(name) }
 
-// Ranges implements authz.Filter. It returns only the other principal's ranges. That is safe, because Allows rejects the names
-// that the caller may not see.
+// Ranges implements authz.Filter. It returns the other principal's ranges, and ignores the caller's. Allows still rejects the names that
+// are hidden from the caller.
 func (f jointFilter) Ranges() []state.NameRange { return f.others.Ranges() }
 
 // SetState implements ledger.StateFilter.

@@ -61,8 +61,8 @@ func (q *request) groups() map[[2]string][]int {
 	return out
 }
 
-// listing returns a function that authorizes the batch's entries in the schema of n. entries is their number. If there
-// are several tables, it scans the schema once instead of looking up each table.
+// listing returns a function that authorizes each batch entry in the Trino schema n.Schema. The argument entries is the number of these
+// entries. For a batch of several tables, listing scans the schema once instead of looking up each table.
 func (q *request) listing(n name, entries int) (func(*resource) (bool, error), error) {
 	single := func(r *resource) (bool, error) {
 		if err := q.ctx.Err(); err != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// certificateMemory is how long a certificate counts as in use after its last request. A node can't tell whether a newer
-// certificate replaces the older one or belongs to a second Trino.
+// certificateMemory is how long a certificate counts as in use after its last request. A newer certificate does not end this period,
+// because it might belong to a second Trino instead of replacing the older certificate.
 const certificateMemory = 24 * time.Hour
 
 // CertificateWatch tracks the earliest expiry of the client certificates in use. It learns the expiry from connections, because

@@ -42,7 +42,7 @@ permit (principal in Floeberg::Group::"analysts", action == Floeberg::Action::"L
 // groups are those that Trino sends for each user.
 var groups = map[string][]string{"ann": {"analysts"}, "eve": {"etl"}, "ida": {"analysts", "etl"}, "root": {"ops"}, "mal": {"admin", "trino:root"}}
 
-// lake is a node with the tables sales.orders, sales.items and hr.pay. The key "trino" is that of a trusted engine.
+// lake is a node with the tables sales.orders, sales.items and hr.pay. The key "trino" belongs to a trusted engine.
 type lake struct {
 	*apitest.Site
 	t       testing.TB

@@ -33,8 +33,8 @@ type Mapping struct {
 	// AllowOthers gives all users all permissions in the other catalogs. Otherwise only admins can use them.
 	AllowOthers bool
 
-	// chainsRules is true if Trino's own file-based rules further restrict the access that AllowOthers gives. It
-	// affects only the setup instructions.
+	// chainsRules is true if Trino's own file-based rules protect the other catalogs, which AllowOthers would otherwise open to all users.
+	// The field affects only the setup instructions.
 	chainsRules         bool
 	appliesRestrictions bool
 }

@@ -106,9 +106,9 @@ func (q *request) relationIn(in authz.Resource, table string) (object, error) {
 	return o, nil
 }
 
-// existing looks up a table or view, and returns a denial if it is missing. Trino loads an object before it asks for
-// authorization, so a missing object has just been renamed or dropped. The permissions on the old name no longer apply to the
-// object.
+// existing looks up a table or view, and returns a denial if the object is missing. Trino loads an object before it asks for authorization,
+// so a missing object must have just been renamed or dropped. The permissions on the old name can't be used, because they no longer apply
+// to the object that Trino has loaded.
 func (q *request) existing(n name) (object, error) {
 	o, err := q.relation(n)
 	if err == nil && !o.exists {

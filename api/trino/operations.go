@@ -160,8 +160,8 @@ func (q *request) executeFunction(n name) error {
 	return q.actAsEngine(n)
 }
 
-// setSessionProperty keeps users from turning statistics on, in case the admin has turned statistics off because they reveal the
-// bounds of filtered rows.
+// setSessionProperty keeps ordinary users from setting statistics_enabled. Statistics reveal the column bounds of rows that a row filter
+// hides, so the admin may have turned statistics off.
 func (q *request) setSessionProperty(n name) error {
 	if s := q.action.Resource.Setting; s == nil || s.Property == "statistics_enabled" {
 		return q.actAsEngine(n)

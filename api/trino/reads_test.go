@@ -127,8 +127,8 @@ func TestOtherSpellingsOfASchemaAreDenied(t *testing.T) {
 	}
 }
 
-// Trino loads a table before it asks for authorization. If the name no longer exists by then, the table has been renamed, and the
-// user may be forbidden to read the table under its new name.
+// Trino loads a table before it asks for authorization. If the name no longer exists by then, the request must be denied: the table may
+// have been renamed to a name that the user must not read.
 func TestMissingTableIsDenied(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

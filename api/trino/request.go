@@ -118,9 +118,9 @@ func (q *request) allow() (any, error) {
 	return ok, nil
 }
 
-// unsettled converts the denial for a missing or ambiguous table name into an error that fails the query. It returns
-// nil for any other result. After a plain denial, Trino would continue without masks, or with the row filter "false".
-// If the name then resolved again, Trino would read the table that it had already loaded.
+// unsettled converts the denial for a missing or ambiguous table name into an error that fails the query. It returns nil for any other
+// result. A plain denial is not safe, because Trino would continue without masks, or with the row filter "false". If the name became valid
+// again before Trino's next check, Trino would then read the table that it had already loaded.
 func unsettled(result error, n name) error {
 	switch {
 	case errors.Is(result, deniedMissing):

@@ -45,8 +45,9 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Include the inapplicable restrictions. If two tables have just swapped names, Trino may have loaded the other table.
-	// Trino's request for the masks of that table's columns must then fail.
+	// Include the restrictions that don't apply to this table's columns. If two tables have just swapped names, Trino may have loaded the
+	// other table, to which these restrictions do apply. Trino then asks for the masks of the other table's columns, and that request must
+	// fail.
 	translated, err := sqltext.Translate(slices.Concat(set, inapplicable), schemas)
 	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
 		return nil, deniedUnfit
@@ -57,9 +58,9 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 // swapWindowMs bounds the time between Trino's two consecutive requests for a table's masks and its filters.
 const swapWindowMs = 30_000
 
-// checkNoFilterLost fails a query if a row filter does not apply to the named table or view now, but did apply under that name
-// within the last swapWindowMs. Trino may have loaded the earlier object. Trino's request for row filters lists no columns, so
-// the node can't determine which object Trino loaded.
+// checkNoFilterLost fails a query if a row filter has stopped applying under this name within the last swapWindowMs. The name then belonged
+// to an earlier table or view, and Trino may have loaded that earlier object. The node can't determine which object Trino loaded, because
+// Trino's request for row filters lists no columns.
 func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.Set) error {
 	filters := slices.DeleteFunc(slices.Clone(inapplicable), func(r *restriction.Restriction) bool { return r.Filter == nil })
 	lost, err := q.appliedRecently(on, filters)
@@ -138,8 +139,8 @@ func (q *request) rows() (any, error) {
 	}
 	found, err := q.restrictionsAnywhere(q.action.Resource)
 	if ok, failed := allowed(err); !ok {
-		// Trino checks the read permission later. Hide all rows, so that a permission granted in between can't be used without
-		// the row filter that comes with it.
+		// Trino checks the read permission later, and the user might be granted the permission before that check. Hide all rows, or the
+		// user would then read the table without the row filter that comes with the permission.
 		return []expression{{"false"}}, cmp.Or(failed, unsettled(err, q.action.Resource.subject()))
 	}
 	out := []expression{}

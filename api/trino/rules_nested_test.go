@@ -35,7 +35,7 @@ func TestMasksCoverNestedFields(t *testing.T) {
 		l.PutRules("sales", tc.rule)
 		same(t, masks(), tc.want...)
 	}
-	// A renamed field stays masked. The mask finds the field by its old name, so the schema with that name can't be removed.
+	// A renamed field stays masked. The mask finds the field by its old name, so the older schema that contains this name can't be removed.
 	l.setSchema("sales.leads", strings.Replace(fields, "EMAIL", "address", 1))
 	same(t, masks(), contact, "others: NULL")
 	l.update(400, "tables/leads", object{"action": "remove-schemas", "schema-ids": []int{0}})

@@ -12,7 +12,7 @@ import (
 type Step struct {
 	// File is the path below Trino's folder, or "" if the text is not one of Trino's files.
 	File string `json:"file,omitempty"`
-	// Title tells the user where the text belongs.
+	// Title is the instruction for the user, such as the place to put Text.
 	Title string `json:"title"`
 	Text  string `json:"text"`
 }
@@ -76,7 +76,7 @@ iceberg.rest-catalog.vended-credentials-enabled=true
 }
 
 // nodeAddress returns an address at which Trino connects directly to a node, so that the node sees Trino's client certificate. An address
-// without a port belongs to a proxy that terminates TLS, so the port 8184 is added to it.
+// without a port is assumed to lead to a proxy that terminates TLS. nodeAddress then adds the port 8184 to bypass the proxy.
 func nodeAddress(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Port() != "" {

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// fileRules returns the steps that chain Trino's file-based access control after floeberg's. Both access controls must allow a
-// statement, so the generated rules allow everything that floeberg decides on. That includes the operations that Trino denies by
-// default if their section is missing from the file.
+// fileRules returns the steps that chain Trino's file-based access control after floeberg's. A statement runs only if both access controls
+// allow it, so the generated rules must allow every operation that floeberg authorizes. The rules must list some operations explicitly,
+// because Trino denies them if their section is missing from the file.
 func fileRules(m Mapping) []Step {
 	decided := strings.Join(append(m.catalogs(), systemCatalog), "|")
 	return []Step{

@@ -53,8 +53,8 @@ func (q *request) checkInformationSchema(operation string, n name) error {
 	return q.need(authz.ActionGetConfig, q.warehouse(n))
 }
 
-// isTableList reports whether n is system.iceberg_tables, the connector's list of tables, whose rows Trino filters for the user.
-// It returns false if a real table has that name, because a Trino version without the list would read the real table.
+// isTableList reports whether n is system.iceberg_tables, the connector's list of tables. Trino filters the rows of this list for the user.
+// The result is false if a real table has that name, because a Trino version without the built-in list would read the real table.
 func (q *request) isTableList(n name) bool {
 	if n.Schema != "system" || n.Table != "iceberg_tables" {
 		return false

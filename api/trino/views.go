@@ -32,8 +32,9 @@ func (q *request) readForView(n name) error {
 	return deniedInvoker
 }
 
-// checkOpenToViews denies a table or view if it has a mask or filter for any principal, because the user who reads through the
-// view is unknown. It ignores the columns in the request, because Trino does not always list these columns in full.
+// checkOpenToViews denies reading a table or view through a view that runs as its owner, if a mask or filter blocks such views. A mask or
+// filter for any principal counts, because the node does not know who is querying the view. The check ignores the columns in the request,
+// because Trino does not always list all of them.
 func (q *request) checkOpenToViews(on authz.Resource) error {
 	rules, err := authz.ClosedRulesOver(q.state, on)
 	if err != nil {
@@ -50,8 +51,8 @@ func (q *request) checkOpenToViews(on authz.Resource) error {
 	return deniedDefiner
 }
 
-// executeForView authorizes a function call in a view that runs as its owner. Trino does not say which table the function table_changes
-// reads. That function is therefore denied if any mask or filter in the warehouse blocks such views.
+// executeForView authorizes a function call in a view that runs as its owner. For the function table_changes, Trino's request does not name
+// the table that is read. So table_changes is denied if any mask or filter in the warehouse blocks views that run as their owner.
 func (q *request) executeForView(n name) error {
 	if err := q.executeFunction(n); err != nil || q.action.Resource.functionName() != "table_changes" {
 		return err

@@ -114,8 +114,9 @@ var plainProperties = []string{
 	"target_max_file_size",
 }
 
-// checkProperties lets ordinary users set only plainProperties, and extra_properties that set no storage location or row
-// retention. The catalog would authorize the other properties with the permissions of Trino's API key instead of the user's.
+// checkProperties lets ordinary users set only plainProperties and extra_properties. The extra_properties must not set a storage location
+// or row retention. Other properties are unsafe, because the catalog would check them against the permissions of Trino's API key instead of
+// the user's permissions.
 func (q *request) checkProperties(n name) error {
 	for property, value := range n.Properties {
 		if !slices.Contains(plainProperties, property) && (property != "extra_properties" || needsPermission(value)) {
@@ -160,8 +161,8 @@ func (q *request) createSchema(n name) error {
 		if strings.Join(o.Namespace, ".") != n.Schema {
 			return deniedAmbiguous
 		}
-		// The schema exists, so nothing will be created. Allow users who may create tables in it, because tools send CREATE
-		// SCHEMA IF NOT EXISTS before they write.
+		// The schema exists, so nothing will be created. Allow the statement if the user may create tables in the schema, because tools
+		// send CREATE SCHEMA IF NOT EXISTS before they write.
 		if ok, err := allowed(q.need(authz.ActionCreateTable, o.Resource)); ok || err != nil {
 			return err
 		}

@@ -111,9 +111,9 @@ type Options struct {
 	Issuers []string
 	// Used is called, if it is not nil, after each successful authentication with a key.
 	Used func(keyID string, nowMs uint64)
-	// MaxConfirmations limits the concurrent lookups of unknown keys in the current state. The same number of lookups
-	// may wait in a queue. Further lookups are refused, so that attackers can't crowd out users whose key is new. The
-	// default of 64 is enough, because concurrent lookups share one request to the leader.
+	// MaxConfirmations limits how many unknown keys are looked up in the current state at the same time. Up to the same number of lookups
+	// may wait in a queue. Any further lookup is refused, so that attackers can't crowd out users who have a newly created key. The default
+	// of 64 is enough, because concurrent lookups share one request to the leader.
 	MaxConfirmations int
 	// ConfirmTimeout limits the wait for a current state. Default 5 s, enough for an election.
 	ConfirmTimeout time.Duration
@@ -175,9 +175,9 @@ func (k *Keys) Authenticate(ctx context.Context, c Credentials) (authz.Principal
 
 // Verify authenticates and also returns when the credentials expire.
 //
-// A key in the local state is accepted at once, although it may have been revoked on another node: the principal's read
-// set lets later steps detect that. A key that is missing locally may just have been created on another node. So it is
-// looked up once more in the current state, unless the credentials are marked as Suspicious.
+// A key in the local state is accepted at once, although it may have been revoked on another node. Later steps detect the revocation by
+// checking the principal's read set. A key that is missing locally may just have been created on another node, so Verify looks it up again
+// in the current state. Verify skips this second lookup if c.Suspicious is set.
 func (k *Keys) Verify(ctx context.Context, c Credentials) (Session, error) {
 	if err := checkForm(c); err != nil {
 		return Session{}, err
@@ -273,9 +273,8 @@ func (k *Keys) keySession(v *state.View, hash []byte) (Session, error) {
 	return Session{Principal: p, EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64)}, nil
 }
 
-// Recheck returns ErrChanged if a record in the principal's read set has changed. It uses the newest state that reads
-// on this node have returned. After a linearizable read, that state includes every revocation acknowledged before the
-// read began.
+// Recheck returns ErrChanged if a record in the principal's read set has changed. It checks a state that is at least as new as every
+// earlier read on this node. So after a linearizable read, Recheck sees every revocation that was acknowledged before that read began.
 func (k *Keys) Recheck(ctx context.Context, p authz.Principal) error {
 	v, err := k.opts.MonotonicView(ctx)
 	if err != nil {

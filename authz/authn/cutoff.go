@@ -12,8 +12,8 @@ import (
 
 // Cutoff is the point up to which a person's tokens are revoked.
 type Cutoff struct {
-	// Revision is the cutoff for login tokens and confirmed login codes. A restore or recovery raises this cutoff, because the
-	// restored state may lack a revocation.
+	// Revision is the cutoff for login tokens and confirmed login codes. A restore or recovery raises this cutoff, because the restored
+	// state may lack a revocation, which would make revoked tokens valid again.
 	Revision uint64
 	// TimeMs is the cutoff for the issue time of the identity provider's tokens. If TimeMs is 0, none of these tokens is revoked.
 	TimeMs  uint64

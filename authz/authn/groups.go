@@ -7,10 +7,12 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// MapGroups returns a principal's groups. The argument listed has the groups that another system reports for the principal. The
-// argument names maps a listed group, or the principal's id, to further groups. A listed group with the name of a built-in group
-// is left out, because the other system created that group for another purpose. MapGroups calls omit for each group whose name is
-// unusable.
+// MapGroups returns a principal's groups, from two sources:
+//   - The argument listed has the groups that another system reports for the principal.
+//   - The argument names assigns further groups to a reported group, or to the principal's id.
+//
+// A reported group with the name of a built-in group, such as "admin", is left out, because the name means something else in the other
+// system. MapGroups calls the function omit for each group whose name is unusable.
 func MapGroups(id string, listed []string, names map[string][]string, omit func(group string, reason error)) []string {
 	var out []string
 	seen := make(map[string]bool, len(listed))

@@ -127,8 +127,8 @@ func (i *Issuer) currentKey(ctx context.Context, nowMs uint64) (*signingKey, err
 		return nil, ctx.Err()
 	}
 	defer func() { i.lock <- struct{}{} }()
-	// Also replace the key if the replicated time was set back. The old key must expire, because its tokens would now
-	// remain valid for too long.
+	// Also replace the key if the replicated time was set back. The old key must expire: its tokens have expiry times from before the time
+	// was set back, so they would remain valid for too long.
 	if i.current == nil || nowMs >= i.current.until || nowMs+calendar.MaxStepMs < i.current.record.CreatedMs {
 		key, err := i.newSigningKey(nowMs)
 		if err != nil {

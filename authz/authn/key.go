@@ -32,7 +32,7 @@ func MintKey() string {
 	return KeyPrefix + base64.RawURLEncoding.EncodeToString(secret[:])
 }
 
-// LooksMinted reports whether a key has the form of the keys that MintKey generates. That form is the same in all releases.
+// LooksMinted reports whether a key has the form of the keys that MintKey generates. All releases generate keys of the same form.
 func LooksMinted(key string) bool {
 	return strings.HasPrefix(key, KeyPrefix) && len(key) == len(KeyPrefix)+base64.RawURLEncoding.EncodedLen(mintedBytes)
 }

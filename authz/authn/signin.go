@@ -15,8 +15,8 @@ type SignIn struct {
 
 type signInKey struct{}
 
-// WithSignIn adds a sign-in to the context of the request with which the console exchanges that sign-in for a login token. The
-// value travels only in the context, so no client can forge it.
+// WithSignIn returns a context that carries a sign-in. The console uses this context for the request that exchanges the sign-in for a login
+// token. No client can forge the sign-in, because it travels only in the context.
 func WithSignIn(ctx context.Context, s SignIn) context.Context {
 	return context.WithValue(ctx, signInKey{}, s)
 }

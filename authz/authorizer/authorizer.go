@@ -64,12 +64,13 @@ func New(opts Options) (*Authorizer, error) {
 	return &Authorizer{opts: opts, sets: setCache{logger: opts.Logger}, decisions: decisions}, nil
 }
 
-// Authorize decides about a request. It returns authn.ErrUnavailable if the state can't be read, or authn.ErrChanged if
-// a record in the principal's read set has changed.
+// Authorize decides about a request. It returns authn.ErrUnavailable if the state can't be read, or authn.ErrChanged if a record in the
+// principal's read set has changed.
 //
-// If the local state allows the request, that decision is returned at once: its read set lets later steps detect a
-// revocation. A denial may be wrong if another node has just granted the permission. If firm is set, a denied request
-// is decided again on the current state, because clients take irreversible steps after a denial.
+// If the local state allows the request, Authorize returns that decision at once. Later steps detect a revocation by checking the
+// decision's read set. If the local state denies the request, the denial may be wrong, because another node may have just granted the
+// permission. Clients take irreversible steps after a denial, so if firm is set, Authorize decides a denied request again on the current
+// state.
 func (a *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	v, err := a.opts.Local(ctx)
 	if err != nil {

@@ -18,8 +18,8 @@ const (
 	maxDeniedBytes = 1024
 )
 
-// decisions caches decisions that depend on nothing but the principal, the action, the resource and the records that
-// state.AffectsPermissions names. A change of any such record invalidates all entries.
+// decisions caches authorization decisions. A decision is cached only if it depends on nothing but the principal, the action, the resource
+// and the permission records (see state.AffectsPermissions). A change of any permission record invalidates all entries.
 type decisions struct {
 	entries bounded.Cache[string, authz.Decision]
 }

@@ -5,9 +5,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// notFoundResource returns the resource to report as "not found" when a request is denied, or nil for a 403. The result is the
-// warehouse if the principal may not see the warehouse, and otherwise the hidden resource. A hidden resource gets the same
-// response as it would if it did not exist.
+// notFoundResource chooses the response to a denied request. It returns the resource to report as "not found", or nil for a 403. If the
+// whole warehouse is hidden from the principal, the result is the warehouse. If only the requested resource is hidden, the result is the
+// requested resource. A hidden resource thus gets the same response as a nonexistent one.
 func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.Resource {
 	may := func(a authz.Action, on authz.Resource) bool {
 		asked := r
@@ -26,8 +26,8 @@ func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.
 		return nil
 	}
 	if r.Resource.Labels != nil {
-		// A nonexistent object has no labels. If the request would get a 403 for such an object, then a 404 for this labeled
-		// object would reveal that the object exists.
+		// An object that labels hide must get the same response as a nonexistent object, which has no labels. So decide again without
+		// labels. If that yields a 403, return a 403 here too, because a 404 would reveal that the object exists.
 		missing := r.Resource
 		missing.Labels, missing.ModelLabels = &state.Labels{}, &state.Labels{}
 		if may(see, missing) && !may(r.Action, missing) {

@@ -98,8 +98,8 @@ func (p *policy) checkEntity(uid types.EntityUID, scope string) error {
 	return nil
 }
 
-// checkReach refuses a warehouse's policy that can never apply, because only the cluster's policies decide about the policy's
-// actions or resource.
+// checkReach refuses a warehouse's policy that could never apply. Some actions and resources are governed only by the cluster's policies,
+// so a warehouse's policy about them has no effect.
 func checkReach(tree *ast.Policy, scope string) error {
 	if uid, ok := headEntity(tree.Resource); ok && (uid.Type == typeCluster || uid.Type == typePolicySet) {
 		return fmt.Errorf("only the cluster's policies decide about %s: move this policy from warehouse %q to them", uid, scope)

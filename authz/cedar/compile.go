@@ -85,8 +85,8 @@ type policy struct {
 	key types.PolicyID
 	// actions are the actions that the policy's head matches. The head is the (principal, action, resource) clause.
 	actions actionSet
-	// ofResource is true if its conditions use the resource, so that their result may differ
-	// between the entries of a listing.
+	// ofResource is true if the policy's conditions use the resource. The conditions may then have a different result for each entry of a
+	// listing.
 	ofResource bool
 	// ofContext is true if its conditions use the context of the request.
 	ofContext bool

@@ -180,10 +180,10 @@ func hasNames(r authz.Resource) bool {
 	return false
 }
 
-// warehouseDecides reports whether the policies and grants of a warehouse apply. They decide about the contents of the warehouse.
-// Only the cluster's policies decide about the warehouse's own settings, such as the location of its files, and about changes of
-// the warehouse's policies. Otherwise the author of a warehouse's policies could reach the files of other warehouses, or lock
-// everybody out for good.
+// warehouseDecides reports whether a warehouse's own policies and grants apply to a request. They apply to the contents of the warehouse.
+// They don't apply to the warehouse's settings, such as the location of its files, or to changes of the warehouse's policies. Only the
+// cluster's policies govern those requests. Otherwise the author of a warehouse's policies could reach the files of other warehouses, or
+// lock everybody out permanently.
 func warehouseDecides(a authz.Action, r authz.Resource) bool {
 	switch r.Kind {
 	case authz.KindNamespace, authz.KindTable, authz.KindView:

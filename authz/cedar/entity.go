@@ -44,9 +44,8 @@ func (e *entities) Get(uid types.EntityUID) (types.Entity, bool) {
 	return entity, ok
 }
 
-// setResource switches to another resource. It evicts the old and the new resource from the entity cache, and leaves
-// their ancestors cached. Only the current resource is built with labels, so an entity that was cached earlier for the
-// new resource lacks them.
+// setResource switches to another resource. It evicts the old and the new resource from the entity cache, and leaves their ancestors
+// cached. The new resource must be evicted too, because an entity gets its labels only if it is built as the current resource.
 func (e *entities) setResource(resource types.EntityUID) {
 	e.made = slices.DeleteFunc(e.made, func(made types.Entity) bool { return made.UID == e.resource || made.UID == resource })
 	e.resource = resource

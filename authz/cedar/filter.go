@@ -146,7 +146,8 @@ func (f *Filter) allowsName(name string) bool {
 	return d.Allowed || allowed && len(d.Policies) == 0
 }
 
-// AllowsAll returns true only if each entry is allowed, and no policy for the action has a row filter or a mask for any entry.
+// AllowsAll returns true only if all entries are allowed without restrictions. It returns false if any policy for the action puts a row
+// filter or a mask on any entry.
 func (f *Filter) AllowsAll() bool {
 	limits := func(p policyNames) bool { return p.Forbid || p.restriction != nil }
 	hasExceptions := len(f.heads[0])+len(f.heads[1]) > 0 || slices.ContainsFunc(f.byName, limits)

@@ -11,7 +11,8 @@ import (
 // and ignores their conditions.
 func (f *Filter) TopNamespaces(actions ...authz.Action) (names []string, all bool) {
 	q := f.preparedRequest
-	// In these cases the filter has not read the grants on and below the top-level namespaces, so it can't rule out any namespace.
+	// In these cases the filter has not read the grants on and below the top-level namespaces. Any namespace might have a grant, so report
+	// all namespaces.
 	if f.allowed || f.denied || q.asked.Action != authz.ActionLoadNamespace || q.asked.Resource.Kind != authz.KindWarehouse {
 		return nil, true
 	}

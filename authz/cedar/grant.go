@@ -25,7 +25,7 @@ type Grants interface {
 //go:embed grants.cedar
 var grantsText string
 
-// way is the id of the policy that lets a grant's holder navigate the warehouse and the namespaces above the granted name.
+// way is the id of the policy that lets a grant's holder navigate to the granted name, through the warehouse and the parent namespaces.
 const way = "way"
 
 // grantPolicies returns the policies of grantsText by id.

@@ -26,8 +26,8 @@ func (s Sets) LabelUse() authz.LabelUse {
 	return use
 }
 
-// addTestedLabels adds to tested each label that the policy might depend on: the labels that its masks name, and every string
-// literal in its conditions.
+// addTestedLabels adds each label that the policy might depend on to the given set. It adds the labels in the policy's masks, and every
+// string literal in the policy's conditions.
 func (p *policy) addTestedLabels(tested map[string]bool) {
 	if p.restriction != nil {
 		for _, mask := range p.restriction.Masks {
@@ -42,8 +42,9 @@ func (p *policy) addTestedLabels(tested map[string]bool) {
 	})
 }
 
-// labelCanPermit reports whether adding a label could give access through this policy. It returns true if a condition uses labels,
-// unless that condition only forbids access when a fixed label is present.
+// labelCanPermit reports whether adding a label could give access through this policy. Any condition that uses labels counts, with one
+// exception: a "when" condition of a forbid policy that only tests for the presence of fixed labels. With such a condition, adding a label
+// can only remove access.
 func (p *policy) labelCanPermit() bool {
 	for _, c := range p.syntaxTree().Conditions {
 		onlyForbids := p.Forbid && c.Condition == ast.ConditionWhen && testsOnlyPresence(c.Body)

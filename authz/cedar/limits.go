@@ -84,12 +84,12 @@ func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
 	return out
 }
 
-// LiftedByRename returns the policies that forbid or restrict reading a table or view under its old name, and that a
-// rename would lift. A policy is not lifted if some policy puts the same limit on the same principals under the new
-// name. viewColumns is nil for a table, or if a view's columns are unknown.
+// LiftedByRename returns the policies that forbid or restrict reading a table or view now, but would stop applying after a rename. It omits
+// a policy if some policy puts the same limit on the same principals under the new name. viewColumns is nil for a table, or if a view's
+// columns are unknown.
 func (s Sets) LiftedByRename(from, to authz.Resource, viewColumns *schema.SchemaHistory) (lifted []Ref) {
-	// dbt builds a model under a temporary name and then renames it. A policy that exempts only the model's final name
-	// is not meant to block this rename.
+	// dbt builds a model under a temporary name and then renames it. A policy may exempt the model's final name but not the temporary name.
+	// The rename then seems to lift the policy, but the policy's author did not mean to block the rename.
 	if state.DbtModel(from.Name) == to.Name && slices.Equal(from.Namespace, to.Namespace) {
 		return nil
 	}

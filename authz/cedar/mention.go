@@ -22,8 +22,8 @@ type Mention struct {
 	Type, ID string
 	// Resource is set if the entity is a warehouse, an object in a warehouse, or a warehouse's policy set. Otherwise Resource.Kind is "".
 	Resource authz.Resource
-	// NeverEqual is true if a condition compares the principal with the entity by == or !=, although the entity is not a user and
-	// so can never equal the principal.
+	// NeverEqual is true if a condition compares the principal with this entity by == or !=, and the entity is not a user. Only a user can
+	// equal the principal, so the comparison always has the same result.
 	NeverEqual bool
 
 	policy *policy

@@ -18,8 +18,8 @@ import (
 type nameSet struct {
 	// match reports whether a name is in the set; nil matches all names.
 	match func(name string) bool
-	// exact is true if the expression is true for every name in the set, and can't cause an evaluation error for any name.
-	// Otherwise the library must evaluate the expression for each name in the set.
+	// exact is true if the set fully decides the expression: the expression holds for every name in the set, and can't fail to evaluate for
+	// any name. If exact is false, the library must evaluate the expression for each name in the set.
 	exact bool
 	// ranges contain all names in the set.
 	ranges []state.NameRange
@@ -65,7 +65,7 @@ func (a nameSet) not() nameSet {
 // listing evaluates expressions for all entries of a listing at once.
 type listing struct {
 	entries child
-	// env has one sample entry as its resource. That entry represents all entries of the listing.
+	// env has one sample entry as its resource. The sample stands for all entries of the listing.
 	env eval.Env
 }
 
@@ -179,8 +179,8 @@ func (l listing) isName(n ast.IsNode) bool {
 		a.Value == "top" && l.entries.kind == typeNamespace && strings.IndexByte(l.entries.parent, '/') < 0)
 }
 
-// namesEqualTo returns the names of the entries for which n equals one of the values. The expression n is the resource or its
-// name; see identifies.
+// namesEqualTo returns the names of the entries for which the expression n equals one of the values. The expression must be the resource or
+// the resource's name; see listing.identifies.
 func (l listing) namesEqualTo(n ast.IsNode, values ...types.Value) nameSet {
 	var names []string
 	for _, v := range values {

@@ -13,9 +13,9 @@ import (
 
 // Permit is a policy that permits reading or changing the contents of a warehouse.
 type Permit struct {
-	// Holders has the user, group or tenant in the policy's head (the principal, action and resource clauses). If the head
-	// names no principal, Holders has the principals that the conditions name. A Mention without a type then follows, and
-	// represents all other principals.
+	// Holders has the user, group or tenant in the policy's head, which is the (principal, action, resource) clause. If the head names no
+	// principal, Holders has the principals from the conditions instead. In that case, the last element is a Mention without a type, which
+	// stands for all other principals.
 	Holders []Mention
 	// On is the resource in the policy's head. On.Kind is "" if the head names nothing in a warehouse.
 	On authz.Resource
@@ -93,10 +93,11 @@ func reachesWarehouses(scope ast.IsScopeNode) bool {
 	return true
 }
 
-// ShallowForbids finds forbid policies that match only a namespace or warehouse itself, with "resource ==", but are probably
-// meant to cover its contents. The sign of this is an action that applies to tables or views, or that is needed to list them.
-// ShallowForbids returns the matched namespaces and warehouses. It omits a resource if another policy forbids the same
-// principals to load the tables in it. text is the source of the set.
+// ShallowForbids finds forbid policies that match only a namespace or warehouse itself, with "resource ==", but are probably meant to cover
+// its contents. It assumes this intent if the policy has an action that applies to tables or views, or that is needed to list them.
+//
+// The result has the matched namespaces and warehouses. It omits a namespace or warehouse if another policy already forbids the same
+// principals to load its tables. The argument text is the source of the set.
 func (s *Set) ShallowForbids(text string) iter.Seq[Mention] {
 	meant := actionsWhere(func(a authz.Action) bool {
 		return appliesTo(a, typeTable, typeView) && !appliesTo(a, typeWarehouse, typeNamespace)

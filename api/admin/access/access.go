@@ -88,8 +88,8 @@ func (a *API) listAccess(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 	return route.JSON(list.Index, out)
 }
 
-// remainingAccess returns warnings about the access that a holder still has after a revocation. It reports its own errors as
-// warnings too, because the revocation has already succeeded.
+// remainingAccess returns warnings about the access that a holder still has after a revocation. If this check fails, the result is a
+// warning instead of an error, because the revocation has already succeeded.
 func (a *API) remainingAccess(ctx context.Context, c *serve.Call, on authz.Resource, holder grant.Holder) []string {
 	var (
 		person   *authz.Principal

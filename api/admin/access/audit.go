@@ -21,7 +21,8 @@ type Audit interface {
 	Nodes() []string
 	// Heads returns, for each node, the record up to which its audit log is known to be complete.
 	Heads(ctx context.Context, read ledger.Read) ([]audit.Head, error)
-	// VerifyAll makes every node verify its audit files against the ends of their hash chains, which the cluster has stored (see audit.Head).
+	// VerifyAll makes every node verify its audit files. The files form hash chains, and each chain is compared with the chain head that
+	// the cluster has stored (see audit.Head).
 	VerifyAll(ctx context.Context) ([]audit.NodeVerification, error)
 }
 
@@ -77,8 +78,8 @@ func (a *API) listAudit(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 	return route.JSON(0, out)
 }
 
-// defaultWarehouseIn returns the name of the default warehouse if one of the records already reveals it. Otherwise it
-// returns "", because the caller may have no permission to see that warehouse.
+// defaultWarehouseIn returns the name of the default warehouse if that name already appears in one of the records. Otherwise it returns "",
+// because the caller may have no permission to see that warehouse.
 func defaultWarehouseIn(c *serve.Call, records []management.AuditRecord) string {
 	name := c.AuditResource(authz.Resource{Kind: authz.KindWarehouse}).Warehouse
 	for i := range records {

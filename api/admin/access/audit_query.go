@@ -99,8 +99,8 @@ func checkCombination(q *audit.Query) error {
 	return serve.BadRequest("Invalid query: %s", problem)
 }
 
-// keyOwner returns the principal of the API key with the given id, or "" if there is no such key. A search by key needs the
-// principal, because the audit records of older versions name no key. The principal stays the same when a key is rotated.
+// keyOwner returns the principal of the API key with the given id, or "" if there is no such key. Audit records from older versions name
+// only the principal and not the key, so a search by key must look for the principal too. Rotating a key does not change its principal.
 func (a *API) keyOwner(ctx context.Context, c *serve.Call, id string) (string, error) {
 	if !authn.IsKeyID(id) {
 		return "", nil

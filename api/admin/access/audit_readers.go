@@ -54,8 +54,9 @@ func (a *API) listReaders(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	return route.JSONReply(&out, err)
 }
 
-// findReaders searches the audit log for reads of the tables that the caller owns. It adds the last read for each principal and
-// table to out. It returns no page token, because the token would reveal the time of an unrelated record.
+// findReaders searches the audit log for reads of the tables that the caller owns. For each pair of principal and table, it appends the
+// latest read to out.Readers. It returns no page token, because a token is a position in the log, and would reveal the time of an unrelated
+// record.
 func (a *API) findReaders(ctx context.Context, c *serve.Call, out *management.ReaderList, q audit.Query) error {
 	seen, incomplete, start := map[string]bool{}, len(a.formerNodes(ctx, &q)) > 0, time.Now()
 	for after := new(audit.Position); after != nil; {

@@ -115,8 +115,8 @@ func (a *API) readings(ctx context.Context, c *serve.Call, read ledger.Read, pat
 	return slices.DeleteFunc(all, func(r grant.Reading) bool { return kind != "" && (r.Name == "") != (of == catalog.NamespaceObject) }), err
 }
 
-// chooseReading selects the object that a grant or revocation applies to. It treats an object that the caller may not
-// see as missing.
+// chooseReading selects the object that a grant or revocation applies to. The candidates, readings, are the objects that the request's path
+// could name. An object that is hidden from the caller counts as missing.
 func chooseReading(ctx context.Context, c *serve.Call, readings []grant.Reading, revokes bool) (authz.Resource, error) {
 	var held, existing []authz.Resource
 	for _, r := range readings {

@@ -49,7 +49,8 @@ func (a *API) revokeAll(ctx context.Context, c *serve.Call, payload route.Body[m
 	return route.JSON(res.Index, out)
 }
 
-// revocable returns those of a holder's grants and tokens that the caller may revoke, with warnings about the others.
+// revocable returns the grants and tokens of a holder that the caller may revoke. It adds warnings about the holder's remaining grants and
+// tokens.
 func (a *API) revocable(ctx context.Context, c *serve.Call, holder string) (*grant.Holdings, error) {
 	list, err := a.Warehouses.List(ctx, ledger.Read{}, ledger.Page{})
 	if err != nil {
@@ -61,8 +62,8 @@ func (a *API) revocable(ctx context.Context, c *serve.Call, holder string) (*gra
 	}
 	defer v.Close()
 	manages := func(r authz.Resource) bool { return c.May(ctx, authz.ActionManageGrants, r) }
-	// Even a caller that can revoke none of the holder's grants must still have ManageGrants on a warehouse or on the cluster.
-	// Otherwise any caller could probe for the names of holders.
+	// Always require ManageGrants on a warehouse or on the cluster, even if there is nothing to revoke. Otherwise any caller could probe
+	// for the names of holders.
 	managed, warehouses := route.OnCluster(c), []string(nil)
 	for _, wh := range list.Warehouses {
 		if warehouses = append(warehouses, wh.Name); manages(route.OnWarehouseNamed(wh.Name)) {

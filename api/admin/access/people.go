@@ -90,8 +90,8 @@ func (a *API) showPersonAccess(ctx context.Context, c *serve.Call, _ route.NoBod
 	return route.JSON(v.Index, out)
 }
 
-// findUserOrKey returns the principal with the given id. For an API key it uses the groups of the principal's newest
-// valid key, because a rotated key and its successor may have different groups.
+// findUserOrKey returns the principal with the given id. If the principal has API keys, its groups come from the newest valid key. The
+// choice matters, because a rotated key and its replacement may have different groups.
 func findUserOrKey(v *state.View, by authz.Principal, id string, nowMs uint64) (authz.Principal, error) {
 	user, seen, err := v.Person(id)
 	if err != nil {

@@ -21,8 +21,8 @@ var policyKinds = map[string]authz.Kind{
 	string(authz.KindTable): authz.KindTable, string(authz.KindView): authz.KindView, string(authz.KindPolicySet): authz.KindPolicySet,
 }
 
-// explainedRequest parses the request to explain. If scope names a warehouse, the resource must be in that warehouse, because the
-// permission to see a warehouse's policies does not extend to other warehouses.
+// explainedRequest builds the authorization request that q asks to explain. If scope names a warehouse, the resource must be in that
+// warehouse, because the permission to see one warehouse's policies does not extend to other warehouses.
 func explainedRequest(q *management.ExplainPolicies, scope string) (authz.Request, error) {
 	var r authz.Request
 	groups, err := jsonbody.Names("principal.groups", q.Principal.Groups)
@@ -174,9 +174,11 @@ func authorizeExplanation(ctx context.Context, c *serve.Call) (asOwner bool, _ e
 	return false, c.Authorize(ctx, authz.ActionShowPolicies, onPolicies(c))
 }
 
-// explained fills in the principal of an explanation from its API key. If the request lists the principal's groups, the key is
-// optional and supplies only the id and the name. Seeing a key's groups and ids requires the permission to list keys. The
-// resource's owner may name a key without that permission, because owners can name keys in grants too.
+// explained looks up the API key of the principal to explain, and fills in the principal from that key. If the request itself lists the
+// principal's groups (described is true), the key need not exist, and supplies only the id and the name.
+//
+// The lookup reveals the key's groups and ids, so it requires the permission to list keys. The resource's owner (asOwner is true) is
+// exempt, because owners can already refer to keys when they make grants.
 func (a *API) explained(ctx context.Context, c *serve.Call, asked authz.Principal, described, asOwner bool) (authz.Principal, error) {
 	findsKeys := asOwner || c.Sees(ctx, authz.ActionListKeys, route.OnCluster(c))
 	switch {

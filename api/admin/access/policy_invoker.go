@@ -17,8 +17,8 @@ var invokerViewProblems = map[catalog.InvokerView]string{
 		"This ends an hour after that view was replaced: wait, or use another name",
 }
 
-// invokerViewProblem handles a table or view that a Trino user may read directly, but not through the user's own SECURITY DEFINER
-// views. The cause is a SECURITY INVOKER view. invokerViewProblem returns a description of that problem, or "" if there is none.
+// invokerViewProblem detects that a Trino user can read a table or view directly, but can't read it through the user's own SECURITY DEFINER
+// views. A SECURITY INVOKER view causes this problem. The result describes the problem, or is "" if there is none.
 func (a *API) invokerViewProblem(ctx context.Context, c *serve.Call, e *policy.Explanation) (string, error) {
 	on, action := e.Request.Resource, e.Request.Action
 	user, isUser := trinoUser(e.Request.Principal)

@@ -49,7 +49,7 @@ func TestRestrictionsExplained(t *testing.T) {
 	if e := explain("", "none"); len(e.Restrictions) != 1 || e.ReadRestrictions != nil {
 		t.Errorf("got %+v", e)
 	}
-	// If the restriction does not fit a table, the explanation says why the table can't be loaded.
+	// If the restriction names a column that the table lacks, the explanation says why the table can't be loaded.
 	apitest.Ask{
 		Method: "POST", Path: "/v1/default/namespaces/a/tables",
 		Body: strings.Replace(strings.Replace(admintest.PeopleTable, `"t"`, `"u"`, 1), `"ssn"`, `"number"`, 1),

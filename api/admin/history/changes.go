@@ -31,8 +31,8 @@ func changesOf(changes []*catalog.Change) []management.Change {
 	return out
 }
 
-// dbtStepOf classifies a change as a step of a dbt build. It returns nil for a change that dbt would not make, such as giving a
-// model's temporary name to an unrelated table.
+// dbtStepOf classifies a change as a step of a dbt build. It returns nil if dbt would not make the change. For example, dbt never renames
+// an unrelated table to a model's temporary name.
 func dbtStepOf(c *catalog.Change) *management.DbtStep {
 	if c.Kind == catalog.NamespaceObject || !slices.Contains([]string{"create", "commit", "replace", "rename", "drop"}, c.Verb) {
 		return nil

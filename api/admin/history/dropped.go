@@ -111,8 +111,8 @@ func (a *API) undrop(ctx context.Context, c *serve.Call, payload route.Body[mana
 	return route.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
-// undropNothing handles an undrop request whose object was not found. If the request is a retry of a completed undrop, it succeeds. Any
-// other request is refused, without revealing whether a hidden object exists.
+// undropNothing handles an undrop request whose object was not found. If the request is a retry of a completed undrop, the request
+// succeeds. Any other request is refused, without revealing whether a hidden object exists.
 func (a *API) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undrop, on authz.Resource) (*route.Reply[management.None], error) {
 	if err := c.RequireNothing(ctx); err != nil {
 		return nil, err

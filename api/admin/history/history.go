@@ -15,8 +15,8 @@ import (
 
 // Histories provides the operations on the catalog's history.
 type Histories interface {
-	// ListDropped lists the dropped objects of a kind. FindDropped returns the last dropped object with a given name, or nil.
-	// FindEnded is like FindDropped, but finds tables that still have files but can't be undropped.
+	// ListDropped lists the dropped objects of a kind. FindDropped returns the last dropped object with a given name, or nil. FindEnded is
+	// like FindDropped for tables that can no longer be undropped, although their files still exist.
 	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
 	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
 	FindEnded(ctx context.Context, warehouse string, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
@@ -37,7 +37,7 @@ type Histories interface {
 	Forget(ctx context.Context, change ledger.Change, before catalog.PointInTime) error
 }
 
-// leastHistoryBytes is the smallest size limit. It catches a user who has given the limit in megabytes instead of bytes.
+// leastHistoryBytes is the smallest valid limit for the history's size. A smaller limit was probably meant in megabytes instead of bytes.
 const leastHistoryBytes = 1 << 20
 
 func (a *API) showHistory(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.History], error) {

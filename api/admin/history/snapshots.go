@@ -36,13 +36,13 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	return route.JSON(t.Index, out)
 }
 
-// newestSnapshots returns a table's newest snapshots, at most limit, oldest first. A registered table may list its snapshots in
-// any order, so they are sorted by sequence number. Writers' clocks differ, so timestamps are used only for snapshots that have
-// no sequence number.
+// newestSnapshots returns up to limit of a table's newest snapshots, oldest first. It sorts by sequence number, because a registered table
+// may list its snapshots in any order. It sorts by timestamp only if snapshots have no sequence number, because the clocks of writers
+// differ.
 func newestSnapshots(t *iceberg.Table, limit int) ([]*iceberg.Snapshot, error) {
 	last, err := newestAmong(t.LastSnapshots(limit), limit)
-	// Sequence numbers are unique. So if the last listed snapshots have the highest possible numbers, no other snapshot
-	// is newer.
+	// Shortcut: the snapshots at the end of the list are the newest if they have the table's highest sequence numbers. Sequence numbers are
+	// unique, so all other snapshots then have lower numbers.
 	if err != nil || t.NumSnapshots() <= limit || last[0].SequenceNumber > max(t.LastSequenceNumber()-int64(limit), 0) {
 		return last, err
 	}

@@ -18,8 +18,8 @@ import (
 // undoTimeout is long enough to check the files of a thousand tables in a high-latency object store.
 const undoTimeout = 5 * time.Minute
 
-// undone returns the audit target of an undo. It treats the request's path as a namespace until the handler has found
-// the objects.
+// undone returns the initial audit target of an undo: the request's path, recorded as a namespace. The handler replaces this target once it
+// has found the objects to undo.
 func undone(c *serve.Call) []serve.Target {
 	if path := route.LenientBody[management.UndoRequest](c).Path; len(path) > 0 {
 		return route.Target(c.AuditResource(route.OnNamed(c, catalog.NamespaceObject, path)))

@@ -23,8 +23,9 @@ import (
 type Admitter interface {
 	// CA returns the cluster's CA certificates, for management.AdmissionHello.
 	CA() ([]byte, error)
-	// Admit checks a join token, and returns the response as JSON. It fails with serve.ErrJoinToken if the token is invalid. If
-	// the token is valid, Admit returns the token's description even if a later step fails.
+	// Admit checks a join token, and returns the token's description and the JSON response for the new machine. It fails with
+	// serve.ErrJoinToken if the token is invalid. If the token is valid but a later step fails, Admit returns the description along with
+	// the error.
 	Admit(ctx context.Context, q management.AdmissionRequest) (*management.JoinToken, []byte, error)
 }
 

@@ -35,8 +35,8 @@ type Cluster interface {
 	Demote(ctx context.Context, id string) error
 	// FinishUpgrade makes an upgrade final, and returns the command version in use.
 	FinishUpgrade(ctx context.Context) (uint32, error)
-	// Keep makes this cluster accept changes again after it has detected a successor, which is a cluster that was restored or
-	// recovered from it. This cluster then ignores that successor.
+	// Keep makes this cluster accept changes again. A cluster stops accepting changes when it detects a successor: another cluster that was
+	// restored or recovered from this one. After Keep, this cluster ignores that successor.
 	Keep(ctx context.Context) error
 	// Verify compares the states of all nodes. If deep is true, the nodes also read their disks.
 	Verify(ctx context.Context, deep bool) (*management.ClusterVerification, error)

@@ -214,8 +214,8 @@ func TestClusterVerification(t *testing.T) {
 	}
 }
 
-// A cluster operation runs no transaction that could validate the read set of its authorization. Each such route,
-// including any future one, must therefore recheck the permission before it acts.
+// An operation on the cluster runs no transaction, so no precondition detects that the caller's key was revoked. Every route of this kind,
+// including any future route, must therefore recheck the permission before it acts.
 func TestOperationsWithAKeyThatIsGone(t *testing.T) {
 	t.Parallel()
 	f := &admintest.FakeCluster{}

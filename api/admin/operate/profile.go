@@ -24,8 +24,8 @@ const (
 	maxProfileSeconds = 240
 )
 
-// listProfiles and showProfile have the paths and parameters of net/http/pprof. That package's handlers are not used, because
-// they also expose the process's command line, which can contain secrets.
+// listProfiles and showProfile have the paths and parameters of net/http/pprof. They don't use the handlers of net/http/pprof, which also
+// expose the process's command line and any secrets in it.
 func listProfiles(_ context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[json.RawMessage], error) {
 	names := []string{"profile", "trace"}
 	for _, p := range pprof.Profiles() {
@@ -54,8 +54,8 @@ func showProfile(_ context.Context, c *serve.Call, _ route.NoBody) (*route.Reply
 	return &route.Reply[[]byte]{Status: http.StatusOK, Body: [][]byte{out.Bytes()}, ContentType: profileType}, err
 }
 
-// recordProfile returns a reply that records a profile for the given seconds, or until the client disconnects. The
-// reply is a stream, because the timeout for handlers is shorter than the timeout for writing a response.
+// recordProfile returns a reply that records a profile for the given seconds, or until the client disconnects. The recording happens while
+// the reply is streamed, and not in the handler, because writing a response has a longer timeout than a handler.
 func recordProfile(c *serve.Call, seconds int, start func(io.Writer) error, stop func()) (*route.Reply[[]byte], error) {
 	if seconds < 1 || seconds > maxProfileSeconds {
 		return nil, serve.BadRequest("Invalid query: seconds must be from 1 to %d", maxProfileSeconds)

@@ -205,7 +205,8 @@ func TestPoliciesByLabel(t *testing.T) {
 		label(admintest.LabelsOfT, `{"labels":{"frozen":null}}`)
 		commit.Want(t, other, 200)
 
-		// The policy's mask would show the last characters. That doesn't fit the column's type, so the next stricter mask applies.
+		// The policy's mask shows only the last characters of a value. The column's type does not support this mask, so the next stricter
+		// mask applies.
 		label(admintest.LabelsOfT, `{"fields":[{"field_id":1,"labels":{"secret":""}}]}`)
 		const masked = `"read-restrictions":{"required-column-projections":[{"field-id":1,"action":"mask-to-fixed-value"}]}`
 		cached := load

@@ -109,8 +109,8 @@ func (m fixture) registerOrders(status int, file string, folders ...string) {
 	m.Want(status, "", "POST", managed("sales", "/register"), body)
 }
 
-// wantOutside checks the directories outside the table. Each element of want has the form "PATH FILE-COUNT". If the directory has
-// an Obstacle, a substring of that text follows.
+// wantOutside checks the reported directories outside the table. Each element of want has the form "PATH FILE-COUNT". For a directory with
+// an Obstacle, the form is "PATH FILE-COUNT TEXT", where TEXT is a substring of the Obstacle.
 func (m fixture) wantOutside(got management.OutsideFiles, want ...string) {
 	m.T.Helper()
 	var lines []string

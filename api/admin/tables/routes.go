@@ -35,8 +35,8 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpRegisterTableWithFolders, a.registerTable, serve.Route{
 			Resource: route.OnNamespace, Checks: serve.Check(authz.OpRegister), Targets: registeredTable, Timeout: registerTimeout,
 		}),
-		// Releasing a directory needs the permissions of a drop. In both cases, another table can then claim the directory and
-		// read its files.
+		// Releasing a directory needs the same permissions as dropping the table, because after either operation another table can claim
+		// the directory and read its files.
 		route.Bind(management.OpReleaseFolder, a.releaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop}),
 		route.Bind(management.OpListTables, a.listOverviews(authz.KindTable), serve.Route{Resource: route.OnNamespace}),
 		route.Bind(management.OpListViews, a.listOverviews(authz.KindView), serve.Route{Resource: route.OnNamespace}),

@@ -46,7 +46,8 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpShowMaintenance, a.showMaintenance, serve.Route{Resource: route.OnCluster}),
 		route.Bind(management.OpShowOwnMaintenance, a.showOwnMaintenance, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionListTasks)}),
 		route.Bind(management.OpSetMaintenance, a.setMaintenance, serve.Route{Resource: route.OnCluster}),
-		// This route is not marked as a change. A worker makes its changes on behalf of a task, and that task has its own author.
+		// This route is not marked as a change, although workers cause changes. Those changes belong to a task, and are attributed to the
+		// task's author.
 		route.Bind(management.OpExchangeWithWorker, a.exchangeWithWorker, serve.Route{Resource: route.OnCluster, Store: true}),
 	}
 }

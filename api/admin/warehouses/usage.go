@@ -112,8 +112,8 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 			return nil, err
 		}
 		addReclaimable(out, warehouse, reclaimable)
-		// Unowned prefixes reveal the names and sizes of former tables, and policies can't be evaluated for a prefix that no
-		// table claims. So unowned prefixes are shown only to a manager who may see all tables without a row filter.
+		// Prefixes that no table owns reveal the names and sizes of former tables. Policies can't be evaluated for these prefixes, because
+		// there is no table to evaluate them on. So show the prefixes only to a manager who may see all tables without a row filter.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
 		if hasUnowned && manages && len(visible) == len(usage.Tables) && !slices.ContainsFunc(visible, visibleTable.filtered) {
 			if err := addUnowned(out, usage, may); err != nil {
@@ -190,8 +190,8 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 	return visible, nil
 }
 
-// visibilityOf returns how much of a table the caller may see. It adds nothing to the read set: there may be thousands
-// of tables, and the check on the warehouse has already added the policies.
+// visibilityOf returns how much of a table the caller may see. It adds nothing to the call's read set, because there may be thousands of
+// tables. The policies are in the read set anyway, from the earlier permission check on the warehouse.
 func visibilityOf(ctx context.Context, c *serve.Call, table authz.Resource) (catalog.Visibility, error) {
 	load, err := c.Decide(ctx, authz.ActionLoadTable, table)
 	if err != nil || !load.Allowed {
@@ -241,7 +241,7 @@ func addReclaimable(u *management.Usage, warehouse string, tables []visibleTable
 	}
 }
 
-// addUnowned adds the unowned files, which belong to no table, to the entry of the last warehouse in u.
+// addUnowned adds the files that belong to no table to the last entry of u.Warehouses.
 func addUnowned(u *management.Usage, usage *maintenance.Usage, may catalog.Permissions) error {
 	whole, rec := &u.Warehouses[len(u.Warehouses)-1], usage.Unowned
 	whole.Unowned = &management.UnownedFiles{Files: rec.Files, Bytes: rec.Bytes, Problem: rec.Problem, Prefixes: []management.UnownedPrefix{}}

@@ -12,8 +12,8 @@ type object struct{ dst []byte }
 func (o *object) begin() { o.dst = append(o.dst, '{') }
 func (o *object) end()   { o.dst = append(o.dst, '}') }
 
-// separate appends a comma, unless the next member is the first of its object. An empty buffer also gets a comma,
-// because it continues an object whose first members were written elsewhere.
+// separate appends a comma, unless the next member is the first of its object. It also appends a comma to an empty buffer: an empty buffer
+// means that the object's first members were written elsewhere.
 func (o *object) separate() {
 	if len(o.dst) == 0 || o.dst[len(o.dst)-1] != '{' {
 		o.dst = append(o.dst, ',')

@@ -59,9 +59,9 @@ type Commit struct {
 
 var emptyList = json.RawMessage("[]")
 
-// ParseCommit reads the body of a commit. It validates the body's identifier, but the identifier is not used: the URL path names
-// the table or view, and released clients prepend their own name for the catalog to the identifier. As in Iceberg's own parser, a
-// missing list counts as empty.
+// ParseCommit reads the body of a commit. The body's identifier is decoded but otherwise ignored, because the URL path already names the
+// table or view. The identifier is also unreliable: released clients prepend their own name for the catalog to it. As in Iceberg's own
+// parser, a missing list counts as empty.
 func ParseCommit(body []byte) (*Commit, error) {
 	var raw struct {
 		Identifier   *rawIdentifier  `json:"identifier"`

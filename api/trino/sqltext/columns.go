@@ -14,7 +14,7 @@ var ErrOtherTable = errors.New("no schema of the table has these columns")
 // Column is the name and the type of a top-level column, as Trino reports them.
 type Column struct{ Name, Type string }
 
-// isHidden reports whether a name may be that of a column that Trino adds, such as $path.
+// isHidden reports whether a name could belong to one of Trino's hidden columns, such as $path.
 func isHidden(name string) bool { return strings.HasPrefix(name, "$") }
 
 // Masks returns the SQL that replaces each column, or "" if the column is not masked. The columns may come from any of the

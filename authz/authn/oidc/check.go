@@ -28,9 +28,9 @@ func CheckIssuer(ctx context.Context, client *Client, issuer string) error {
 // ErrClientRejected is returned if an issuer does not accept the console as its client.
 var ErrClientRejected = errors.New("the identity provider rejects the client ID or the secret")
 
-// CheckClient tests the client's id and secret by trying to redeem an invented authorization code. The issuer's error shows
-// whether the issuer accepts the client (RFC 6749, 5.2), unless the issuer checks the code first. An error other than
-// ErrClientRejected means that the check was impossible.
+// CheckClient tests the client's id and secret by trying to redeem a made-up authorization code. The attempt always fails, but the issuer's
+// error shows whether the issuer rejected the client or only the code (RFC 6749, 5.2). An issuer that checks the code first reveals nothing
+// about the client. If CheckClient returns an error other than ErrClientRejected, the check could not be made.
 func (s *SignIn) CheckClient(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, s.Client.Client), fetchTimeout)
 	defer cancel()

@@ -1,7 +1,7 @@
 package oidc
 
-// InheritKeys copies the cached keys from previous, with their age and the last error, for each issuer that t also trusts. A change of
-// settings thus loses no keys while an issuer is down. Call it before t is used.
+// InheritKeys copies the cached keys of each issuer that both t and previous trust, along with the keys' age and the last error. So a
+// change of settings loses no keys, even while an issuer is down. Call InheritKeys before t is used.
 func (t *Tokens) InheritKeys(previous *Tokens) {
 	for name, issuer := range t.issuers {
 		if known, ok := previous.issuers[name]; ok {

@@ -145,8 +145,9 @@ func (k *keySet) cached() []jose.JSONWebKey {
 	return k.keys
 }
 
-// refreshed waits for the pending fetch or a new one, and returns the keys. Even a recently completed fetch is not enough: the issuer
-// may have changed its key since then, and clients don't retry a refused token.
+// refreshed waits for the pending fetch, or starts a fetch and waits for it, and returns the keys. It does not reuse the result of a fetch
+// that has just completed, because the issuer may have changed its key since then. Wrongly refusing a token is costly, because clients
+// don't retry.
 func (k *keySet) refreshed(ctx context.Context) ([]jose.JSONWebKey, error) {
 	k.mu.Lock()
 	flight := k.startFetch()

@@ -106,8 +106,8 @@ type Tokens struct {
 	opts    Options
 	issuers map[string]*issuer
 	fetches fetches
-	// sessions caches the sessions of valid tokens, keyed by the token's hash and fetches.done, so each successful fetch of keys
-	// invalidates the cache.
+	// sessions caches the sessions of valid tokens. The cache key has the token's hash and the counter t.fetches.done, so each successful
+	// fetch of an issuer's keys invalidates the cache.
 	sessions *newest.Cache[session]
 	warned   sync.Map // the logged problems of tokens
 }
@@ -254,8 +254,8 @@ func (t *Tokens) check(token *oidc.IDToken, all claims) (expires time.Time, err 
 	return expires.Add(t.opts.Skew), nil
 }
 
-// audiencesOf returns the audiences of a token. By default, Keycloak's access tokens have no audience other than
-// "account". For such a token, the client that it was issued to (the azp claim) is also treated as an audience.
+// audiencesOf returns the audiences of a token. By default, Keycloak's access tokens have no audience other than "account". For these
+// tokens, the result also includes the azp claim, which names the client that received the token.
 func audiencesOf(token *oidc.IDToken, all claims) []string {
 	if all.name("typ") == "Bearer" && (len(token.Audience) == 0 || slices.Equal(token.Audience, []string{"account"})) {
 		return append([]string{all.name("azp")}, token.Audience...)

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// OnNamed returns the resource for an object in the call's warehouse. It sets no labels, so authorization uses the name's current labels.
+// OnNamed returns the resource for an object in the call's warehouse. The resource has no labels, so the authorizer looks up the labels
+// that the name currently has.
 func OnNamed(c *serve.Call, kind catalog.ObjectKind, path catalog.Path) authz.Resource {
 	return serve.Resource(kind, c.Param("warehouse"), catalog.LabelledName{Path: path})
 }
