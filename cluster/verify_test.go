@@ -89,8 +89,8 @@ func halted(c *clustertest.Cluster, i int) func() string {
 	}
 }
 
-// tampered returns a cluster that compares its members' states frequently. The node odd is stopped, and its state has a
-// row that the other nodes lack.
+// tampered returns a cluster that compares its members' states frequently. The result odd is the index of a stopped node, whose
+// state has a row that the other nodes lack.
 func tampered(t *testing.T, told bool) (c *clustertest.Cluster, odd int) {
 	t.Helper()
 	c = clustertest.Start(t, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.VerifyInterval = 50 * time.Millisecond }})
@@ -163,8 +163,8 @@ func TestLeaderWithAWrongState(t *testing.T) {
 	})
 }
 
-// A changed row with an unchanged checksum is detected by reading the whole state, on request and
-// when a snapshot is written.
+// A node detects a row that has changed without an update of the checksum. It finds such a row whenever it reads the whole state:
+// during a deep verification, and when it writes a snapshot.
 func TestDeepVerifyFindsChangedRows(t *testing.T) {
 	t.Parallel()
 	for name, find := range map[string]func(t *testing.T, c *clustertest.Cluster, odd int){

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// voters are the other voters that a leader asks for their terms. Only one goroutine uses them.
+// voters tracks the other voters, which a leader asks for their current Raft terms. It is used by only one goroutine.
 type voters struct {
 	self string
 	// termOf returns a function that asks a voter for its term.

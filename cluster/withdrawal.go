@@ -11,8 +11,8 @@ import (
 type withdrawal struct {
 	since  time.Time
 	reason string
-	// leader is the voter that claims to lead; the zero value if there is none. It is stored here because this node's raft
-	// can't learn of a new leader: raft would first have to write the new term to the hanging disk.
+	// leader is the voter that claims to lead, or the zero value if there is none. It is stored here because this node's raft
+	// can't learn of a new leader while the disk hangs: raft would first have to write the new term to that disk.
 	leader raft.Server
 }
 
@@ -42,8 +42,8 @@ func (c *consensus) checkDisk() error {
 // CheckDisk returns ErrDiskHangs while this node refuses requests because its disk hangs.
 func (n *Node) CheckDisk() error { return n.consensus.checkDisk() }
 
-// awaitsSuccessor reports whether this node has withdrawn so recently that the next leader may not be elected yet. Waiting
-// for that leader is useful, because a retry there returns the result of a pending proposal.
+// awaitsSuccessor reports whether this node has withdrawn so recently that the next leader may not be elected yet. Waiting is
+// then useful: a pending proposal can be retried at the new leader, which returns the proposal's result.
 func (c *consensus) awaitsSuccessor() bool {
 	w := c.withdrawn.Load()
 	return w != nil && time.Since(w.since) < 4*c.silence

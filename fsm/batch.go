@@ -19,13 +19,13 @@ type batch struct {
 	before appliedState
 	// marks are the positions of the state after each entry.
 	marks []position
-	// moved is set once the batch contains an entry. heard is set once the batch contains a command, which always has a
-	// leader's timestamp.
+	// The field moved is set once the batch contains a log entry. The field heard is set once the batch contains a command, and
+	// thus a timestamp from a leader.
 	moved, heard bool
 	nextExpiry   uint64
 
-	// staging builds a new store for a restore transaction. next is that store; it receives all rows written after the
-	// restore.
+	// staging builds a new store for a restore transaction. The field next holds the new store, which receives all rows that are
+	// written after the restore.
 	staging staging
 	next    *store
 	// alone is set if the current entry consists of a single restore transaction. Only such an entry may replace the
@@ -112,8 +112,8 @@ func (b *batch) raiseVersion(version uint32) error {
 	return b.beginHistory(0)
 }
 
-// writeBookkeeping writes the machine's own replicated rows. It runs for each entry and not for each batch, so that
-// the state after an entry and its checksum don't depend on the other entries in the batch.
+// writeBookkeeping writes the machine's own replicated rows. It runs once per entry, not once per batch. Otherwise the state and
+// the checksum after an entry would depend on how the entries were batched.
 func (b *batch) writeBookkeeping() error {
 	if err := b.writePast(); err != nil {
 		return err

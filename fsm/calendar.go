@@ -75,8 +75,8 @@ func (b *batch) leapFrom(fromMs uint64, off bool) error {
 	return b.moveTimelineBack(to, fromMs-to, before)
 }
 
-// moveTimelineBack corrects the timeline entries that lie in the future, after replicated time was set back by byMs to
-// nowMs. Each timestamp moves back by byMs minus the length of the gaps after it, so the timeline stays sorted.
+// moveTimelineBack is called after replicated time was set back by byMs, to nowMs. It corrects the timeline entries that now lie in the
+// future. Each timestamp moves back by byMs minus the length of the calendar gaps after that timestamp, which keeps the timeline sorted.
 func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	var later []uint64
 	var lowest uint64
@@ -127,8 +127,9 @@ func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	return err
 }
 
-// continueTime adopts the calendar gaps of a restored state. The cluster's steady time and offset don't change, so continueTime
-// converts the expiry of each restored value. The value then expires at the same replicated time as before.
+// continueTime adopts the calendar gaps of a restored state. The cluster keeps its own steady time and offset. Expiry is stored
+// in steady time, so continueTime converts the expiry of each restored value to this cluster's steady time. The value then
+// expires at the same replicated time as before.
 func (b *batch) continueTime(restored appliedState) error {
 	if b.pos.version < command.SetTimeVersion {
 		b.pos.steadyMs = max(b.pos.steadyMs, restored.steadyMs)

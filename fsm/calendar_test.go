@@ -26,7 +26,8 @@ func setTime(n uint64, offsetMs int64) *command.Transaction {
 	return tx
 }
 
-// leapedMachine has a change at 1,000, a leap at 2,000, and a change at 3,000 of steady time. The value "short" expires at 9,000.
+// leapedMachine returns a machine that has applied a change at steady time 1,000, a clock leap at 2,000, and another change at
+// 3,000. The value "short" expires at 9,000.
 func leapedMachine(t *testing.T) *fsm.Machine {
 	t.Helper()
 	m := open(t, vfs.NewMem())

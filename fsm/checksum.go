@@ -9,9 +9,9 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Sum is the checksum of a set of rows: the lane-wise sum of their hashes. A row can be added and removed in constant
-// time and in any order, so each write updates the checksum and nothing has to be read for it. It detects divergence
-// and damage, but it does not protect against deliberate forgery.
+// Sum is the checksum of a set of rows. It adds up the rows' hashes, separately for the high and the low 64 bits. A row can be
+// added and removed in constant time and in any order, so each write updates the checksum without reading other rows. The
+// checksum detects divergence and damage, but it does not protect against deliberate forgery.
 type Sum struct{ Hi, Lo uint64 }
 
 // Bytes returns the checksum in the form in which it is stored and displayed.

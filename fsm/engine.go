@@ -20,8 +20,8 @@ const bloomBitsPerKey = 10
 // rewrites that whole level. With Pebble's default of 64 MB, that would be the whole state of 20,000 tables.
 const baseLevelBytes = 8 << 20
 
-// engineOptions returns the options for Pebble. Its write-ahead log is off, because the replicated log serves as one
-// and is only truncated after a flush.
+// engineOptions returns the options for Pebble. Its write-ahead log is off, because the Raft log serves that purpose. The Raft
+// log is truncated only after Pebble has flushed.
 func (m *Machine) engineOptions() *pebble.Options {
 	opts := &pebble.Options{
 		FS:                 m.opts.FS,
@@ -29,8 +29,8 @@ func (m *Machine) engineOptions() *pebble.Options {
 		DisableWAL:         true,
 		FormatMajorVersion: engineFormat,
 		MemTableSize:       m.opts.MemTableBytes,
-		// Writes stall when this many memtables wait for a flush. Empty memtables are cheap, and a slow disk should
-		// delay the log as late as possible.
+		// Writes stall when this many memtables wait for a flush. The limit is generous, so that a slow disk stalls the applying
+		// of log entries as late as possible. Empty memtables are cheap.
 		MemTableStopWritesThreshold: 4,
 		LBaseMaxBytes:               baseLevelBytes,
 		MaxOpenFiles:                256,
@@ -46,8 +46,8 @@ func (m *Machine) engineOptions() *pebble.Options {
 // openEngine opens Pebble, and allows compactions only after pebble.Open has succeeded. A failed pebble.Open closes its files
 // without waiting for the compaction that it has started, and that compaction panics.
 func openEngine(dir string, opts *pebble.Options) (*pebble.DB, error) {
-	// This is Pebble's default scheduler without its timer. The timer only detects a raised limit of concurrent
-	// compactions, and the limit is always one here. A failed pebble.Open would leave the timer running.
+	// This is Pebble's default scheduler without its timer, because a failed pebble.Open would leave the timer running. The timer
+	// is not needed here: it only detects an increase of the limit on concurrent compactions, and that limit is always one.
 	scheduler := &heldScheduler{CompactionScheduler: pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
 	opts.Experimental.CompactionScheduler = scheduler
 	db, err := pebble.Open(dir, opts)
@@ -72,8 +72,9 @@ func (s *heldScheduler) TrySchedule() (bool, pebble.CompactionGrantHandle) {
 	return s.CompactionScheduler.TrySchedule()
 }
 
-// release allows compactions and starts a waiting one. Pebble does not ask again after a refusal; the scheduler starts
-// a waiting compaction only when a grant ends. So release acquires a grant and ends it at once.
+// release allows compactions, and starts a compaction that is waiting. Pebble does not retry a compaction that the scheduler has
+// refused. The scheduler starts a waiting compaction only when a grant (its permission to run one compaction) ends. So release
+// acquires a grant and ends it at once.
 func (s *heldScheduler) release() {
 	s.released.Store(true)
 	if granted, grant := s.TrySchedule(); granted {

@@ -51,8 +51,8 @@ func createsTable(op errorfs.Op) bool {
 	return op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".sst")
 }
 
-// A write that fails during a start makes Open fail. No compaction runs, because it would panic on the closed files.
-// TestMain finds any goroutine that could start one later.
+// A write that fails during a start makes Open fail. No compaction may run then, because it would panic on the closed files. The
+// leak check in TestMain finds any goroutine that could start a compaction later.
 func TestFailureWhileOpening(t *testing.T) {
 	t.Parallel()
 	base := uncompactedFolder(t)
@@ -61,8 +61,8 @@ func TestFailureWhileOpening(t *testing.T) {
 		var counting, compacted atomic.Bool
 		var count atomic.Int64
 		m, err := fsm.Open(options(hook(fs, func(op errorfs.Op) error {
-			// Start to inject failures when Pebble creates its log, because it picks a compaction just before that. An earlier
-			// failure, in the manifest, would end the process.
+			// Start to inject failures when Pebble creates its log, because Pebble picks a compaction just before that. An
+			// earlier failure, while Pebble writes its manifest, would end the process.
 			if op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".log") {
 				counting.Store(true)
 			}

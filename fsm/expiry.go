@@ -27,8 +27,8 @@ func (b *batch) cancelExpiry(expiresMs uint64, key []byte) error {
 	return b.remove(appendExpiryKey(nil, expiresMs, key), nil)
 }
 
-// sweep removes up to limit expired keys. It may lag, because readers ignore expired values anyway. It is part of
-// applying an entry, so it lags by the same rows on every node.
+// sweep removes up to limit expired keys. It is safe for sweeping to fall behind, because readers ignore expired values anyway.
+// Sweeping is part of applying an entry, so all nodes remove the same rows at the same index.
 func (b *batch) sweep(limit int) error {
 	if limit == 0 || b.nextExpiry > b.pos.steadyMs {
 		return nil
@@ -53,7 +53,8 @@ func (b *batch) sweep(limit int) error {
 	return nil
 }
 
-// expiredRows returns the first expired rows of the expiry index, and the expiry of the row after them.
+// expiredRows returns up to limit expired rows from the start of the expiry index. next is the expiry time of the first row that
+// it does not return.
 func (b *batch) expiredRows(limit int) (rows [][]byte, next uint64, err error) {
 	rows = b.pending[:0]
 	for row, err := range scan(b.rows, appendExpiryKey(nil, b.nextExpiry, nil), []byte{byte(state.SpaceExpiry) + 1}) {

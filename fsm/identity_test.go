@@ -63,8 +63,8 @@ func TestLateCopy(t *testing.T) {
 	}
 }
 
-// The outcome Expired guarantees that the transaction had no effect. So the machine returns it only while it would still
-// have the record of an earlier duplicate.
+// The outcome Expired guarantees that the transaction had no effect. So the machine returns Expired only while it would still
+// remember an earlier attempt with the same id. After that, it returns Forgotten.
 func TestExpired(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

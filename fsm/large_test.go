@@ -42,8 +42,8 @@ func TestLargeSnapshot(t *testing.T) {
 	}
 }
 
-// Two machines end with the same bytes: one applies entry by entry without interruptions, the other in batches, with
-// restarts, power losses, snapshots and restores anywhere.
+// Two machines apply the same log, and must end with the same bytes. The first applies one entry at a time, without
+// interruptions. The second applies batches, with restarts, power losses, snapshots and restores at random points.
 func TestSameBytes(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

@@ -14,7 +14,7 @@ import (
 const (
 	// keepEvents is how many recent events the state retains while the command version is below command.HistoryVersion.
 	keepEvents = 4096
-	// forgetRows limits the history that one transaction deletes: it stops once it has reached this number of rows.
+	// forgetRows limits how much history one transaction deletes. The deletion stops once it has reached this number of rows.
 	forgetRows = 1024
 	// patchFromBytes is the minimum size of an old value that may be stored as a patch. The values that an ordinary
 	// append replaces are smaller.

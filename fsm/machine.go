@@ -24,8 +24,8 @@ type Machine struct {
 
 	// applying must be locked to change the state, or to block changes to it.
 	applying sync.Mutex
-	// nextExpiry is a lower bound for the earliest time in the expiry index. So sweeping only starts when something has
-	// expired, and does not read rows that were deleted long ago.
+	// nextExpiry is a lower bound for the earliest time in the expiry index. Sweeping waits until this time, and starts its scan
+	// there, which skips the rows that were deleted long ago.
 	nextExpiry uint64
 
 	// shared is the newest state for views, or nil; see View.
@@ -36,8 +36,8 @@ type Machine struct {
 	store   *store
 	closed  bool
 
-	// pos is the current position. commits is a sequence lock: it is odd while a batch is being written. If it has the
-	// same even value before and after a snapshot of the store is taken, pos matches that snapshot.
+	// pos is the current position in the log. The counter commits is a sequence lock: it is odd while a batch is being written. A reader
+	// loads the counter before and after it takes a snapshot of the store. If both values are equal and even, pos matches that snapshot.
 	pos     atomic.Pointer[appliedState]
 	commits atomic.Uint64
 

@@ -30,8 +30,8 @@ type Options struct {
 	FS vfs.FS
 	// Logger also receives the storage engine's lines; nil discards all.
 	Logger *slog.Logger
-	// CacheBytes limits the block cache; 0 means DefaultCacheBytes. Pebble charges two memtables to the cache, so the
-	// value is raised to at least three times MemTableBytes. Otherwise no block would be cached.
+	// CacheBytes limits the block cache; 0 means DefaultCacheBytes. The value is raised to at least three times MemTableBytes.
+	// Pebble counts the size of two memtables against the cache, so a smaller cache would have no room for blocks.
 	CacheBytes int64
 	// MemTableBytes limits the size of one memtable; 0 means DefaultMemTableBytes.
 	MemTableBytes uint64

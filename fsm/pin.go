@@ -91,7 +91,7 @@ func (m *Machine) share(h *pinnedState) {
 		h.release()
 		return
 	}
-	// The state may have changed, or the machine may have been closed, before the state was shared.
+	// Stop sharing the pinned state again if, since it was pinned, the machine has applied an entry or has been closed.
 	m.current.RLock()
 	closed := m.closed
 	m.current.RUnlock()

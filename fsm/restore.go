@@ -21,7 +21,7 @@ const restoreTableBytes = 64 << 20
 
 // Restore replaces the whole state with the state in a snapshot stream. It builds the new state beside the old one, checks the
 // new state, and switches atomically. An error or a crash at any point leaves the old state. Views of the old state stay
-// readable. A snapshot that the state already includes changes nothing.
+// readable. If the current state already includes all of the snapshot's entries, Restore does nothing.
 func (m *Machine) Restore(stream io.ReadCloser) (err error) {
 	defer func() { err = errors.Join(err, stream.Close()) }()
 	m.applying.Lock()

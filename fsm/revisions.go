@@ -15,8 +15,8 @@ import (
 // equal content, so these histories must not share revisions. Each restore or recovery therefore skips a random number of
 // revisions. These constants are part of the replicated format.
 const (
-	// leastSkip is the minimum skip. It exceeds the number of revisions that any history uses, including the fixed skips of
-	// restores before command.RandomSkipVersion.
+	// leastSkip is the minimum skip. No history uses this many revisions, even counting the skips of size fixedSkip that restores
+	// made before command.RandomSkipVersion.
 	leastSkip = 1 << 40
 	// skipRange is the range of a skip's random part. It is large enough that two continuations are unlikely to overlap.
 	// Even after a hundred skips, revisions stay below 2^53, so every JSON library reads them exactly.
@@ -28,12 +28,12 @@ const (
 // revisionsToSkip returns how many revisions a restore or a recovery skips. The number is derived from its random id.
 func revisionsToSkip(id []byte) uint64 { return leastSkip + xxh3.Hash(id)%skipRange }
 
-// SkipRevisions advances the revision during a recovery, by an amount derived from the random id. committed is the last
-// revision that is known to have reached a quorum. Values with later revisions are renumbered too, because the quorum may
-// have dropped their entries and reused these revisions for other changes.
+// SkipRevisions advances the revision during a recovery, by an amount derived from the random id. The argument committed is the
+// last revision that is known to have reached a quorum. Values with later revisions are renumbered by the same amount, because
+// the old cluster may have discarded those entries and reused their revisions for other changes.
 //
-// SkipRevisions changes the state without a log entry. So no raft instance may be using the machine, and other nodes must get
-// the state from a snapshot.
+// SkipRevisions changes the state without a log entry. So no raft instance may be using the machine, and other nodes must get the
+// state from a snapshot.
 func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 	m.applying.Lock()
 	defer m.applying.Unlock()
@@ -54,7 +54,8 @@ func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 	return m.commit(s, b)
 }
 
-// skipRevisions renumbers all revisions greater than the argument after, and advances the current revision by the same amount.
+// skipRevisions adds a skip, derived from id, to every revision that is greater than the given one. It advances the current
+// revision by the same amount.
 func (b *batch) skipRevisions(stored pebble.Reader, after uint64, id []byte) error {
 	skip := revisionsToSkip(id)
 	for row, err := range scan(stored, []byte{byte(state.SpaceHorizon)}, nil) { // the horizons and all records

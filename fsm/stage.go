@@ -17,8 +17,8 @@ import (
 func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 	next, pos, err := b.staging.buildReplacement(b.rows, b.pos.steadyMs, t.GetRestore())
 	if errors.Is(err, ErrBadSnapshot) || errors.Is(err, ErrNewerCommands) {
-		// Rejecting the restore is deterministic: all nodes read the same stream from the state, and each supports at
-		// least the command version in use.
+		// All nodes reject this restore alike, so they don't diverge. They read the same stream from the state. And a stream that
+		// is too new for one node is newer than the command version in use, so the other nodes reject it too.
 		return false, nil
 	}
 	if err != nil {

@@ -187,7 +187,8 @@ func TestRestoresOfOneBackupShareNoRevision(t *testing.T) {
 	}
 }
 
-// A snapshot that a newer binary wrote stops the node, as an unknown command does, because newer nodes would apply it.
+// If a restore's snapshot was written in a newer format, the node halts, as it does at an unknown command. Rejecting the restore
+// would make the node diverge from newer nodes, which apply it.
 func TestRestoreByEntryOfNewerFormat(t *testing.T) {
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "c"))

@@ -88,8 +88,8 @@ func (b *batch) insertLarge(old retired) error {
 	return b.insertOld(old.key, appendValue(nil, old.storedValue))
 }
 
-// record runs after a transaction's writes and adds its timeline entry. It then deletes the history that the transaction's
-// fields Shorten and ForgetThrough select. A transaction without writes has no revision, and so no timeline entry.
+// record runs after a transaction's writes and adds its timeline entry. It then deletes old history, as requested by the
+// transaction's Shorten and ForgetThrough fields. A transaction without writes has no revision, and so no timeline entry.
 func (b *batch) record(t *command.Transaction) error {
 	for _, old := range b.large {
 		if err := b.insertLarge(old); err != nil {

@@ -230,7 +230,8 @@ func (b *batch) findOutcome(id []byte) (known bool, result command.Result, err e
 	return known, result, err
 }
 
-// storeOutcome stores a transaction's outcome. It is kept until after the deadline, when a duplicate can no longer be applied.
+// storeOutcome stores a transaction's outcome. The outcome is kept until the transaction's deadline has passed, because until
+// then a duplicate could still be applied.
 func (b *batch) storeOutcome(t *command.Transaction, result command.Result) error {
 	b.key = appendIdentityKey(b.key[:0], t.GetId())
 	b.value = appendIdentity(b.value[:0], result)

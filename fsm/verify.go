@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 )
 
-// VerifyDisk reads the whole state from disk, even the blocks that are cached, and compares the rows with the checksum that the
-// writes kept up to date. ErrCorrupt names the damaged part. It does not block writes.
+// VerifyDisk reads the whole state from disk, even the blocks that are cached, and compares the rows with the recorded checksum.
+// If it finds damage, the error wraps ErrCorrupt and names the damaged part. VerifyDisk does not block writes.
 func (m *Machine) VerifyDisk(ctx context.Context) (sum [16]byte, index uint64, err error) {
 	if err := m.verifyTables(ctx); err != nil {
 		return sum, m.pos.Load().index, err

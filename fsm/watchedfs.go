@@ -8,13 +8,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Watch runs and monitors a call that waits for the disk. bytes is how much the call transfers or syncs, and timeout is
-// the additional time that it may take on a healthy disk.
+// Watch runs and monitors a call that waits for the disk. The argument bytes is the amount of data that the call transfers or
+// syncs. The argument timeout is extra time that this call may need even on a healthy disk.
 type Watch func(bytes int64, timeout time.Duration, do func() error) error
 
 // WatchedFS returns the operating system's file system for Options.FS, with each access passed through w. It watches single
-// system calls, so a flush or a restore may take arbitrarily long as long as it makes progress. Pebble's own detection of slow
-// disks checks only every two seconds, and does not report the end of a hang.
+// system calls, so a flush or a restore may take any amount of time, provided that it makes progress. Pebble's own detection of
+// slow disks is not enough: it checks only every two seconds, and does not report the end of a hang.
 func WatchedFS(w Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
 
 type watchedFS struct {

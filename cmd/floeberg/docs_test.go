@@ -72,8 +72,8 @@ func TestDocsNameFlagsThatAreThere(t *testing.T) {
 	}
 }
 
-// TestInstallPage checks that a node accepts the settings in docs/install-manual.md, with certificates and keys made by
-// the same commands, and all examples in the packaged configuration file.
+// TestInstallPage checks that a node accepts the settings in docs/install-manual.md, and all examples in the packaged
+// configuration file. It creates the certificates and keys with the commands that the page shows.
 func TestInstallPage(t *testing.T) {
 	page := manual.Page(t, "install-manual.md")
 	packaged, err := os.ReadFile("../../deploy/package/floeberg.toml")
@@ -124,8 +124,8 @@ func TestLinksOfPackages(t *testing.T) {
 	checkLinks(t, dir)
 }
 
-// checkLinks checks the links in the Markdown files below root. It also checks the files in others, which refer to those
-// Markdown files by their installed path.
+// checkLinks checks the links in the Markdown files below root. The argument "others" lists more files to check, which refer to
+// the Markdown files by their installed paths.
 func checkLinks(t *testing.T, root string, others ...string) {
 	t.Helper()
 	var pages []string

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// The test also recognizes time flags by their name and help text, so it finds a new flag that parses its value in another way.
+// The test recognizes time flags not only by their type, but also by their name and help text. So it catches a new flag that has
+// its own parser.
 func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 	t.Parallel()
 	aboutTime := regexp.MustCompile(`^(since|until|expires|(.*-)?(time|age|after|before|duration|interval|timeout|delay)) |\d{4}-\d\d-\d\d|such as \d+[dhms]\b`)

@@ -14,7 +14,8 @@ const release = "0.7"
 // source archive, git replaces the placeholders.
 var version = "$Format:%H %ct %h %(describe:tags=true)$"
 
-// binaryVersion returns the version of the binary: its tag, or the number of the next release with the commit.
+// binaryVersion returns the version of the binary. For a tagged build, this is the tag. Otherwise it is the number of the next
+// release, followed by "-dev" and the commit, if known.
 func binaryVersion() string {
 	name, _ := sourceVersion()
 	switch {
@@ -29,7 +30,8 @@ func binaryVersion() string {
 // untaggedModule is the prefix of Go's pseudo-version for a commit that has no tagged ancestor.
 const untaggedModule = "v0.0.0-"
 
-// sourceVersion returns the name that git or Go has for the binary's source, and its commit. Each is "" if it is unknown.
+// sourceVersion returns the version name and the commit of the binary's source, as recorded by git or by the Go toolchain. Each
+// is "" if it is unknown.
 func sourceVersion() (name, revision string) {
 	if fields := strings.Fields(version); len(fields) > 0 && !strings.HasPrefix(version, "$") {
 		if len(fields) > 1 {

@@ -7,8 +7,8 @@ import "slices"
 
 // The constants below are part of the replicated format.
 const (
-	// MaxStepMs is the largest jump of the clocks that is not treated as a leap. Iceberg's Java client tolerates
-	// metadata timestamps that are twice this far in the future.
+	// MaxStepMs is the threshold for a leap: only a larger jump of the clocks counts as one. Iceberg's Java client tolerates
+	// metadata timestamps that are up to twice MaxStepMs in the future.
 	MaxStepMs = 30_000
 	// TrustDelayMs is how long the cluster must run after a leap or a start until it trusts the clocks.
 	TrustDelayMs = 24 * 60 * 60 * 1000
@@ -62,8 +62,9 @@ func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 	return next
 }
 
-// startTrustDelayMs is how long after a cluster start a backward jump of the clocks may cancel the downtime recorded at
-// that start. It is short, because the recorded downtime is usually real and not a clock error.
+// startTrustDelayMs is a time window after a cluster start. Each start records the preceding downtime as a gap. If the clocks
+// jump back within the window, the jump may cancel that gap. The window is short, because the recorded downtime is usually real
+// and not a clock error.
 const startTrustDelayMs = 60 * 60 * 1000
 
 // TakenBack reports whether setting replicated time back from nowMs to clocksMs would only undo recent gaps.

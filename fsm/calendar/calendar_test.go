@@ -19,8 +19,8 @@ const (
 // stamp is the beginning of a delay, in replicated time and in the time that has really passed.
 type stamp struct{ atMs, realMs uint64 }
 
-// A delay never ends early, however the time leaps. If the time never leaps back, a delay also ends as soon as the cluster
-// has run for its duration.
+// A delay never ends early, no matter how the time leaps. If the time never leaps back, a delay does not end late either: it ends
+// as soon as the cluster has run for the length of the delay.
 func TestDelaysOutlastLeaps(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Gap is an interval of replicated time that was skipped by a clock jump or while the cluster was down. The clocks may
-// have been wrong before or after it, so delays that protect data from deletion are paused during a gap.
+// Gap is an interval of replicated time that was skipped by a clock jump or while the cluster was down. The clocks may have been
+// wrong before or after a gap, so that time may never have passed. A gap therefore does not count toward the delays that protect
+// data from deletion.
 type Gap struct {
 	FromMs uint64 `json:"FromMs"`
 	ToMs   uint64 `json:"ToMs"`

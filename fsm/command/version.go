@@ -2,12 +2,11 @@ package command
 
 import "fmt"
 
-// Commands have versions, so that binaries of different releases can share a log. A newer version only adds kinds and
-// fields. Every binary therefore applies all versions from the first to its newest.
+// Commands have versions, so that binaries of different releases can share a log. A newer version only adds kinds and fields.
+// Every binary therefore applies all versions from the first to its newest.
 //
-// The replicated state contains the version in use, and the first byte of each entry repeats it. RaiseVersion increases
-// it once all members support the new version. An older binary halts at that command, or at the first entry of the new
-// version.
+// The replicated state contains the version in use, and the first byte of each entry repeats it. The command RaiseVersion increases the
+// version once all members support the new version. An older binary halts at that command, or at the first entry of the new version.
 const (
 	// FirstVersion is the version in use in a new cluster.
 	FirstVersion uint32 = 1

@@ -4,8 +4,8 @@ import "sync"
 
 // Caches holds values that are computed from a node's state. The zero value caches nothing.
 type Caches struct {
-	// Grants and Namespaces are for two keyspaces that are read often and change rarely. All states with the same records in a
-	// keyspace share its cache.
+	// Grants and Namespaces are the caches for two keyspaces that are read often and change rarely. Successive states share a
+	// cache until a record in its keyspace changes.
 	Grants, Namespaces *Cache
 	Derived            *Derived
 }
@@ -15,8 +15,8 @@ func NewCaches() Caches {
 	return Caches{Grants: &Cache{}, Namespaces: &Cache{}, Derived: &Derived{values: map[string]*derivedValue{}}}
 }
 
-// Invalidate records that the log entry at index changes key. It must be called before any view shows the change. It
-// replaces the affected Cache instead of clearing it, so earlier copies of c keep their old Cache.
+// Invalidate records that a key is changed by the log entry with the given index. It must be called before any view shows the
+// change. It replaces the affected Cache instead of clearing it, so earlier copies of c keep their old Cache.
 func (c *Caches) Invalidate(key []byte, index uint64) {
 	if c.Derived != nil && isTracked(key) {
 		c.Derived.changes.add(key, index)

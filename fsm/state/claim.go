@@ -17,7 +17,7 @@ func WaitingPurgeKey(directory string, tableID []byte) []byte {
 	return inSpace(SpaceWaitingPurge, PurgeKey(directory, tableID))
 }
 
-// WaitingPurges returns the range of WaitingPurgeKey keys that corresponds to a range of purges or of claims.
+// WaitingPurges converts a key range of purges or of claims into the range of WaitingPurgeKey keys for the same directories.
 func WaitingPurges(directories KeyRange) KeyRange {
 	return rangeInSpace(SpaceWaitingPurge, directories)
 }
@@ -55,8 +55,8 @@ func ClaimSearchKey(warehouse string) []byte { return KeyIn(SpaceRange(SpaceClai
 // ClaimSearchOf returns the range of ClaimSearchKey and of each UnsearchedKey of a warehouse.
 func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKey(warehouse)) }
 
-// UnsearchedKey returns the key that marks a table whose snapshots the claim search (see ClaimSearch) must all read. A nonempty
-// value means that reading the snapshots has failed.
+// UnsearchedKey returns the key that marks a table as not searched yet: the search for claims (see ClaimSearch) must read all
+// snapshots of that table. A nonempty value means that reading the snapshots has failed.
 func UnsearchedKey(warehouse string, tableID []byte) []byte {
 	return append(ClaimSearchKey(warehouse), tableID...)
 }

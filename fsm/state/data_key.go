@@ -30,8 +30,8 @@ func DataKeySealsKey(id []byte) []byte {
 // DataKeysThatSeal returns the key range that contains the marker of the active data key.
 func DataKeysThatSeal() KeyRange { return prefixRange([]byte{byte(SpaceDataKey), dataKeySeals}) }
 
-// SealedKindKey returns the key that marks a kind of secret as in use. The mark is never deleted. A binary that finds a mark of
-// an unknown kind must not delete data keys, because it can't tell which data keys the secrets of that kind need.
+// SealedKindKey returns the key that marks a kind of secret as in use. The mark is never deleted. A binary that finds a mark of an unknown
+// kind can't find the secrets of that kind. It must then not delete any data key, because those secrets may still need the key.
 func SealedKindKey(kind string) []byte {
 	return appendName([]byte{byte(SpaceDataKey), dataKeyKind}, kind)
 }

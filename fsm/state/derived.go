@@ -34,7 +34,7 @@ type Derived struct {
 
 	mu     sync.Mutex
 	values map[string]*derivedValue
-	// through is the log index up to which changed keys have been checked against the cached values.
+	// The field through is a log index. All key changes up to this index have been checked against the cached values.
 	through uint64
 	rows    int
 }
@@ -50,9 +50,9 @@ type derivedValue struct {
 	rows  int
 }
 
-// Derive calls derive on a view and caches the result under name, until a key that derive has read changes. Callers
-// must not change the result. The result must depend only on the name and the view, because Refresh calls derive again.
-// A result can include an expired record until the state machine deletes that record.
+// Derive calls the function derive on a view, and caches the result under name. A change to any key that the function has read
+// invalidates the result. Callers must not change the result. The result must depend only on the name and the view, because
+// Refresh calls derive again. A result can include an expired record until the state machine deletes that record.
 func Derive[T any](v *View, name string, derive func(*View) (T, error)) (T, error) {
 	d := v.Caches.Derived
 	if d == nil {
@@ -148,8 +148,8 @@ func (d *Derived) Refresh(ctx context.Context, v *View) {
 // never waits while Derived checks its cached values.
 type changedKeys struct {
 	mu sync.Mutex
-	// last maps each key to the log index of its last change. It is nil before the first call of take, and after the map has
-	// reached maxChangedKeys.
+	// last maps each key to the log index of its last change. The map is nil until the method take is first called. It is reset
+	// to nil when its size reaches maxChangedKeys.
 	last map[string]uint64
 	// missed is the highest log index of a change that is not recorded in the map.
 	missed uint64

@@ -10,7 +10,8 @@ type GrantName struct {
 	Entry string
 }
 
-// entryMark is the byte after the escape byte that precedes a table or view name in a key. No encoded name begins with these two bytes.
+// entryMark marks a table or view name in a key: the name is preceded by the escape byte and then entryMark. No encoded name
+// begins with these two bytes.
 const entryMark = 0x02
 
 // GrantCountKey returns the key that stores how many grant records a warehouse has.

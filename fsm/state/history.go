@@ -15,7 +15,7 @@ func (v *View) HistorySettings() (*HistorySettings, uint64, error) {
 	return rec, revision, err
 }
 
-// HistoryCutKey returns a key that is present while the size limit makes history shorter than its age limit. The key's
+// HistoryCutKey returns a key that is present while the size limit deletes history that the age limit would still keep. The key's
 // suffix is not a valid encoded name, so it can't collide with a WarehouseCreatedKey.
 func HistoryCutKey() []byte { return append(HistorySettingsKey(), escape, escape) }
 

@@ -6,8 +6,9 @@ import (
 	"fmt"
 )
 
-// HorizonKey returns the key of a warehouse's horizon, the point at which its shortened history begins. The horizon is the
-// newest timeline entry that was deleted for this warehouse only. The row has the revision of that entry.
+// HorizonKey returns the key of a warehouse's horizon. A warehouse's history can be shortened by deleting the oldest timeline
+// entries of that warehouse alone. The horizon is the newest of these deleted entries, so the remaining history begins there. The
+// row's revision is the revision of that entry.
 func HorizonKey(warehouse string) []byte { return appendName([]byte{byte(SpaceHorizon)}, warehouse) }
 
 // Horizon encodes the entry as the value of a HorizonKey. The encoding is part of the replicated format:
@@ -29,8 +30,8 @@ func (h History) from(warehouse string, horizon Value) (History, error) {
 	return h, nil
 }
 
-// In returns a view whose History is that of the given warehouse, which may begin later than the cluster's. The result is
-// valid as long as v is open, and closing the result closes v.
+// In returns a view whose History field describes the given warehouse. A warehouse's history may begin later than the cluster's.
+// The result is valid as long as v is open, and closing the result closes v.
 func (v *View) In(warehouse string) (*View, error) {
 	horizon, _, err := v.Get(HorizonKey(warehouse))
 	if err != nil || horizon.Revision <= v.History.Oldest {

@@ -159,8 +159,8 @@ func NamesWith(prefix string) NameRange {
 
 // KeysIn converts a range of names to the corresponding range of keys within entries. See KeyIn.
 func KeysIn(entries KeyRange, names NameRange) KeyRange {
-	// The bounds omit the terminator. Such a bound sorts before the key of its name, and after the keys of all smaller
-	// names.
+	// The bounds omit the bytes that terminate a name. So the bound for a name sorts before that name's key, and after the keys
+	// of all smaller names.
 	out := KeyRange{Start: appendEscaped(bytes.Clone(entries.Start), names.From), End: entries.End}
 	if names.To != "" {
 		out.End = appendEscaped(bytes.Clone(entries.Start), names.To)
@@ -360,8 +360,8 @@ func PurgeTaskID(key []byte) (id []byte, ok bool) {
 	return key[len(key)-taskIDBytes:], true
 }
 
-// PurgesEndedKey returns a key that is rewritten whenever a purge ends. A purge that waits for old backups to expire
-// also rewrites it, to trigger a new backup. The key lies outside the range of every location.
+// PurgesEndedKey returns a key that is rewritten whenever a purge ends. A purge that waits for old backups to expire also
+// rewrites the key, to trigger a new backup. The key lies outside the range of every location.
 func PurgesEndedKey() []byte { return []byte{byte(SpacePurge)} }
 
 // purgesAt returns the key prefix of the purges at a location. The prefix ends in a byte that no location contains, so it does

@@ -2,8 +2,8 @@ package state
 
 import "bytes"
 
-// LocationKey returns the key of a location's owner. Because of the trailing slash, a single range contains
-// everything below a location and no sibling.
+// LocationKey returns the key that maps a location to its owner. The key ends in a slash, so the keys with this prefix cover
+// everything below the location, but no sibling: "a/b/" matches "a/b/c/", but not "a/bc/".
 func LocationKey(location string) []byte {
 	key := append([]byte{byte(SpaceLocation)}, location...)
 	return append(key, '/')

@@ -73,8 +73,8 @@ const (
 	SpaceDataKey Space = 0x3C
 	// SpaceLabels has the labels of tables and views by warehouse, namespace and name.
 	SpaceLabels Space = 0x3D
-	// SpaceSharedFolder has the table directories that overlapped another table's directory when they were assigned, by
-	// path and table id.
+	// SpaceSharedFolder has the table directories that may be shared, by path and table id. Such a directory overlapped another
+	// table's directory at the time when it was assigned.
 	SpaceSharedFolder Space = 0x3E
 	// SpaceTaskDue has the unfinished tasks by kind, due time and id.
 	SpaceTaskDue Space = 0x3F
@@ -125,8 +125,7 @@ const (
 	// SpaceLoginCutoff has the records that revoke all of a person's tokens. They are keyed by the id of a principal or of a
 	// verified name.
 	SpaceLoginCutoff Space = 0x67
-	// SpaceClaim has the directories that contain files of a table but are not owned by that table, by path and table
-	// id.
+	// SpaceClaim has the claims, by path and table id. A claim records that a table has files in a directory that the table does not own.
 	SpaceClaim Space = 0x68
 	// SpaceTombstone has the tables that have left the catalog and still have files, by warehouse and id.
 	SpaceTombstone Space = 0x69

@@ -28,8 +28,8 @@ type TimelineEntry struct {
 	Revision, TimeMs uint64
 	// ID is a part of the transaction's id. It distinguishes this entry from entries of other histories.
 	ID uint64
-	// LostFrom is nonzero if the entry records a restore or a recovery. The revisions from LostFrom up to this entry don't
-	// belong to this history.
+	// LostFrom is nonzero if the entry records a restore or a recovery. The restore or recovery skipped the revisions from
+	// LostFrom up to this entry, so they don't belong to this history.
 	LostFrom uint64
 	// Events are encoded records of the type Event.
 	Events [][]byte
@@ -138,7 +138,7 @@ func (v *View) EntryAfter(revision uint64) (first *TimelineEntry, err error) {
 }
 
 // RevisionAt returns the revision that was current at timeMs, which must not be before History.OldestMs. It ignores revisions
-// that have no timeline entry, because such revisions changed no record with a history.
+// that have no timeline entry, because they changed only records for which no history is kept.
 func (v *View) RevisionAt(timeMs uint64) (uint64, error) {
 	low, high := v.History.Oldest, v.Present().Revision
 	for low < high {

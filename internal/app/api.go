@@ -64,8 +64,8 @@ func (a *services) serveAPI(context.Context) error {
 		return err
 	}
 	serving, stop := context.WithCancel(context.Background())
-	// Cleanup runs in reverse order. This step is added last, so it ends the requests that wait for events before the node
-	// waits for all requests to finish.
+	// Cleanup runs in reverse order. This step is added last, so it runs first. It ends the long polls for events, which would
+	// otherwise hold up the node's wait for all requests to finish.
 	defer a.cleanup.add("ending waits for events", func(context.Context) error { stop(); return nil })
 	routes, err := rest.Routes(rest.Options{Catalog: cat, History: cat.History, Access: files, Planner: plans, IdempotencyLifetime: idempotencyLifetime, Serving: serving})
 	if err != nil {

@@ -70,8 +70,8 @@ type App struct {
 	members   atomic.Pointer[[]netip.Addr]
 	trinoCert trino.CertificateWatch
 
-	// The parts of the node, set by the steps of Start in this order. A field is atomic if it may be read before its
-	// step has run.
+	// These fields are the parts of the node. The steps of Start set them in this order. A field is atomic if it may be read
+	// before Start has set it.
 	dir     *datadir.Dir
 	audit   *audit.Log
 	http    *listener.Server
@@ -129,8 +129,8 @@ func New(opts Options) (*App, error) {
 	return a, nil
 }
 
-// Start starts the node. Its last step waits until the node accepts clients; Start also returns if the context ends during that
-// wait. The node is not ready before there is a leader. If a step fails, Start stops the parts that it has started.
+// Start starts the node. As its last step, it waits until the node accepts clients, or until the context ends. The node becomes
+// ready only once the cluster has a leader. If a step fails, Start stops the parts that it has started.
 func (a *App) Start(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {

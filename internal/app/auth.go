@@ -37,9 +37,8 @@ func (a *services) newAuthorizer() (*authorizer.Authorizer, error) {
 	})
 }
 
-// newAuthenticator returns an authenticator that identifies clients by API keys, tokens of identity providers and certificates,
-// as configured. The result grants implements the OAuth grants that exchange API keys for tokens. It is nil if authentication
-// is off.
+// newAuthenticator returns an authenticator that identifies clients by API keys, tokens of identity providers and certificates, as
+// configured. The second result implements the OAuth grants that exchange API keys for tokens. It is nil if authentication is off.
 func (a *services) newAuthenticator() (out authn.Authenticator, grants *identity.Grants, err error) {
 	if a.config.Auth {
 		out, grants, err = a.acceptKeys()

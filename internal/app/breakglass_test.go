@@ -31,8 +31,8 @@ func (n *node) requestToken(t *testing.T) string {
 	return body.Token
 }
 
-// The first admin key, or a token for it, can repair policies that permit nothing, and can't read data. Another key,
-// certificate or token with the same name or id can't repair them.
+// If the policies permit nothing, the first admin key or a token for that key can still repair them, but can't read data. No
+// other key, certificate or token can repair the policies, even if it has the same name or id.
 func TestBreakGlass(t *testing.T) {
 	t.Parallel()
 	ca, files := newTestCA(t), t.TempDir()

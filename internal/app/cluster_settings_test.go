@@ -128,8 +128,8 @@ func TestClusterSettingsChangeWithoutAFailedRequest(t *testing.T) {
 	nodes[0].changeConfig(t, 200, "/rollback", `{"version":1}`)
 	nodes[0].awaitConfig(t, 3, 3, "")
 
-	// The change passes the checks, because a node would create a missing directory. But this path is a broken link, so
-	// applying the change fails.
+	// The path is a broken link. The checks accept it, because it looks like a missing directory, which a node would create.
+	// Applying the change then fails.
 	broken := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink("/nowhere/at/all", broken); err != nil {
 		t.Fatal(err)

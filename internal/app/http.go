@@ -16,8 +16,8 @@ import (
 
 // listen opens the HTTP port and serves probes while the node starts.
 func (a *App) listen(ctx context.Context) error {
-	// Clients may already know this address in two cases: a node with a Raft directory is rejoining its cluster, and a new node
-	// with --join may be replacing an old node.
+	// Clients may already know this address in two cases, and Returning is set in both: a node with a Raft directory is rejoining
+	// its cluster, and a new node with --join may be replacing an old node.
 	_, err := os.Stat(a.dir.Join(datadir.Raft))
 	opts := listener.Options{
 		Address:   a.config.HTTP.Listen,
@@ -46,9 +46,9 @@ func (a *App) listen(ctx context.Context) error {
 	return nil
 }
 
-// acceptClients starts to accept connections once the node is ready, or once the node stops making progress. A new node that
-// finds no cluster accepts connections at once, so that operators can ask why it is waiting. So does a node whose cluster was
-// superseded by another.
+// acceptClients starts to accept connections once the node is ready, or once the node stops making progress. In two cases it
+// accepts connections at once, so that operators can ask the node why it is not ready: if a new node finds no cluster, and if
+// another cluster has superseded the node's cluster.
 func (a *App) acceptClients(ctx context.Context) error {
 	ready := func() error {
 		if a.node.FoundNoCluster() || a.node.Successor() != "" {

@@ -64,8 +64,8 @@ func hasHeading(t *testing.T, runbook string) bool {
 	return strings.Contains(strings.ReplaceAll(text, " ", "-"), "#-"+anchor+"\n")
 }
 
-// checkAlerts checks that each kind of problem with a severity above info raises one alert: its dedicated alert if that
-// fires, and otherwise the generic alert for its severity.
+// checkAlerts checks that each kind of problem with a severity above info raises exactly one alert. If the kind's dedicated alert
+// fires, the generic alert for its severity must stay silent. Otherwise the generic alert must fire.
 func checkAlerts(t *testing.T, series map[string]float64, ownAlertsFire bool) {
 	t.Helper()
 	type object = map[string]any

@@ -124,7 +124,7 @@ func TestCertificateReload(t *testing.T) {
 	}
 }
 
-// ended waits for the node to close a connection, and returns the data that it sent before.
+// ended waits for the node to close a connection, and returns the data that the node sent before closing.
 func ended(t *testing.T, conn net.Conn) string {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(time.Minute)); err != nil { // less than the limit for idle connections

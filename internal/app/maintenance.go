@@ -56,8 +56,8 @@ func (a *services) refreshDerived(ctx context.Context) {
 	}
 }
 
-// afterComparison wraps a leader's work that starts deletions. The work waits until the log has been compared with the
-// backup store, which would reveal a revert.
+// afterComparison wraps work of the leader that starts deletions. The wrapped work first waits until the Raft log has been compared with
+// the backup store. The comparison detects whether the cluster was reverted to an earlier state, in which case deletions are paused.
 func (a *services) afterComparison(work func(context.Context)) func(context.Context) {
 	if a.backups == nil {
 		return work
@@ -171,8 +171,8 @@ func RunWorkerProcess(ctx context.Context, in io.Reader, out io.Writer, memoryMB
 	return worker.Serve(ctx, in, out, memoryMB, cpus)
 }
 
-// RunRemoteWorker fetches maintenance runs from a node and executes them, until the context ends. post sends a body to
-// the node's route for workers, and args are those of Options.WorkerArgs.
+// RunRemoteWorker fetches maintenance runs from a node and executes them, until the context ends. The function post sends a
+// request body to the node's endpoint for workers. For args, see Options.WorkerArgs.
 func RunRemoteWorker(ctx context.Context, post func(ctx context.Context, body, response any) error, args []string, memoryMB, cpus int, logger *slog.Logger) {
 	worker.Remote{
 		Exchange: func(ctx context.Context, m *worker.Message) (*worker.Response, error) {

@@ -78,8 +78,8 @@ func etagOf(t *testing.T, n *node, path string) string {
 	return res.Header.Get("ETag")
 }
 
-// Three histories branch from one state: that of the lost cluster, and two recoveries from copies of its data directory.
-// No two of them may share an ETag.
+// Three histories branch from one state: the lost cluster continues, and two copies of its data directory are recovered. No two
+// of these histories may share an ETag.
 func TestRecoveryUsesNoRevisionAgain(t *testing.T) {
 	t.Parallel()
 	const table = "/v1/default/namespaces/polar/tables/t"

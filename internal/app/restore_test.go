@@ -16,8 +16,8 @@ const (
 	restoresPath = "/management/v1/restores"
 )
 
-// A new node restores the archive of a lost one. The default warehouse comes from the backup, and
-// the new node's key remains valid beside the restored ones.
+// A new node restores the backup and the archived log of a lost node. The default warehouse comes from the backup. The new node's
+// API key remains valid, together with the restored keys.
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

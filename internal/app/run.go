@@ -11,7 +11,7 @@ import (
 
 const (
 	// drainGrace limits the duration of a graceful stop, because supervisors kill a process after about 30 s. Few requests take
-	// that long, and the listener aborts them.
+	// that long. The listener aborts any request that is still running near the end of this time.
 	drainGrace = 25 * time.Second
 	// haltGrace limits the stop after a fatal error. It is short, because the other nodes can replace this node only after it
 	// has stopped.
@@ -115,13 +115,13 @@ func (a *App) begin(ctx context.Context, signals <-chan os.Signal) (done bool, e
 	}
 }
 
-// Stop drains and stops the node: it reports that it is not ready, hands over leadership, and
-// completes its requests, as long as the context lasts.
+// Stop drains and stops the node. The node reports that it is not ready, hands over leadership, and completes the requests in
+// progress. The context limits the time for these steps.
 func (a *App) Stop(ctx context.Context) error {
 	a.draining.Store(true)
 	if a.node != nil {
-		// Hand over leadership while this node still accepts requests. The new leader then completes them, and clients notice
-		// almost nothing.
+		// Hand over leadership while this node still accepts requests. The new leader then completes these requests, and clients
+		// notice almost nothing.
 		a.node.HandOver(ctx)
 	}
 	return a.cleanup.run(ctx)

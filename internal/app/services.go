@@ -29,8 +29,8 @@ import (
 // retirePoll is how often replaced services are checked for requests in progress.
 const retirePoll = 500 * time.Millisecond
 
-// services are the parts of a node that depend on the cluster settings. A settings change replaces all services, while
-// the listener, Raft and the state keep running. Their config and cleanup fields shadow those of App.
+// services are the parts of a node that depend on the cluster settings. A settings change replaces all services, while the
+// listener, Raft and the state keep running. The fields config and cleanup shadow the fields of the embedded App.
 type services struct {
 	*App
 	config  *config.Config

@@ -123,7 +123,8 @@ func TestSignInTakesClaimsFromUserInfo(t *testing.T) {
 	} {
 		wantTexts(t, s.browser(t).signIn(200, claims, info).must(t, 200, "GET", namespaces, ""), want)
 	}
-	// After a sign-in, the same ID token on its own must not have more permissions than before.
+	// A sign-in must not add permissions to the ID token: a client that sends the same token directly has no more permissions
+	// than before the sign-in.
 	claims := map[string]any{"exp": time.Now().Add(time.Hour).Unix()}
 	s.browser(t).signIn(200, claims, info)
 	(&node{App: s.App, client: s.client, key: s.providers[0].token(t, "console", "s1")}).must(t, 404, "GET", namespaces+"/a", "")

@@ -20,8 +20,8 @@ const (
 	clusterIDPoll      = 100 * time.Millisecond
 )
 
-// watchSuccessors stops this cluster if the backup store names a successor, a restored or recovered cluster that has replaced
-// this one. Clients wait briefly for the first check. Tasks wait until a check has succeeded, because they delete files.
+// watchSuccessors stops this cluster if the backup store names a successor. A successor is a restored or recovered cluster that
+// has replaced this one. Clients wait briefly for the first check. Tasks delete files, so they wait until a check has succeeded.
 func (a *services) watchSuccessors(ctx context.Context) error {
 	if a.backups == nil {
 		return nil
@@ -98,8 +98,8 @@ func (a *services) supersedeIn(ctx context.Context, store string, clusters ...st
 	return err
 }
 
-// recordMove marks the old backup store as moved, so that an outdated recovery file does not restore from it. It clears that mark
-// in the new store, because the cluster may be returning to a store that it used before.
+// recordMove marks the old backup store as moved, so that a restore with an outdated recovery file does not use that store. It
+// clears that mark in the new store, because the cluster may be returning to a store that it used before.
 func (a *App) recordMove(ctx context.Context, from, to *services) {
 	for _, s := range []*services{to, from} {
 		if s.config.SnapshotStore == "" || to.config.SnapshotStore == "" {

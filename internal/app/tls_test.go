@@ -192,8 +192,8 @@ func TestTLSClientCA(t *testing.T) {
 	}
 }
 
-// With --tls-client-name a certificate identifies the client, unless it also sends a key. Clients without a certificate
-// from the CA can't connect.
+// With --tls-client-name a certificate identifies the client, unless the client also sends an API key. Clients without a
+// certificate from the CA can't connect.
 func TestTLSClientCertificatesAsIdentity(t *testing.T) {
 	t.Parallel()
 	ca, files := newTestCA(t), t.TempDir()

@@ -11,8 +11,7 @@ type Formats struct {
 	// OldestCommand and NewestCommand are the bounds of the supported command versions.
 	OldestCommand uint32 `json:"oldest_command_version"`
 	NewestCommand uint32 `json:"newest_command_version"`
-	// Folder, State and Snapshot are the newest formats of the data folder, of the replicated state
-	// and of snapshots.
+	// Folder, State and Snapshot are the newest supported format versions of the data directory, the replicated state and snapshots.
 	Folder   int `json:"folder_format"`
 	State    int `json:"state_format"`
 	Snapshot int `json:"snapshot_format"`

@@ -21,8 +21,8 @@ var exampleKeys = map[string]string{
 	"acme": "--tenant acme", "analyst": "--group analyst", "trino": "--group writer,trusted-engine", "ops": "--group admin",
 }
 
-// examplePermissions maps the first policy id of each example to its checks, in the form "KEY VERB PATH RESULT". RESULT
-// is the listed names for a listing, and the HTTP status for other requests.
+// examplePermissions lists the checks for each example, keyed by the id of the example's first policy. A check has the form "KEY
+// VERB PATH RESULT". For a listing, RESULT is the expected names. For other requests, it is the HTTP status.
 var examplePermissions = map[string][]string{
 	"admin": {"reader list prod hr,sales", "reader write prod/sales 403", "writer write prod/sales 200", "auditor connect prod 404", "sales connect prod 404"},
 	"prod-admin": {

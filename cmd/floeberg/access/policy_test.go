@@ -140,7 +140,7 @@ func TestPolicyCommands(t *testing.T) {
 func TestPolicyChangesNeedConfirmation(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)
-	// This is the first of two recent requests. The second is the command's own read of the audit log.
+	// The command will replay two recent requests: this one, and the command's own read of the audit log.
 	n.Post(t, "/v1/default/namespaces", `{"namespace":["a"]}`)
 	file := func(text string) string {
 		t.Helper()

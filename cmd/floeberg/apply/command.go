@@ -21,8 +21,8 @@ var (
 	errWaiting = errors.New("some grants are waiting: apply again when their tables exist")
 )
 
-// ExitCode returns the exit code for an error. An invalid command line gets 1, because scripts read code 2 as a difference
-// between the files and the cluster.
+// ExitCode returns the exit code for an error. An invalid command line gets 1 instead of the usual 2, because for apply, 2 means
+// that the files and the cluster differ.
 func ExitCode(err error) int {
 	switch {
 	case errors.Is(err, errDiffers):

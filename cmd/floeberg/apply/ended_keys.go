@@ -17,7 +17,7 @@ func isNoSuchKey(err error) bool {
 	return ok && refusal.Type == "NoSuchKeyException"
 }
 
-// namesKey reports whether a holder in a file has the name or the id of a stored key.
+// namesKey reports whether holder, as written in a file, refers to the stored API key by the key's name or id.
 func namesKey(holder string, stored management.GrantHolder) bool {
 	return strings.HasPrefix(holder, keyPrefix) && (holder == stored.String() || holder == exactHolder(stored))
 }
@@ -46,8 +46,8 @@ func (p *plan) warnEnded(at value, holder string) {
 	p.warnf("%v", at.errorf("API key %s has ended: remove it here, or create it again", strings.TrimPrefix(holder, keyPrefix)))
 }
 
-// endedGrantees finds the expired or revoked keys that match holder and have grants on, above or below a place. It returns the
-// keys as KIND:ID (see exactHolder). It searches the grants, because a grant outlives the record of its key.
+// endedGrantees finds the expired or revoked keys that match holder and have grants on, above or below a place. It returns the keys as
+// KIND:ID (see exactHolder). It searches the grants instead of the list of keys, because a grant remains after its key's record is deleted.
 func (l *live) endedGrantees(ctx context.Context, on place, holder string) []string {
 	exact := map[string]bool{}
 	for _, g := range l.grants(ctx, on) {

@@ -74,7 +74,7 @@ func (e *exporter) addSettings(on place, wh *management.Warehouse) {
 	if wh.HostStyle {
 		all["path-style"] = false
 	}
-	// Keep the root if any exported setting is specific to this store. The root prevents other clusters from applying such settings.
+	// Keep the root if any exported setting is specific to this store. A cluster with a different root then does not apply these settings.
 	if wh.FromSettings && !slices.ContainsFunc(sortedKeys(all), func(key string) bool { return ofStore(key, all[key]) && key != "root" }) {
 		delete(all, "root")
 		e.add(on, "# The root and the store are in the nodes' configuration.")

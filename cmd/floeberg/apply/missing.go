@@ -19,8 +19,8 @@ func (p *plan) checkMissing(ctx context.Context, s *section) {
 	p.warnf("%s does not exist, so its masks and filters protect nothing now: check that it was not renamed", s)
 }
 
-// checkWildcards refuses a section whose name looks like a pattern, unless an object has exactly that name. It accepts an empty
-// section for a table, because such a section is the way to remove the permissions on that name.
+// checkWildcards refuses a section whose name looks like a pattern, unless an object has exactly that name. An empty section for
+// a table is always accepted, so that users can remove existing permissions on such a name.
 func (p *plan) checkWildcards(ctx context.Context, s *section) {
 	createsNamespace := s.kind == kindNamespace && !s.dropped
 	if !createsNamespace && len(s.grants)+len(s.restrictions) == 0 {

@@ -51,7 +51,8 @@ type step struct {
 	at    value
 	phase phase
 	rank  int // the order within the phase
-	// identity is used instead of Change to compute the plan's id. It is set if Change is incomplete or depends on the caller.
+	// If identity is set, it replaces Change in the hash that forms the plan's id. A step sets it if the text in Change omits
+	// details, or depends on who runs the command.
 	identity string
 	// holder is set if the step changes a grant. policies is set if the step updates policies.
 	holder   string
@@ -71,7 +72,8 @@ type plan struct {
 	sections []*section
 	steps    []*step
 	warnings []string
-	// generations maps each warehouse to the Generation that its next update expects. That number changes with each change of the warehouse.
+	// generations maps each warehouse to the Generation number that the next update request must send. Every change of a
+	// warehouse changes its Generation.
 	generations map[string]uint64
 	// revoked has the grants that the steps revoke.
 	revoked []management.Grant

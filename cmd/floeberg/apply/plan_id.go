@@ -12,8 +12,8 @@ import (
 // planIDBytes is the length of a plan's id before its encoding.
 const planIDBytes = 16
 
-// id returns a hash of the plan's changes. It includes the grants that wait for their table, so the id stays the same if that table is
-// created after the review.
+// id returns a hash of the plan's changes. The hash includes grants on tables that don't exist yet. So the id stays the same if
+// such a table is created after a user has reviewed the plan.
 func (p *plan) id() string {
 	var lines []string
 	for _, s := range p.steps {

@@ -80,8 +80,8 @@ func (p *policies) canonical() string {
 	return strings.TrimPrefix(strings.TrimSpace(text)+"\n", "\n")
 }
 
-// beyond returns the names of the policies that are in p but not in other. It also reports whether any of them permits
-// access, and whether any forbids or restricts access.
+// beyond returns the names of the policies that are in p but not in other. The result permits is true if any of these policies
+// permits access. The result limits is true if any of them forbids or restricts access.
 func (p *policies) beyond(other *policies) (names []string, permits, limits bool) {
 	restricting := p.set.Restricting()
 	for _, ref := range p.set.Without(other.set) {

@@ -21,8 +21,8 @@ import (
 
 const riskDeletion = "this can delete data sooner"
 
-// maxRank is larger than the depth of any namespace, so a step with the rank -maxRank or maxRank sorts before or after the
-// steps ranked by depth.
+// maxRank is larger than the depth of any namespace. So the rank -maxRank sorts before all steps that are ranked by depth, and
+// maxRank sorts after them.
 const maxRank = 100
 
 func (p *plan) planProperties(ctx context.Context, s *section) {
@@ -106,7 +106,8 @@ func (p *plan) changeProperty(ctx context.Context, s *section, at value, key str
 	return change
 }
 
-// inherited returns the value of a property that the tables in a place inherit, before and after the files are applied.
+// inherited returns the value that the tables in a place inherit for a property. It returns two values: the current one, and the
+// one after the files are applied.
 func (p *plan) inherited(ctx context.Context, on place, key string) (before, after string) {
 	s := p.section(on)
 	if on.kind == kindNamespace {

@@ -86,8 +86,8 @@ func (l *live) ruleOf(ctx context.Context, r management.Restriction) rule {
 	}}
 }
 
-// planRestrictions plans the changes to the masks and filters that the section top manages. It compares the cluster's
-// rules with the rules declared in claimed, which lists top and the sections below it.
+// planRestrictions plans the changes to the masks and filters that one section (top) manages. The slice claimed contains top and
+// the sections below it. planRestrictions compares the rules that these sections declare with the cluster's rules.
 func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*section) {
 	if top.kind == kindWarehouse {
 		return
@@ -155,8 +155,8 @@ func (p *plan) createRule(ctx context.Context, top, on place, r rule) *step {
 	return create
 }
 
-// findRule returns the index of r in the cluster's current rules, or -1. If comparing them locally is inconclusive, it asks a
-// node to check r and to compute r's id and coverage.
+// findRule returns the index of r in the cluster's current rules, or -1. It first compares the rules locally. If that is
+// inconclusive, it asks a node to validate r and to compute r's id and coverage.
 func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) (int, *management.Coverage) {
 	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
 	// Trust a match by name only if the caller can list keys. Otherwise the stored rule may refer to an earlier API key

@@ -99,7 +99,7 @@ func (p *plan) run(ctx context.Context, out *cli.Printer, confirm func(string) e
 	return nil
 }
 
-// verify compares the files with the cluster again. It fails if a step is still pending whose phase is at most the argument through.
+// verify compares the files with the cluster again. It fails if a step is still pending in the given phase or an earlier one.
 func (p *plan) verify(ctx context.Context, through phase) error {
 	again, err := newPlan(ctx, p.client, p.sections, p.options)
 	if left := again.with(pending); err == nil && len(left) > 0 && left[0].phase <= through {

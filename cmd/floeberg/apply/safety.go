@@ -13,8 +13,8 @@ import (
 
 func overlap(a, b *step) bool { return a.on.covers(b.on) || b.on.covers(a.on) }
 
-// checkOrder fails the plan if two of its changes could reveal data in between, in either order. It exempts a warehouse without
-// tables and views, which has no data to reveal.
+// checkOrder fails the plan if it has two changes with no safe order: whichever runs first, data could be exposed until the
+// second has run. A warehouse without tables and views is exempt, because it has no data to expose.
 func (p *plan) checkOrder(ctx context.Context) {
 	steps := p.with(pending)
 	refuse := func(s *step, advice string, conflicts ...phase) {

@@ -30,8 +30,8 @@ type section struct {
 	dropped bool
 }
 
-// claimsProperties reports whether the section manages properties. A section that declares only permissions leaves the
-// properties alone, because removing one could shorten a retention.
+// claimsProperties reports whether the section manages properties. A section that declares only permissions leaves the properties
+// alone, because removing a property could shorten a retention period.
 func (s *section) claimsProperties() bool { return s.kind != "" && s.at.get("properties").raw != nil }
 
 // readFiles returns the sections of all files, parents first.

@@ -141,8 +141,8 @@ func (r *run) measureAll(ctx context.Context, phases []phase, workers int) (*Rep
 	return report, nil
 }
 
-// dropSpare drops the tables and namespaces that an operation has left behind. Otherwise the next operation would start
-// with a different number of objects on each benchmarked server. If a drop fails, cleanUp removes the rest.
+// dropSpare drops the tables and namespaces that an operation has left behind. Their number depends on the server's speed, so
+// keeping them would make the next operation's results incomparable between servers. If a drop fails, cleanUp removes the rest.
 func (r *run) dropSpare(ctx context.Context) {
 	var group sync.WaitGroup
 	for _, w := range r.workers[:min(setupRequests, len(r.workers))] {

@@ -198,7 +198,7 @@ func TestBenchInterrupted(t *testing.T) {
 	}
 }
 
-// writeTwoReports writes two report files. The second report is the first one after a call of change.
+// writeTwoReports writes two report files. The second is a copy of the first, modified by the function change.
 func writeTwoReports(t *testing.T, change func(r *bench.Result)) (before, after string) {
 	t.Helper()
 	cpu := 0.5
@@ -254,8 +254,8 @@ func TestBenchCompare(t *testing.T) {
 	}
 }
 
-// With --slo, one of a thousand requests may fail, but not two. The command runs in virtual time, which stands still
-// while a connection is open. So each response takes no time, however busy the machine is.
+// With --slo, the command tolerates one failure in a thousand requests, but not two. The command runs in virtual time, which
+// stands still while a connection is open. So each response takes no time, however busy the machine is.
 func TestBenchObjectives(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)

@@ -21,8 +21,8 @@ type schedule struct {
 }
 
 // next returns the time from which the next request is measured. At a fixed rate, a request that had to wait for a free
-// connection is measured from the time at which it was due. Otherwise a slow server would delay the requests that show
-// how slow it is. All requests are sent, even if that takes longer than planned.
+// connection is measured from the time at which it was due. Otherwise that wait would not be counted, and a slow server would
+// look faster than it is (coordinated omission). All requests are sent, even if that takes longer than planned.
 func (s *schedule) next(ctx context.Context) (due time.Time, ok bool) {
 	if s.rate == 0 {
 		now := time.Now()
@@ -72,8 +72,8 @@ func (c *recorder) add(took time.Duration, at time.Time, err error) {
 	}
 }
 
-// measure sends the requests in part repeatedly, over the given number of connections. It returns a result for each
-// kind of request.
+// measure repeatedly sends the requests of one part of a phase, over the given number of connections. It returns a result for
+// each kind of request.
 func (r *run) measure(ctx context.Context, part []*request, connections int) []Result {
 	before, _ := r.usage(ctx) // nil if the server's resource usage is unavailable
 	began := time.Now()

@@ -18,8 +18,8 @@ type request struct {
 	send  func(w *worker, ctx context.Context) error
 }
 
-// phase is an operation that a user can select. Its parts are measured one after the other. The
-// requests of a part are sent in turn.
+// phase is an operation that a user can select. It consists of parts, which are measured one after the other. Each part is a list
+// of requests, which the workers cycle through.
 type phase struct {
 	name        string
 	connections []int

@@ -16,8 +16,8 @@ var style string
 // rowHeight is the height of a bar in a plot with the space below it.
 const rowHeight = 24
 
-// WriteHTML writes a page with a table, and plots of the results. It uses no templates: with package html/template, the
-// linker removes no unused methods, and the binary grows by a third.
+// WriteHTML writes a page with a table, and plots of the results. It avoids html/template, because that package prevents the
+// linker from removing unused methods, which makes the binary a third larger.
 func (t *Table) WriteHTML(w io.Writer, results []Result) error {
 	var b strings.Builder
 	title := html.EscapeString(t.Title)

@@ -38,8 +38,7 @@ type Result struct {
 	Failed     int64          `json:"failed"`
 	Errors     map[string]int `json:"errors"`
 	FirstError string         `json:"first_error,omitempty"`
-	// CPUMs is the server's processor time per request, MemoryMB its memory at the end. Both are
-	// nil if they are unknown.
+	// CPUMs is the server's CPU time per request. MemoryMB is the server's memory usage at the end. Each is nil if it is unknown.
 	CPUMs    *float64 `json:"cpu_ms,omitempty"`
 	MemoryMB *float64 `json:"memory_mb,omitempty"`
 	// Unsupported is the reason why the server can't do the operation. Then there are no measurements.

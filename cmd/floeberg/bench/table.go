@@ -141,8 +141,8 @@ func (t *table) manifestList(id any) string {
 // existing file.
 func localPath(location string) string { return strings.TrimPrefix(location, "file://") }
 
-// writeList writes two files for an append: a new manifest, and a manifest list with that manifest and those of the current
-// snapshot. A catalog that rebases appends reads these files. Nothing is written if the table's files are on another machine.
+// writeList writes the two files of an append: a new manifest and a manifest list. The list contains the new manifest and the manifests of
+// the current snapshot. A catalog that rebases appends reads these files. Nothing is written if the table's files are on another machine.
 func (w *worker) writeList(t *table, id int64) error {
 	if !w.local {
 		return nil

@@ -19,8 +19,8 @@ type worker struct {
 	sent         int
 	lastResponse time.Time // when the last response ended
 
-	// The table in read is never changed, so that its size is constant. The tables in write and second are replaced
-	// with new ones after a change with an unknown outcome.
+	// The table "read" is never changed, so its size is constant. If a change to the table "write" or "second" has an unknown
+	// outcome, that table is replaced with a new one.
 	read, write, second *table
 	shared              *table // the shared table as this worker last saw it
 }

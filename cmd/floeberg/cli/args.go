@@ -22,7 +22,8 @@ func NoArgs(cmd *cobra.Command, args []string) error {
 // OneArg requires one argument, described by what.
 func OneArg(what string) cobra.PositionalArgs { return ExactArgs(1, what) }
 
-// ExactArgs requires n arguments, described by what. An empty argument is an error: most often it is an unset shell variable.
+// ExactArgs requires n arguments. The parameter "what" describes them in the error message. An empty argument is an error: most
+// often it is an unset shell variable.
 func ExactArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {

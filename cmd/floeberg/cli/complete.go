@@ -136,8 +136,9 @@ func (s Source) complete(cmd *cobra.Command, _ []string, typed string) ([]string
 	return slices.Compact(offered), directive
 }
 
-// isPlainWord reports whether a word needs no quotes in a shell. Other words are unsafe to offer, because other users choose
-// the names: bash inserts the common prefix of several choices unquoted, and evaluates that prefix at the next Tab.
+// isPlainWord reports whether a word needs no quotes in a shell. Only such words are safe to offer as completions: bash inserts
+// the common prefix of several choices unquoted, and evaluates that prefix at the next Tab. So another user could run commands in
+// this shell by choosing a malicious name.
 func isPlainWord(word string) bool {
 	return !strings.HasPrefix(word, "-") && !strings.ContainsFunc(word, func(r rune) bool {
 		return !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) && !strings.ContainsRune("_-.:@+", r)

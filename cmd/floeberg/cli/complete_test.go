@@ -52,7 +52,7 @@ func TestCompletionWithoutANode(t *testing.T) {
 	}
 }
 
-// The shells' scripts also request descriptions. They use a different hidden command for this than the other tests do.
+// The shells' completion scripts also request descriptions. They call a different hidden command than the one that the other tests use.
 func TestCompletionWithDescriptions(t *testing.T) {
 	t.Parallel()
 	clitest.Expect(t, clitest.ExitDone, "warn\n", cobra.ShellCompRequestCmd, "log-level", "w")

@@ -21,8 +21,8 @@ import (
 // hintTimeout bounds the requests that only improve an error.
 const hintTimeout = 3 * time.Second
 
-// CommandOn returns a command line that the user can paste into a shell. It consists of words, the name, and the running command's
-// --warehouse flag if that is set.
+// CommandOn returns a command line that the user can paste into a shell. The line has the form "floeberg WORDS NAME". If the
+// running command has --warehouse set, that flag is appended.
 func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
 	line := "floeberg " + words + " " + ShellWord(name.String())
 	if warehouse := cmd.Flag("warehouse"); warehouse != nil && warehouse.Changed {

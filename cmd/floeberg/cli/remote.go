@@ -32,8 +32,8 @@ type Remote struct {
 // Connect reads the connection flags of a command. The caller must close the result.
 type Connect func(cmd *cobra.Command) (*Remote, error)
 
-// Connected returns the RunE function for a command that needs a connection, for example to the nodes. That function opens the
-// connection, calls run, and closes the connection.
+// Connected returns the RunE function for a command that needs a connection, for example to the nodes. The returned function
+// opens the connection, calls run, and closes the connection.
 func Connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run func(cmd *cobra.Command, c C, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := open(cmd)
@@ -162,7 +162,6 @@ func SendAndPrint[B, T any](cmd *cobra.Command, r *Remote, op management.Operati
 const (
 	// PollInterval is how often the state of a long operation is requested.
 	PollInterval = 250 * time.Millisecond
-	// PollTimeout is how long a cluster may be unreachable: longer than an election and a
-	// restart take.
+	// PollTimeout is how long polling continues while the cluster is unreachable. It is longer than an election and a restart take.
 	PollTimeout = time.Minute
 )

@@ -65,8 +65,7 @@ func (v *lifetimeValue) Set(text string) error {
 	return nil
 }
 
-// TimeFlag adds a flag for a time, a date or an age. The time is zero if the flag is missing or
-// empty, else in UTC.
+// TimeFlag adds a flag for a time, a date or an age. The result is in UTC. It is the zero time if the flag is missing or empty.
 func TimeFlag(flags *pflag.FlagSet, name, usage string) *time.Time {
 	v := &timeValue{}
 	flags.Var(v, name, usage)
@@ -98,8 +97,8 @@ func (v *timeValue) Set(text string) (err error) {
 // Type implements pflag.Value.
 func (*timeValue) Type() string { return "time" }
 
-// PastFlag adds a flag for a point in time in the history: a time, a date, an age or a revision. It keeps the text, so
-// that the cluster's clock resolves an age.
+// PastFlag adds a flag for a point in time in the history: a time, a date, an age or a revision. The value is stored as text, so
+// that the cluster converts an age such as 10m to a time with its own clock.
 func PastFlag(flags *pflag.FlagSet, into *string, name, usage string) {
 	flags.Var((*pastValue)(into), name, usage+": an age such as 10m, a time such as 2026-01-31T12:00Z, or a revision such as r1234")
 }

@@ -1,4 +1,4 @@
-// Package contexts stores the clusters that a user has logged in to. Each has a directory of its own, so that commands
+// Package contexts stores the clusters that a user has logged in to. Each saved context has its own directory, so that commands
 // for different clusters need no lock.
 package contexts
 

@@ -44,8 +44,8 @@ func (i *Import) followAbsent(ctx context.Context) error {
 	})
 }
 
-// listCandidates returns the warehouse's objects that the source does not list, with the status Absent. It also returns
-// the objects that have the name of a skipped item, because the source may have reused that name for another object.
+// listCandidates returns the warehouse's objects that the source does not list, with the status Absent. It also returns an object
+// if the import has skipped a source item of the same name, because the source may have reused that name for another object.
 func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 	listed := map[string]*Item{}
 	key := func(kind client.Kind, name client.Name) string { return string(kind) + " " + name.String() }
@@ -56,7 +56,8 @@ func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		// A namespace appears in listed only if the source failed to list its contents, so its tables must not count as absent.
+		// The map "listed" contains a namespace only if the source failed to list that namespace's contents. Its tables are then
+		// unknown, and must not count as absent.
 		if !i.covers(namespace) || listed[key(client.KindNamespace, namespace)] != nil {
 			continue
 		}
@@ -87,9 +88,9 @@ func (i *Import) covers(namespace client.Name) bool {
 	})
 }
 
-// removeAbsent removes an imported object that the source no longer lists, provided that it was not changed in the warehouse.
-// The source must also have dropped or renamed the object: either its files are gone, or a skipped item uses these files under
-// another name.
+// removeAbsent removes an imported object that the source no longer lists. Two conditions must hold. First, the object was not
+// changed in the warehouse. Second, the source has really dropped the object (its files are gone) or renamed it (a skipped item
+// uses its files under another name).
 func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[string]*Item) error {
 	var origin management.ImportState
 	if err := i.Target.Origin(ctx, old.Kind, old.Name, &origin); err != nil && !isRefusal(err) {
@@ -135,8 +136,8 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	return i.Target.RemoveAt(ctx, old.Kind, old.Name, origin.MetadataLocation)
 }
 
-// isRenamed reports whether it is certain that the source has renamed the table old to successor. It returns false if
-// the names differ because someone renamed the table in the warehouse.
+// isRenamed reports whether the source has certainly renamed a table, so that the items old and successor are the same table. It
+// returns false if their names differ because someone renamed the table in the warehouse.
 func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *loaded) bool {
 	if old.Kind != client.KindTable || byName(old, successor) == 0 {
 		return false

@@ -104,8 +104,8 @@ func (s *importSource) readList(in io.Reader) (Source, error) {
 	return List(rows), nil
 }
 
-// readSecrets reads the source's secrets from environment variables, unless a flag has set one. It replaces each file:// value
-// with the contents of that file.
+// readSecrets reads the source's secrets from environment variables, unless a flag already provides a secret. It replaces each
+// file:// value with the contents of that file.
 func readSecrets(s *REST) error {
 	if s.Token+s.Credential+s.SigV4 == "" {
 		s.Token, s.Credential = os.Getenv(sourceTokenEnv), os.Getenv(sourceCredentialEnv)

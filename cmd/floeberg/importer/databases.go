@@ -9,8 +9,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// warnOfDatabases warns about each database whose drop would delete the files of a moved table. This can happen because a table that
-// was renamed into another database keeps its directory. The metastore refuses to drop a database only if it contains a fenced entry.
+// warnOfDatabases warns about each database whose drop would delete the files of a moved table. This can happen because a table
+// that was renamed into another database keeps its directory. The fence does not protect the old database: the metastore refuses
+// to drop only the database that contains the fenced entry.
 func (i *Import) warnOfDatabases(ctx context.Context, all []*Item) error {
 	if !i.Fence {
 		return nil

@@ -32,8 +32,8 @@ func TestExportIsReadByImport(t *testing.T) {
 	f.Expect(t, clitest.ExitFailed, "export nowhere", "nowhere")
 }
 
-// The response to an unregister has the metadata location. With it, a caller could register the table under another
-// name, to which the policy does not apply.
+// The response to an unregister request contains the metadata location. With that location, a caller could register the table
+// under another name, and so bypass the policy.
 func TestUnregisterNeedsPermissionToRead(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
-// A move has three steps: fence the table in the metastore, register the metadata file that the fence returns, and
-// adopt the table for maintenance. Each is idempotent, so the next run completes a move that was interrupted.
+// A move has three steps: fence the table in the metastore, register the metadata file that the fence returns, and adopt the
+// table for maintenance. Each step is idempotent, so the next run completes a move that was interrupted.
 
 func (i *Import) isMetastore() bool {
 	_, ok := i.Source.(metastoreSource)
@@ -21,8 +21,8 @@ func (i *Import) isMetastore() bool {
 
 func (i *Import) metastore() *hive.Client { return i.Source.(metastoreSource).Client }
 
-// destination returns the suffix of the fence message, which says where the table has moved. It identifies the
-// warehouse by its storage root, because a cluster has many addresses.
+// destination returns the suffix of the fence message. The suffix names the warehouse to which the table has moved. It uses the
+// warehouse's storage root, because a cluster has many addresses.
 func (i *Import) destination() string { return fmt.Sprintf(" (warehouse in %s)", i.Warehouse.Root) }
 
 // checkMovedHere returns an error for an entry that was moved to another warehouse.
@@ -43,8 +43,8 @@ func (i *Import) adopt(ctx context.Context, it *Item, dryRun bool) (needed bool,
 	return needed, err
 }
 
-// checkMayAdopt returns an error if the cluster would refuse to adopt the table, which is the last step of a move. It also returns an
-// error while some node may be too old to check a request's expected metadata file.
+// checkMayAdopt returns an error if the cluster would refuse to adopt the table, which is the last step of a move. It also returns an error
+// while the cluster may have a node that is too old for conditional requests, which name the metadata file that they expect.
 func (i *Import) checkMayAdopt(ctx context.Context, it *Item) error {
 	if _, err := i.adopt(ctx, it, true); err != nil && client.MissingKind(err) == "" {
 		return fmt.Errorf("it can't be adopted for maintenance: %w", err)
@@ -55,8 +55,8 @@ func (i *Import) checkMayAdopt(ctx context.Context, it *Item) error {
 // wasFenced reports whether the item had a fence before this import.
 func (i *Item) wasFenced() bool { return i.listed != nil && i.listed.fenced }
 
-// hasMoved reports whether an earlier import has completed the item's move to this warehouse, and the item has received
-// commits since. It is not enough that the table is adopted, because a user may have adopted it before it was fenced.
+// hasMoved reports whether an earlier import has completed the item's move to this warehouse, and the item has received commits
+// since. Adoption alone does not show that the move is complete, because a user may have adopted the table before it was fenced.
 func (i *Import) hasMoved(ctx context.Context, it *Item, e *entry, have *loaded) bool {
 	if !it.wasFenced() || !isLater(have.MetadataLocation, e.file) {
 		return false

@@ -56,7 +56,8 @@ func TestImportOfFilesOutsideOfTheTable(t *testing.T) {
 	}
 }
 
-// An import adds no directory to a table if another table has files there. It fences a table only if clients can read it afterwards.
+// An import does not add a directory to a table if another table has files there. It fences a table only if clients can still
+// read that table afterwards.
 func TestImportOfFoldersThatOthersUse(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

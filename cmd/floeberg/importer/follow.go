@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// If an imported object was not changed in the warehouse, a repeated import replaces or removes it to match the source. Each such
-// request names the metadata file that it expects, so it fails after a concurrent commit.
+// If an imported object was not changed in the warehouse, a repeated import replaces or removes it to match the source. The
+// request names the metadata file that the object must still have, so the request fails if there was a concurrent commit.
 
 // loaded is a table or view as one of the two catalogs has it.
 type loaded = client.Document[metadata]
@@ -72,7 +72,8 @@ func (i *Import) relate(ctx context.Context, it *Item, e *entry, have *loaded) (
 	return "", err
 }
 
-// readSource returns the source's version of an item. The metadata of a view is empty if the source names only its file.
+// readSource returns the source's version of an item. For a view, the result has empty metadata if the source provides only the
+// location of the view's metadata file.
 func (i *Import) readSource(ctx context.Context, it *Item, e *entry) (_ *loaded, err error) {
 	raw := e.metadata
 	if raw == nil && it.Kind == client.KindTable {
@@ -83,8 +84,8 @@ func (i *Import) readSource(ctx context.Context, it *Item, e *entry) (_ *loaded,
 	return e.document(raw)
 }
 
-// compare compares the warehouse's object (have) with the source's. It returns errBehind if the source's version may replace the
-// object, and nil if the object is a view with the source's definition. Any other error means that the object can't be imported.
+// compare compares the warehouse's object (have) with the source's. It returns errBehind if the source's version may replace the object. It
+// returns nil if the object is a view that already has the source's definition. Any other error means that the object can't be imported.
 func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) error {
 	theirs, ours := &source.Metadata, &have.Metadata
 	switch {
@@ -105,8 +106,8 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 		}
 		return fmt.Errorf("%w. Keep this history with --exclude, or discard it: floeberg table register --overwrite takes the source's file %s", errForked, source.MetadataLocation)
 	}
-	// If the warehouse's object still has files in another directory, it may have been imported from another source. It then
-	// does not count as rebuilt.
+	// Check whether the source has rebuilt the object, that is, replaced it with a new one of the same name. The object does not
+	// count as rebuilt if its files still exist in a different directory, because it may have been imported from another source.
 	rebuilt := origin.FilesGone || (!outdated && tableFolderOf(source.MetadataLocation) == tableFolderOf(have.MetadataLocation))
 	follows := (origin.Unchanged && !origin.Adopted && rebuilt) || isAsCreated(have)
 	switch {

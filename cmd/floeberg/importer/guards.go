@@ -49,9 +49,9 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 	return nil
 }
 
-// guard protects a database's fenced entries, and the entries in moving, from drops. If moving is nil, it also repairs all
-// sealed fences (see hive.Table.Sealed), including those of skipped tables, because a single sealed fence breaks the listing of
-// the database.
+// guard prevents the metastore from dropping a database's fenced entries, and the entries named in the map "moving". If that map
+// is nil, guard also repairs all sealed fences (see hive.Table.Sealed). It repairs even those of skipped tables, because a single
+// sealed fence breaks the listing of the database.
 func (i *Import) guard(ctx context.Context, database string, moving map[string]bool) error {
 	names, err := i.metastore().TableNames(ctx, database)
 	if err != nil {

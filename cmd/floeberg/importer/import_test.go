@@ -179,8 +179,8 @@ func refusal(kind, message string) string {
 	return fmt.Sprintf(`{"error":{"type":%q,"message":%q}}`, kind, message)
 }
 
-// list adds a namespace. children is the response that lists its child namespaces. tables and views map each name to
-// the response to its load.
+// list adds a namespace to the stub catalog. The argument children is the response body for listing the child namespaces. The
+// maps tables and views hold the response body for loading each table and view.
 func (c *otherCatalog) list(namespace, children string, tables, views map[string]string) {
 	in := "/p%2F1/namespaces"
 	c.responses[in+"?pageToken=&parent="+namespace] = children

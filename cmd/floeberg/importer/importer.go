@@ -1,8 +1,8 @@
 // Package importer registers the tables and views of another catalog in a warehouse of this cluster.
 //
-// An import examines all items before it changes the first one, because it must skip both of two tables that share a directory.
-// It keeps no metadata between these two passes, and no state between runs: after an interruption, the next import finds the
-// earlier results in the two catalogs.
+// An import makes two passes: it first examines all items, and then changes them. The reason is that if two tables share a
+// directory, both must be skipped. An import keeps no metadata between the passes, and no state between runs. After an
+// interruption, the next import reads the two catalogs to find out how far the previous import got.
 package importer
 
 import (
@@ -220,8 +220,8 @@ func (i *Import) warn(text string) {
 	}
 }
 
-// exclude marks the items in Exclude as Omitted. An unknown name is an error, because after a typo the intended table
-// would be imported.
+// exclude marks the items in Exclude as Omitted. An unknown name is an error, because otherwise a typo would import the table
+// that the user wanted to exclude.
 func (i *Import) exclude() error {
 	for _, name := range i.Exclude {
 		at := slices.IndexFunc(i.items, func(it *Item) bool { return slices.Equal(it.Name, name) })

@@ -11,7 +11,8 @@ import (
 )
 
 // The protocol can't register a table together with its labels, but policies depend on the labels. So the import first checks
-// that it may set labels. It sets them right after the registration, and removes the table if setting them fails.
+// that it has permission to set labels. It then registers the table and sets the labels at once. If setting the labels fails, it
+// removes the table again.
 
 // maxNamedLabels limits how many labels an item's Reason lists.
 const maxNamedLabels = 5
@@ -68,8 +69,8 @@ func (i *Import) labelNew(ctx context.Context, it *Item, source *entry) error {
 	return fmt.Errorf("it was removed again because its labels can't be set: %w", err)
 }
 
-// completeLabels handles an item that is already in the warehouse but lacks some of the source's labels. If the item has no
-// labels and no new commits, as after a killed import, it sets the labels. Otherwise it marks the item as Skipped.
+// completeLabels handles an item that is already in the warehouse but lacks some of the source's labels. A killed import can leave an item
+// with no labels and no new commits. In that case, completeLabels sets the labels. Otherwise it marks the item as Skipped.
 func (i *Import) completeLabels(ctx context.Context, it *Item, source *entry, have *loaded) error {
 	names := labelsMissing(source.labels, have.Labels)
 	if len(names) == 0 {

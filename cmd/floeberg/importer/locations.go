@@ -78,8 +78,8 @@ func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, loc
 	}
 }
 
-// refusedLocation matches the error with which a node refuses a location. The import learns from it the locations that appear
-// only in the metadata file.
+// refusedLocation matches the error with which a node refuses a location. Some locations appear only in the metadata file, so the
+// import can learn of them only from this error.
 var refusedLocation = regexp.MustCompile(`Invalid location "([^"]+)": it is not below`)
 
 // need records that the warehouse must allow a location. The location is either a table's directory, or a file in its "metadata" subdirectory.
@@ -88,7 +88,8 @@ func (i *Import) need(location string) {
 	if root == "" {
 		return
 	}
-	// A metastore's databases usually share a parent directory, so allowing that parent covers all of them. Don't widen it to a whole bucket.
+	// A metastore's databases usually share a parent directory, so allowing that parent covers all of them. But don't allow the
+	// parent if it is a whole bucket.
 	if above := parentOf(root); strings.HasSuffix(root, ".db") && parentOf(above) != "" {
 		root = above
 	}
@@ -103,8 +104,8 @@ func (i *Import) need(location string) {
 // maxLocations is the number of allowed locations that a warehouse can have.
 const maxLocations = 32
 
-// NeededLocations returns the warehouse's allowed locations plus those that the import needs, or nil if none are missing. While there
-// are more than maxLocations, it replaces the largest group of sibling directories with their parent.
+// NeededLocations returns the warehouse's allowed locations plus those that the import needs, or nil if none are missing. If the list is
+// longer than maxLocations, it is shortened by repeatedly replacing the largest group of sibling directories with their parent.
 func (i *Import) NeededLocations() []string {
 	if len(i.needed) == 0 || i.Warehouse.Root == "" {
 		return nil

@@ -29,7 +29,8 @@ func TestImportNamesTheFixOfAWrongArgument(t *testing.T) {
 	}
 }
 
-// If an excluded table shares its directory with an imported one, a later run without --exclude names the imported table.
+// An excluded table shares its directory with an imported table. A later run without --exclude skips the first table, and gives
+// the imported table's name in the reason.
 func TestImportNamesTheTableThatHasTheFolder(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

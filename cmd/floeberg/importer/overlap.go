@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// A node checks a new table for overlaps only against registered tables. If two tables of the import share a directory, it would
-// accept the first and refuse the second. So the import finds such pairs before it registers either table.
+// A node checks a new table for overlaps only against registered tables. If two tables of the import share a directory, the node
+// would accept the first and refuse the second. So the import finds such pairs before it registers either table.
 
 // use says how a table uses a directory.
 type use int
@@ -37,8 +37,8 @@ func separate(items []*Item) {
 	for _, it := range items {
 		claims = append(claims, it.claims()...)
 	}
-	// Index at most two claims for each directory and use. Two are enough for every claim to find an overlapping one,
-	// and more would only cost time.
+	// For each directory, index at most two claims of each kind of use. With two, every claim can find an overlapping claim other
+	// than itself. More would only cost time.
 	const most = 2
 	byFolder := map[string]*[uses][]claim{}
 	for _, c := range claims {
@@ -119,7 +119,7 @@ func (i *Item) hasAdded(folder string) bool {
 	return slices.ContainsFunc(i.fileLocations.folders, func(f management.Folder) bool { return f.Added && f.Location == folder })
 }
 
-// meet handles an overlap between c's directory and the claim of another table. It records the consequence in c.item.
+// meet handles the case that another table also claims c's directory, or an overlapping one. It records the consequence in c.item.
 func (c claim) meet(other claim) {
 	it := c.item
 	switch {

@@ -31,8 +31,8 @@ func TestFenceOfAnotherWarehouseAdoptsNothing(t *testing.T) {
 	orders.wantAdopted(false)
 }
 
-// If a table was dropped after its migration, an import must not bring back the outdated version that the metastore
-// has. It must also not return a table to the metastore while its purge is pending.
+// If a table was dropped after its migration, an import must not bring back the outdated version that the metastore has. Also,
+// --unfence must not return a table to the metastore while that table's purge is pending.
 func TestImportOfATableThatWasDroppedAfterItsMove(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -72,8 +72,8 @@ func TestImportOfATableThatWasUnregisteredAfterACommit(t *testing.T) {
 	f.want(importResults{"orders": "returned"}, "--unfence")
 }
 
-// The import must recognize the metadata files of the cluster that made the backup, although they are not marked as written by
-// the restored cluster.
+// After a restore, the import must still recognize the metadata files that the original cluster wrote, although they lack the
+// mark of the restored cluster.
 func TestImportAfterARestoreFindsTheCommitsOfTheOldCluster(t *testing.T) {
 	t.Parallel()
 	f, store, root := newFixture(t), "file://"+t.TempDir(), "file://"+t.TempDir()

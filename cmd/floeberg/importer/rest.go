@@ -77,7 +77,8 @@ func (s restSource) hasNoViews(ctx context.Context, err error) bool {
 	if !client.IsUnsupported(err) || !errors.As(err, &refusal) {
 		return false
 	}
-	// 400 and 404 can also have other causes. They mean "no views" only if the source does not announce the endpoint.
+	// The statuses 400 and 404 can have other causes than missing support for views. So they count as "no views" only if the
+	// source does not announce the endpoint that lists views.
 	ambiguous := refusal.Status == http.StatusBadRequest || refusal.Status == http.StatusNotFound
 	return !ambiguous || !s.Announces(ctx, "GET /v1/{prefix}/namespaces/{namespace}/views")
 }

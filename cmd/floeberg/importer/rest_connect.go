@@ -60,8 +60,8 @@ func (s REST) Connect(ctx context.Context) (Source, error) {
 	return restSource{c}, nil
 }
 
-// signAWS signs a request without a body. The signer escapes a path once, as S3 wants it. All other
-// services want it escaped twice, which matters for the ARN in the paths of S3 Tables.
+// signAWS signs a request without a body. The signer escapes the path once, as S3 requires. All other AWS services require double
+// escaping, so signAWS passes an already escaped path. This matters for S3 Tables, whose paths contain an ARN.
 func signAWS(identity *provider.Identity, r *http.Request, region, service string) error {
 	signed := r.Clone(r.Context())
 	signed.URL.Path, signed.URL.RawPath = r.URL.EscapedPath(), ""

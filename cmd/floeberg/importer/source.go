@@ -29,7 +29,7 @@ type entry struct {
 	labels   client.LoadedLabels
 	// unconvertible is the reason why a view has neither a file nor metadata.
 	unconvertible error
-	// movedTo is the fence's message, which says where the table has moved.
+	// movedTo is the fence's message, which names the table's new catalog.
 	movedTo string
 	fenced  bool
 }

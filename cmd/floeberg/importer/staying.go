@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// The nodes don't know the tables that stay at the source. So the import must protect their files from maintenance, and
-// from being added to other tables' directories.
+// The nodes don't know about the tables that stay at the source, so the import itself must protect the files of these tables.
+// Maintenance must not delete these files, and their directories must not be added to imported tables.
 
 // listOthers returns the entries of the metastore's databases that are not part of the import.
 func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
@@ -44,9 +44,9 @@ func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 	return others, err
 }
 
-// locateStaying finds the directories that contain files of the tables that remain in the metastore: excluded tables,
-// and tables of other databases. A node refuses to inspect a table that it would not register. For such a table, only
-// the directories in its metastore entry are considered.
+// locateStaying finds the directories that hold the files of each table that stays in the metastore. These are the excluded
+// tables, and the tables of other databases. It asks a node to inspect each table, but a node refuses if it could not register
+// the table. locateStaying then uses only the directories in the table's metastore entry.
 func (i *Import) locateStaying(ctx context.Context, all []*Item) error {
 	var staying, unchecked []*Item
 	for _, it := range all {

@@ -71,8 +71,8 @@ func (i *Import) store(ctx context.Context, it *Item, e *entry) error {
 	return nil
 }
 
-// checkStored checks whether a failed attempt to store an item took effect anyway. If the warehouse has the source's
-// version, it goes on to add the item's folders. Otherwise it returns an error.
+// checkStored checks whether a failed attempt to store an item took effect anyway. If the warehouse has the source's version,
+// checkStored continues by adding the item's directories. Otherwise it returns an error.
 func (i *Import) checkStored(ctx context.Context, it *Item, e *entry, failed error) error {
 	have, err := client.Load[metadata](ctx, i.Target, it.Kind, it.Name)
 	switch {

@@ -11,9 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Returning an item to the metastore has three steps: save the current metadata file in the fenced entry, remove the item from the
-// warehouse if it still has that file, and lift the fence. So the two catalogs never both accept commits, and one of them always has
-// the latest commit.
+// Returning an item to the metastore has three steps. First, save the item's current metadata file in the fenced entry. Second,
+// remove the item from the warehouse, but only if that file is still current. Third, lift the fence. With this order, the two
+// catalogs never both accept commits, and one of them always has the latest commit.
 
 // maxReturns limits the attempts to return an item to the metastore while writers are still committing to it.
 const maxReturns = 20
@@ -76,8 +76,8 @@ func isLater(file, other string) bool {
 	return iceberg.MetadataVersion(file) > iceberg.MetadataVersion(other)
 }
 
-// checkRemoved checks why a table is missing from the warehouse. It returns an error if it finds a cause other than an
-// interrupted unfence, such as a drop or a rename.
+// checkRemoved checks why a table is missing from the warehouse. An interrupted unfence is an acceptable cause. For any other
+// cause that it finds, such as a drop or a rename, it returns an error.
 func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 	if it.Kind == client.KindView {
 		it.remark("it was no longer here: if you have dropped or renamed it, do the same in the metastore")
@@ -93,8 +93,8 @@ func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 	return i.checkNotDropped(ctx, it, raw)
 }
 
-// chooseVersion decides which metadata file the metastore gets. It prefers the warehouse's table, even a rebuilt one,
-// unless an interrupted move has left that table without the metastore's last commits.
+// chooseVersion decides which metadata file the metastore's entry will point to. It prefers the warehouse's version, even if the table was
+// rebuilt there. The exception is an interrupted move, after which the warehouse's version may lack the metastore's last commits.
 func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) error {
 	unadopted, err := i.adopt(ctx, it, true)
 	if err != nil {
@@ -131,8 +131,8 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 	return i.checkBorrowed(ctx, verified.OutsideFolders)
 }
 
-// checkBorrowed returns an error if a table has files in the directory of another table. Those files are protected from
-// maintenance and purges only while the table that uses them is in this catalog.
+// checkBorrowed returns an error if a table has files in the directory of another table. Once the first table has left this
+// catalog, maintenance or a purge of the other table could delete those files.
 func (i *Import) checkBorrowed(ctx context.Context, outside []management.OutsideFolder) error {
 	if len(outside) == 0 {
 		return nil

@@ -148,8 +148,8 @@ func TestUnfenceKeepsATableWithTheFilesOfAnother(t *testing.T) {
 	f.want(importResults{"orders": "skipped: could delete later", "owner": "skipped: undrop"}, "--unfence")
 }
 
-// A table that was registered again in a recovery or a repair can be newer than the metastore's version, although it
-// has no commits since then.
+// A recovery or a repair may register a table again. The table can then be newer than the metastore's version, although it has
+// had no commits since that registration.
 func TestUnfenceKeepsATableThatWasRegisteredAgain(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -56,8 +56,8 @@ a file may have one item on each line. A change that would break clients needs a
 	return cmd
 }
 
-// settingSyntax matches a text that could be the name of a setting. An argument that doesn't match must not be quoted in errors: it
-// may be a base64 secret that ends with "=", and so only looks like an assignment.
+// settingSyntax matches a text that could be the name of a setting. If the text before "=" doesn't match, errors must not quote
+// the argument. The argument may be a base64 secret, whose trailing "=" makes it look like an assignment.
 var settingSyntax = regexp.MustCompile(`^[a-z0-9._-]+$`)
 
 // parseAssignments returns the values by the names of their settings. Its errors quote no value.
@@ -131,8 +131,8 @@ func reportChange(ctx context.Context, r *cli.Remote, changed *management.Config
 	if err != nil {
 		return err
 	}
-	// Warn that a recovery file is outdated if a setting for reaching the backups has changed. The credentials are exempt,
-	// because init --restore has flags to replace them. backup-store is exempt, because the nodes already warn about it.
+	// If a setting that is needed to reach the backups has changed, warn that any recovery file is outdated. There are two exceptions: the
+	// credentials, because init --restore has flags to replace them, and backup-store, because the nodes already warn about it.
 	if slices.ContainsFunc(changed.Changed, func(name string) bool {
 		return bundle.ReachesBackups(name) && name != "backup-store" && !slices.Contains(credentialSettings, name)
 	}) {

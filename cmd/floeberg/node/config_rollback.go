@@ -34,8 +34,8 @@ applied as by config set. So a second rollback without a version undoes the firs
 	return cmd
 }
 
-// rollbackRequest builds the request from the arguments. Without an argument, it looks up the version of the last change and names it
-// in the request, so that a concurrent later change is not undone instead.
+// rollbackRequest builds the request from the arguments. Without an argument, the request undoes the last change. It names that
+// change's version explicitly, so that it can't undo a newer change that someone makes in the meantime.
 func rollbackRequest(ctx context.Context, c *client.Client, args []string) (request management.ConfigRollback, err error) {
 	if len(args) > 1 {
 		return request, cli.Usagef("name at most one version from floeberg config history")

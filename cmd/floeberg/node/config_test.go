@@ -53,7 +53,8 @@ func TestAllSettingsTakeDays(t *testing.T) {
 			continue
 		}
 		found++
-		// Test the day unit with "0d" plus the default, because many settings must be shorter than a day.
+		// Test the unit "d" by prefixing the default value with "0d". A value such as "1d" would fail, because many settings must
+		// be shorter than a day.
 		if code, _, stderr := clitest.Command(t, "config", "check", "--"+s.Name, "0d"+s.Default); code != clitest.ExitDone {
 			t.Errorf("--%s: %s", s.Name, stderr)
 		}

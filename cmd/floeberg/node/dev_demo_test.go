@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// keptDevCluster returns a function that starts "floeberg dev" with one node, calls use, and stops the node. All calls
-// share one data directory.
+// keptDevCluster returns a function that starts "floeberg dev" with one node, runs the callback "use", and stops the node. All
+// calls of that function share one data directory.
 func keptDevCluster(t *testing.T) func(flag string, use func(as func(role string) *clitest.Node, banner string)) {
 	t.Helper()
 	dir, first := filepath.Join(t.TempDir(), "my démo"), fmt.Sprint(port.Row(t, 4))

@@ -21,7 +21,8 @@ type clusterFlag struct {
 	required, file       bool
 	// isSwitch is true for a flag without a value.
 	isSwitch bool
-	// empty describes the effect of empty input. The dialog skips an optional flag that lacks this description.
+	// empty describes the effect of entering no value at the prompt. If an optional flag has no such description, the dialog does
+	// not prompt for that flag.
 	empty string
 }
 

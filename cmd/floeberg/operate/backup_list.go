@@ -20,8 +20,8 @@ type listedBackup struct {
 	Problem *string `json:"problem"`
 }
 
-// abandonedText returns a note for a backup that a revert has abandoned, because the revert started a new series of backups. It
-// returns "" for any other backup.
+// abandonedText returns a note for an abandoned backup, or "" for any other backup. A backup is abandoned if the cluster was
+// reverted to an earlier state and then started a new series of backups.
 func abandonedText(m *management.Backup) string {
 	if !m.Abandoned {
 		return ""

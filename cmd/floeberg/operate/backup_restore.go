@@ -157,7 +157,7 @@ func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequ
 		}
 		next, err := client.Call(ctx, r.Client, management.OpShowRestore.At(body.ID))
 		if err == nil && next.Status == "interrupted" {
-			// The node that ran the restore is gone. Resending the request makes the receiving node resume it.
+			// The node that ran the restore is gone. Resend the request, so that the receiving node resumes the restore.
 			next, err = client.Send(ctx, r.Client, management.OpStartRestore, *body)
 		}
 		switch {

@@ -93,8 +93,8 @@ func TestBackupCommands(t *testing.T) {
 	}
 }
 
-// A cluster that was restored from an old backup writes to the same store as the original, so the newest backup need
-// not have the newest state. The commands must not choose a cluster, and their errors say which one is the copy.
+// A cluster that was restored from an old backup writes to the same store as the original, so the newest backup need not have the newest
+// state. The commands must therefore fail instead of picking one of the clusters. Their errors say which cluster is the restored copy.
 func TestStoreOfSeveralClusters(t *testing.T) {
 	t.Parallel()
 	url := "file://" + t.TempDir()

@@ -21,7 +21,7 @@ import (
 // ResetInfo is the output after a reset.
 type ResetInfo struct {
 	DataDir string `json:"data_dir"`
-	// Moved is false if the directory had no data. KeptIn then refers to the previous reset, or is empty.
+	// Moved is false if the directory had no data to move. KeptIn is then the location of the data from the previous reset, or empty.
 	Moved        bool       `json:"moved"`
 	KeptIn       string     `json:"kept_in"`
 	LastChange   *time.Time `json:"last_change"`
@@ -84,7 +84,7 @@ func resetFolder(dir, version string, mayBootstrap bool, confirm func(string) er
 	return info, err
 }
 
-// printReset reads the last change of the old data, which may be damaged, and prints the result.
+// printReset prints the result of a reset. The result includes the last change in the old data, unless that data is too damaged to read.
 func printReset(p *cli.Printer, info *ResetInfo, version string) error {
 	moved, next := "nothing: the directory has no data", "start the node with --join; it joins a running cluster and does not bootstrap one"
 	if info.MayBootstrap {

@@ -25,8 +25,8 @@ var journalUnits = []string{"floeberg", "floeberg-worker", "floeberg-proxy", "ha
 // queryString matches the query string of a URL. HAProxy logs query strings, and a sign-in's query string contains an authorization code.
 var queryString = regexp.MustCompile(`\?[^\s"]+`)
 
-// localJournal returns the logs of this machine's services, or nothing if the machine has no installation. The command
-// reads them itself, because the node would need access to the journal of the whole system.
+// localJournal returns the logs of this machine's services, or nothing if the machine has no installation. The command reads the
+// logs instead of asking the node, because the node would otherwise need access to the journal of the whole system.
 func localJournal(ctx context.Context) management.NodeSupport {
 	host, _ := os.Hostname() // it only names the directory
 	journal := management.NodeSupport{Node: "journal-" + host}

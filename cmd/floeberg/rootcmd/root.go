@@ -30,8 +30,8 @@ const (
 	exitDone   = 0
 	exitFailed = 1
 	exitUsage  = 2
-	// exitConfig replaces exitUsage for "floeberg serve"; the name is from sysexits.h. The Go runtime also exits with 2 after a
-	// panic. A supervisor needs different codes, because it must restart a node after a panic, but not after invalid settings.
+	// exitConfig replaces exitUsage for "floeberg serve", because the Go runtime also exits with 2 after a panic. A supervisor must
+	// distinguish the two cases: it must restart a node after a panic, but not after invalid settings. The name is from sysexits.h.
 	exitConfig = 78
 )
 

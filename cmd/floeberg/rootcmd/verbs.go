@@ -69,7 +69,8 @@ func withRightCommand(cmd *cobra.Command, err error) error {
 	return cli.Usagef("there is no such command; use: %s", right)
 }
 
-// rightCommand returns the command to suggest, or "". The user typed words[:tried] as the command, and the rest as arguments.
+// rightCommand returns the command to suggest, or "". The slice words holds the user's input: words[:tried] is the attempted
+// command, and the rest are its arguments.
 func rightCommand(group *cobra.Command, words []string, tried int) string {
 	right, known := misplacedCommands[strings.Join(words[:tried], " ")]
 	if !known {
@@ -88,8 +89,9 @@ func rightCommand(group *cobra.Command, words []string, tried int) string {
 	return right
 }
 
-// meantCommand returns the usage of the command that a noun and a verb stand for, in either order, or "". It leaves out the
-// arguments: they may be secret, and without the user's flags they could name an object in another warehouse.
+// meantCommand returns the usage of the command that the user probably meant, or "". It looks for a noun and a verb, in either
+// order. The result omits the user's arguments for two reasons: they may be secret, and without the user's flags they could name
+// an object in another warehouse.
 func meantCommand(root *cobra.Command, words []string) string {
 	words = append(strings.FieldsFunc(strings.ToLower(strings.Join(words, " ")), func(r rune) bool { return strings.ContainsRune(" -_", r) }), "list")
 	if len(words) < 2 {

@@ -114,7 +114,7 @@ type undropping struct {
 func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	_, err := client.Send(ctx, u.Client, management.OpUndrop, req)
 	// Name both possible causes. A node returns the same error for a purged object as for an object that another user has
-	// dropped, so that it reveals neither.
+	// dropped, so that the caller can't learn which case applies.
 	if client.IsForbidden(err) {
 		return fmt.Errorf("can't undrop the %s %s: if it was purged or has expired, it is gone; otherwise ask an owner to undrop it (%w)",
 			req.Kind, client.Name(req.Path), err)

@@ -65,8 +65,8 @@ files, only limits of the rows are known. They are "-" if you may not read the w
 	return cmd
 }
 
-// entriesBelow returns the tables or views in a namespace and in all below it. If top is nil, it lists the whole
-// warehouse. It skips a listing that the caller has no permission for, and prints a warning.
+// entriesBelow returns the tables or views in the namespace top and its descendants, or in the whole warehouse if top is nil. If
+// the caller may not list a namespace, entriesBelow skips that listing and prints a warning.
 func entriesBelow(ctx context.Context, r *cli.Remote, kind client.Kind, top client.Name) ([]client.Name, error) {
 	all, refused, err := listBelow(ctx, r, kind, top)
 	if len(refused) > 0 {

@@ -48,8 +48,8 @@ func EventsCommand() *cobra.Command {
 	return cmd
 }
 
-// feedFrom returns the query for the changes since a point in time. With an empty since, the feed starts at the oldest
-// change, or at the present if now is true.
+// feedFrom returns the query for the changes since a point in time. If the argument since is empty, the feed starts at the oldest
+// change, unless the argument now is true: then it starts at the present.
 func feedFrom(since string, now bool) client.EventQuery {
 	q := client.EventQuery{Size: 1000, After: since}
 	if at, err := timetext.ParsePointInTime(since, time.Now()); err == nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// ListHeldPurges prints the suspended purges that will begin once the user releases them. A user who may release purges may
-// lack the permission to list them, so a refused listing causes only a warning.
+// ListHeldPurges prints the suspended purges that will begin once the user releases them. A refused listing causes only a
+// warning, because the permission to release purges does not include the permission to list them.
 func ListHeldPurges(ctx context.Context, r *cli.Remote) error {
 	rows, err := heldPurges(ctx, r)
 	if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Status < 500 {

@@ -119,7 +119,8 @@ func (l *nameLabels) columnChange(column string, change map[string]*string) (*ma
 	return &management.ChangeLabels{RemoveAbsent: map[string][]string{column: slices.Sorted(maps.Keys(change))}}, nil
 }
 
-// keptOnColumns returns a warning for each column that still has a label that the change removes from the table or view.
+// keptOnColumns checks the labels that a change removes from the table or view. It returns a warning for each column that still
+// has one of these labels.
 func (l *nameLabels) keptOnColumns(change map[string]*string) (warnings []string) {
 	for _, columns := range []map[string]map[string]string{l.ColumnLabels, l.AbsentColumns} {
 		for column, labels := range columns {

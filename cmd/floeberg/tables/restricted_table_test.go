@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// serveWithSecrets returns a node whose table a.t has a confidential value in each part of its metadata, and the
-// revision before the table's first snapshot. The node also has the dropped table a.gone.
+// serveWithSecrets returns a node whose table a.t has a confidential value in each part of its metadata. The node also has the
+// dropped table a.gone. The second result is the revision before the first snapshot of a.t.
 func serveWithSecrets(t *testing.T) (n *clitest.Node, start string) {
 	t.Helper()
 	n = clitest.StartNode(t)

@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// shortestCut is the width to which values are cut before columns are left out. A UUID fits.
+	// shortestCut is the minimum width to which long values are truncated. If a line is still too long, columns are left out. A
+	// UUID fits into this width.
 	shortestCut = 36
 	columnGap   = 2
 )

@@ -18,8 +18,8 @@ const statementGap = 2 * time.Second
 
 // recursion has the options of a recursive undrop.
 type recursion struct {
-	// since is the time of the oldest drop to undo. If it is zero, all drops are undone, except purges from before the
-	// last statement (see lastStatement).
+	// since is the time of the oldest drop to undo. If it is zero, all drops are undone, except drops with a purge that precede
+	// the last series of drops (see lastStatement).
 	since   time.Time
 	dryRun  bool
 	confirm func(prompt string) error
@@ -37,9 +37,9 @@ func lastStatement(drops []management.Dropped) (began time.Time) {
 	return began
 }
 
-// choose splits the dropped objects below a namespace into those to undrop and those to leave dropped, parents first.
-// It considers only the last drop of each name. By default, an object that was purged before the last statement is left
-// dropped, because that purge was intentional and an undrop would cancel it.
+// choose splits the dropped objects below a namespace into two lists: those to undrop, and those to leave dropped. Both lists
+// have parents first. Only the last drop of each name is considered. By default, an object stays dropped if it was purged before
+// the last series of drops (see lastStatement). Such an earlier purge was intentional, and an undrop would cancel it.
 func (r recursion) choose(top client.Name, drops []management.Dropped) (back, stay []management.Dropped) {
 	began, seen := lastStatement(drops), map[string]bool{}
 	for _, d := range slices.SortedStableFunc(slices.Values(drops), func(a, b management.Dropped) int {

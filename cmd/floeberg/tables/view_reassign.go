@@ -91,8 +91,9 @@ func reassignViews(ctx context.Context, r *cli.Remote, views []*client.View, use
 	return errors.Join(failed, r.Print(done, func(w io.Writer) error { return cli.WriteTable(w, []string{header}, rows) }))
 }
 
-// reassignView changes the user that a view runs as. It also makes the loaded version the current one, because the protocol has no
-// requirement that asserts a view's version. Otherwise a query that someone has written since the load would run as the new user.
+// reassignView changes the user that a view runs as. Someone may have replaced the view's query since the view was loaded, and
+// that query must not run as the new user. The protocol has no requirement that asserts a view's version, so the same commit sets
+// the current version back to the loaded one.
 func reassignView(ctx context.Context, r *cli.Remote, name client.Name, view *client.View, user string) error {
 	type object = map[string]any
 	err := r.PostCatalog(ctx, object{

@@ -108,8 +108,8 @@ func TestWorkers(t *testing.T) {
 	}
 }
 
-// Trino lowercases names, so it would optimize the table orders in place of Orders. Such a table is skipped. A table
-// that Trino does not support is skipped too, so that it does not fail at each run.
+// Trino lowercases names, so a request to optimize the table "Orders" would optimize "orders" instead. "Orders" is therefore
+// skipped. A table that Trino does not support is skipped too, so that it does not fail at each run.
 func TestEngineSkips(t *testing.T) {
 	t.Parallel()
 	trino := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

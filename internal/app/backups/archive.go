@@ -74,8 +74,8 @@ func (s *Store) Bases(ctx context.Context) (oldest, newest archive.Position, ok 
 // requestTimeout limits the start of a snapshot, not its duration.
 const requestTimeout = 10 * time.Second
 
-// Request implements archive.Bases. It does nothing if a snapshot is being written, or if no snapshot exists yet, because the
-// first snapshot is then due anyway.
+// Request implements archive.Bases: it starts a snapshot in the background. It does nothing if a snapshot is already being
+// written. It also does nothing if no snapshot exists yet, because the first one is then due anyway.
 func (s *Store) Request(reason string) {
 	if status := s.Status(); status.Writing || status.Newest == nil || s.requesting.Swap(true) {
 		return

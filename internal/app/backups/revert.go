@@ -52,8 +52,8 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	case err != nil || last.GetFinding() == found.Finding:
 		return nil, nil, err
 	case last != nil && s.recordedRevert.Load():
-		// This process has already recorded a revert, and a second real revert would have ended the process. So another cluster
-		// must be writing to the store. Without this error, the two clusters would keep starting new series of backups forever.
+		// This process has already recorded a revert, and the machine can't be reverted again without ending the process. So another
+		// cluster must be writing to the store. Without this error, the two clusters would keep starting new series of backups forever.
 		return nil, nil, errTwin
 	}
 	settings.Paused = true
@@ -64,15 +64,15 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	key := state.MaintenanceSettingsKey()
 	return &command.Transaction{
 		Preconditions: []*command.Precondition{command.KeyUnchanged(key, revision), command.KeyUnchanged(state.ClusterKey(), own.Revision)},
-		// Rewrite the cluster's record unchanged. Deletions that are already planned depend on that record's revision, so they
-		// then fail.
+		// Rewrite the cluster's record with the same value, to change its revision. Deletions that are already planned have that
+		// revision as a precondition, so they will fail.
 		Writes:        []*command.Write{command.PutValue(key, value), command.PutValue(state.ClusterKey(), append([]byte(nil), own.Data...))},
 		SkipRevisions: v.CommandVersion >= command.SkipVersion,
 	}, settings.Revert, err
 }
 
-// revertIn returns this cluster's revert record from settings, or nil if an operator has resumed maintenance since. The record
-// alone is not enough, because older versions resume without deleting it.
+// revertIn returns this cluster's revert record from settings, or nil if an operator has resumed maintenance since. It also
+// checks that maintenance is still paused, because older versions resume maintenance without deleting the record.
 func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
 	if revert := settings.GetRevert(); settings.GetPaused() && revert.GetClusterId() == s.opts.Node.ClusterID() {
 		return revert

@@ -25,9 +25,9 @@ const (
 	moveTimeout   = 3 * time.Second
 )
 
-// Watch reports settings that don't have the intended effect, and moves an empty default warehouse to a corrected
-// --warehouse. The move requires the same --warehouse on all members, so that nodes with different values can't move
-// the warehouse back and forth.
+// Watch reports settings that don't have the intended effect. If an operator corrects --warehouse while the default warehouse is
+// still empty, Watch also moves the warehouse to the new location. The move requires the same --warehouse on all members, so that
+// nodes with different values can't move the warehouse back and forth.
 type Watch struct {
 	Setup      *Setup
 	Warehouses *warehouse.Warehouses

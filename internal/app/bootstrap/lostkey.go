@@ -59,8 +59,8 @@ func (s *Setup) admitKey(ctx context.Context, key string, changed bool) error {
 	case known:
 		return nil
 	case authn.LooksMinted(key):
-		// The record of a revoked or expired key is deleted after a while, unless it is a bootstrap key. floeberg generated all
-		// other keys, so an unknown key in the generated format may be one whose record was deleted.
+		// An unknown key in the format that floeberg generates may be a revoked or expired key, because the records of such keys
+		// are deleted after a while. Only bootstrap keys can have another format, and their records are never deleted.
 		reason = "floeberg has generated it, so it may be a revoked key"
 	case !changed:
 		reason = "the cluster has keys already, and this node has not seen the value change to a new one"

@@ -25,7 +25,7 @@ import (
 const Service = "health"
 
 const (
-	// askTimeout limits the requests to all nodes. It exceeds checkWait and the timeout for probing a proxy.
+	// askTimeout is the timeout for asking all nodes for their reports. It must exceed checkWait and the timeout for probing a proxy.
 	askTimeout = 3 * time.Second
 	// probeWait is how long a probe waits for a lock that a write to the disk may hold.
 	probeWait = 200 * time.Millisecond
@@ -42,7 +42,8 @@ type Options struct {
 	NodeChecks Checks
 	// ClusterChecks run on the leader, or on this node if no leader responds.
 	ClusterChecks Checks
-	// ProbeChecks find the problems for Public. They run at each request of a load balancer, so they may read only memory.
+	// ProbeChecks find the problems that Collector.Public returns. They run at each request of a load balancer, so they must read
+	// only from memory.
 	ProbeChecks []func() []health.Problem
 
 	// Proxy tests the proxy of this machine. It returns nil if there is none.
@@ -88,8 +89,8 @@ func (c *Collector) Complete(ctx context.Context, status *management.ClusterStat
 	setProblems(status, slices.Concat(problems, ofProxies, c.opts.CompareSettings(settings), shared.Problems))
 }
 
-// askMembers asks this node and all reachable members at the same time. It skips unreachable members, because reading the
-// status has already waited for them.
+// askMembers asks this node and all reachable members at the same time. It skips unreachable members, because the caller has
+// already waited for them in vain while it read the status.
 func (c *Collector) askMembers(ctx context.Context, status *management.ClusterStatus) []peers.Reply[report] {
 	nodes := []string{c.opts.Node}
 	for _, m := range status.Members {

@@ -67,7 +67,7 @@ func (g *group) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 	return nil, ctx.Err()
 }
 
-// want checks the code and the node of each problem. For a problem of the cluster, it checks which node has found it.
+// want checks the code and the node of each problem. For a problem of the whole cluster, it checks the node that found the problem instead.
 func (g *group) want(t *testing.T, want string) *management.ClusterStatus {
 	t.Helper()
 	leader := "b"

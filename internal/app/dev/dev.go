@@ -34,7 +34,7 @@ type Options struct {
 	Environ []string
 	// Settings are the values that the user chose for some of [Settings], by name.
 	Settings map[string]string
-	// Port is the port of the proxy. The nodes use the following ports. Default 8180, so that 8181 is the first node's.
+	// Port is the port of the proxy. The nodes use the ports after it. The default is 8180, so that the first node gets 8181.
 	Port int
 	// PortChosen is true if the user chose the port. Otherwise a port that is in use is replaced by a free one.
 	PortChosen bool

@@ -30,8 +30,8 @@ var (
 	errLost        = errors.New("the node was lost before it responded")
 )
 
-// proxy forwards requests to the nodes. Its clients do not notice when a node is killed: like deploy/haproxy, it repeats
-// a request at the next node if a connection breaks before the response.
+// proxy forwards requests to the nodes. If a connection breaks before the response, the proxy repeats the request at the next
+// node, as deploy/haproxy does. So clients do not notice when a node is killed.
 type proxy struct {
 	nodes     []*node
 	transport *http.Transport
@@ -58,8 +58,9 @@ func isChange(r *http.Request) bool {
 	return r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
 }
 
-// undecided lists the statuses of a retry that don't reveal whether the first attempt was applied. A client would treat these
-// statuses as a failure, and delete the files of a commit that the lost node may have applied.
+// undecided lists the HTTP statuses that leave the outcome unknown if they are the response to a retry. The node that was lost
+// during the first attempt may have applied the commit. A client would treat these statuses as a definite failure, and delete the
+// files of that commit.
 var undecided = []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests, http.StatusServiceUnavailable}
 
 // RoundTrip implements http.RoundTripper.
@@ -118,8 +119,8 @@ func (p *proxy) order() []*node {
 	return append(ready, others...)
 }
 
-// respondUnavailable responds as deploy/haproxy does if no node has responded. Clients retry after a 503, so it responds with
-// 500 instead if the lost node may have applied the change.
+// respondUnavailable sends the error for a request to which no node has responded, as deploy/haproxy does. The status is normally
+// 503, after which clients retry. It is 500 if a node was lost during the request and may have applied the change.
 func respondUnavailable(w http.ResponseWriter, _ *http.Request, err error) {
 	status, kind, message := http.StatusServiceUnavailable, "ServiceUnavailableException", "No node of the cluster can be reached; try again"
 	if errors.Is(err, errLost) {

@@ -35,13 +35,14 @@ type report struct {
 	Nonvoter bool `json:"Nonvoter"`
 	// Lacking has all dependencies that the node can't use.
 	Lacking []dependency `json:"Lacking"`
-	// Checked lists the dependencies in the request that the responding node has checked since it first heard of their
-	// outage.
+	// Checked is a subset of the dependencies in the request. The responding node lists a dependency here if it has run a check
+	// of that dependency since it first heard of the outage.
 	Checked []dependency `json:"Checked"`
 }
 
-// advantages takes the dependencies that this node lacks, and returns those that the reporting node has checked and can
-// use. It returns nil if the reporting node lacks a dependency that this node can use.
+// advantages compares this node with the peer that sent the report. Of the dependencies that this node lacks, it returns those
+// that the peer has checked and can use. It returns nil if the peer is worse off in any way, that is, if the peer lacks a
+// dependency that this node can use.
 func (p *report) advantages(lacking []dependency) []dependency {
 	for _, d := range p.Lacking {
 		if !slices.Contains(lacking, d) {

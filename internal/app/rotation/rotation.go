@@ -79,7 +79,7 @@ type Rotation struct {
 	substitute atomic.Pointer[report]
 
 	mu sync.Mutex
-	// heard has the outages in the last request of each node, and when this node first heard of them.
+	// heard maps each peer to the outages in its last request, and each outage to the time at which this node first heard of it.
 	heard map[string]map[outage]time.Time
 }
 
@@ -119,8 +119,8 @@ func (r *Rotation) Problems() []health.Problem {
 	return out
 }
 
-// reasonsToLeave returns the dependencies that keep this node out of the rotation. It uses the node's current problems,
-// so that the node rejoins as soon as they end.
+// reasonsToLeave returns the dependencies that keep this node out of the rotation. It uses the node's current problems, so that
+// the node rejoins as soon as these problems end.
 func (r *Rotation) reasonsToLeave() []dependency {
 	substitute := r.substitute.Load()
 	if substitute == nil {
@@ -180,7 +180,8 @@ func (r *Rotation) compare(ctx context.Context, outages map[dependency]string) {
 		r.leave(substitute)
 		return
 	}
-	// No node is ready during an election. A comparison at that time must not return this node to the rotation.
+	// No node is ready during an election, so no peer would qualify as a substitute. Such a result must not return this node to
+	// the rotation.
 	conclusive := wasReady && r.opts.Ready() == nil && ctx.Err() == nil
 	if conclusive {
 		r.rejoin()
@@ -193,7 +194,8 @@ func (r *Rotation) leave(substitute *report) {
 	}
 	for _, d := range r.reasonsToLeave() {
 		r.opts.Logger.Warn("this node fails /ready, because it lacks a dependency that another node can use", "kind", d.Kind, "name", d.Name)
-		// Check again: the outage may have affected all nodes, and the other node may just be the first to notice its end.
+		// Check the dependency again. The outage may have affected all nodes and be over by now, and the other node may just have
+		// noticed that first.
 		r.opts.Checkers[d.Kind].CheckedSince(d.Name, time.Now())
 	}
 }

@@ -23,8 +23,8 @@ import (
 // checkTimeout limits the checks of a change, which call stores and identity providers.
 const checkTimeout = 25 * time.Second
 
-// probeTimeout limits the probes that test whether a change would break clients. It is shorter than checkTimeout, so
-// that an admin can still confirm a change if a store hangs.
+// probeTimeout limits the probes that test whether a change would break clients. It is shorter than checkTimeout, so that a
+// hanging store fails only a probe and not the whole check. An admin can then still force the change.
 const probeTimeout = checkTimeout - 3*time.Second
 
 // Change sets and unsets cluster settings.
@@ -144,8 +144,8 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 	if base.GetClusterId() != s.opts.ClusterID() { // as in adopt, the local copy wins; undecryptable values are discarded
 		return base, s.withOwn(values), nil
 	}
-	// If the secret key was lost, the stored values can't be decrypted, so start from this node's local copy. This is also safe
-	// if the key was not lost and only this node has a wrong key, because the node then fails to encrypt the change.
+	// If the secret key was lost, the stored values can't be decrypted, so start from this node's local copy. The same error occurs if only
+	// this node has a wrong key. Using the local copy is harmless then, because the node will fail to encrypt the change.
 	hasNewestCopy := s.running.Load().ClusterSettings().Version == base.GetVersion()
 	if errors.Is(err, secret.ErrWrongKey) && hasNewestCopy {
 		return base, s.withOwn(nil), nil

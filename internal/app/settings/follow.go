@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// pollInterval is how often a node compares its version with the state, and rolloutInterval how often it checks
-	// whether it is next in the rollout.
+	// pollInterval is how often a node compares its settings version with the one in the replicated state. rolloutInterval is how
+	// often a node checks whether its turn in the rollout has come.
 	pollInterval, rolloutInterval = time.Second, 100 * time.Millisecond
 	// maxRolloutWait is how long a node waits for the nodes before it in the rollout.
 	maxRolloutWait = time.Minute
@@ -30,8 +30,8 @@ const (
 // it through /ready.
 var errBehind = errors.New("this node does not have the cluster settings yet; if that lasts, floeberg cluster status says why")
 
-// Ready returns an error until the node runs with the cluster's settings, or has failed to apply them and runs with older
-// ones. The node's state must be current.
+// Ready returns nil once the node runs with the cluster's settings. It also returns nil if the node has failed to apply these
+// settings and runs with older ones. Call it only if the node's replicated state is up to date.
 func (s *Settings) Ready() error {
 	if s.settled.Load() {
 		return nil
@@ -52,8 +52,9 @@ func (s *Settings) kick() {
 	}
 }
 
-// read returns the newest version. paused is true if this node must not apply that version now: a restore drill would
-// start using production's backup store, and restarting the services would interrupt a running restore.
+// read returns the newest settings version. paused is true in two cases in which this node must not apply that version now. In a
+// restore drill, the version would make the node use production's backup store. During a restore, applying the version would
+// restart the services and interrupt the restore.
 func (s *Settings) read(ctx context.Context, read ledger.Read) (rec *state.SettingsVersion, paused bool, err error) {
 	v, err := s.opts.Ledger.View(ctx, read)
 	if err != nil {
@@ -104,8 +105,8 @@ type follower struct {
 // step makes one attempt to follow the newest version, and returns the pause before the next attempt.
 func (f *follower) step(ctx context.Context) time.Duration {
 	var rec *state.SettingsVersion
-	// After a start, the local state can be older than the local copy of the settings. So confirm a difference with a
-	// linearizable read.
+	// Just after a start, this node's replicated state can be older than its local copy of the settings. So if a local read shows
+	// a different version, confirm that with a linearizable read.
 	for _, read := range []ledger.Read{{Consistency: cluster.Local}, {}} {
 		var paused bool
 		var err error
@@ -147,8 +148,8 @@ func (f *follower) step(ctx context.Context) time.Duration {
 	return pollInterval
 }
 
-// withOwn returns values overridden by this node's local copy. The copy alone may be incomplete: after a restore, it
-// has the settings for the store, but not those for STS.
+// withOwn merges this node's local copy of the settings into the given values; the local copy takes precedence. The copy alone
+// may be incomplete: after a restore, it has the settings for the store, but not those for STS.
 func (s *Settings) withOwn(values map[string]string) map[string]string {
 	all := maps.Collect(maps.All(values))
 	return applyEdits(all, s.running.Load().ClusterSettings().Values)
@@ -170,11 +171,12 @@ func (f *follower) adopt(ctx context.Context, restored *state.SettingsVersion) e
 	return nil // another node was first
 }
 
-// isNextInRollout reports whether each member with a smaller id has the version, has failed with it, or does not respond.
+// isNextInRollout reports whether it is this node's turn to apply a version. The node waits for each member with a smaller id,
+// until that member runs the version, has failed to apply it, or does not respond.
 func (f *follower) isNextInRollout(ctx context.Context, rec *state.SettingsVersion) bool {
 	earlier := slices.DeleteFunc(f.opts.Peers.Nodes(), func(id string) bool { return id >= f.opts.Config.NodeID })
 	for _, r := range f.ask(ctx, earlier) {
-		// Keep waiting for a failed node that has checked the version, because that node will roll the version back.
+		// If a node validated the version and then failed to apply it, keep waiting: that node will roll the version back (see takeBack).
 		gaveUp := r.Response.Problem != "" && !slices.Contains(rec.GetCheckedBy(), r.Node)
 		if r.Err == nil && r.Response.ID != rec.GetId() && !gaveUp {
 			return false
@@ -213,8 +215,8 @@ func (f *follower) apply(ctx context.Context, rec *state.SettingsVersion) error 
 	return nil
 }
 
-// saveCopy writes the local copy of the settings. It only logs a failure: without the copy, the next start just applies
-// the version later.
+// saveCopy writes the local copy of the settings. A failure is only logged: without the copy, a restarted node still applies the
+// version, only a little later.
 func (f *follower) saveCopy(c *config.Config) {
 	f.copySaved = true
 	if err := c.SaveCluster(); err != nil {
@@ -222,8 +224,8 @@ func (f *follower) saveCopy(c *config.Config) {
 	}
 }
 
-// takeBack rolls all nodes back to the values before a version. A node may do that only if it validated the version before the
-// version was stored. Otherwise a node that returns after a week could undo settings that work for the others.
+// takeBack undoes a settings version on all nodes. A node may undo a version only if it took part in validating that version,
+// before the version was stored. Otherwise a node that returns after a week could undo settings that work for the others.
 func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
 	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxRolloutWait
 	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {

@@ -76,8 +76,8 @@ func scopes(c config.OIDC) []string {
 	return c.Scopes
 }
 
-// comparePublicURL reports a breakage if the console's address changes. That address is also part of the redirect URI that is
-// registered at the identity provider.
+// comparePublicURL reports a breakage if the console's address changes. The change also affects single sign-on, because the
+// redirect URI that is registered at the identity provider contains the address.
 func (i *impact) comparePublicURL() {
 	before, after := urlText(i.running.Limits.PublicURL), urlText(i.next.Limits.PublicURL)
 	if before != "" || i.running.OIDC.ClientID != "" {

@@ -108,8 +108,9 @@ func (s *Settings) concernedRoots(i *impact) (roots []warehouseRoot, _ error) {
 	return roots, nil
 }
 
-// probe tests writes and vended credentials with the next configuration, and returns the first failure, or nil. It tests the
-// running configuration only after a failure, because the current store may be lost.
+// probe tests writes and vended credentials with the next configuration, and returns the first failure, or nil. Only after a
+// failure does it repeat the test with the running configuration, to see whether the failure is new. It avoids that test
+// otherwise, because the current store may be lost.
 func (r warehouseRoot) probe(ctx context.Context, before, after *warehouse.Stores) *rootFailure {
 	if err := after.CheckWrites(ctx, r.record, r.location); err != nil {
 		errBefore := before.CheckWrites(ctx, r.record, r.location)

@@ -59,7 +59,7 @@ type Settings struct {
 	problem atomic.Value
 	// cannotDecrypt is true if the last problem was errDecrypt.
 	cannotDecrypt atomic.Bool
-	// settled is set once the node has run with the newest version, or has an older one to fall back on.
+	// settled is set once the node has run with the newest version, or has failed to apply that version and runs with an older one.
 	settled atomic.Bool
 	wake    chan struct{}
 }

@@ -92,12 +92,16 @@ func (e *entry) withMetadata(file, location string) *entry {
 	return f
 }
 
-// withFence returns a copy of the entry in which a notice replaces the metadata pointer and the table format, and the location is removed.
+// withFence returns a fenced copy of the entry. In the copy, a notice replaces both the metadata pointer and the table format,
+// and the location is removed.
 //
-// The pointer must change, because Java's and Trino's commits compare only the pointer, and then overwrite the format. The
-// pointer must not be missing, or CREATE TABLE would take over the entry. The notice also replaces the format, because clients
-// print the format when they refuse the table. Without a location, the metastore deletes no directory, and no engine can treat
-// the entry as a plain Hive table and overwrite its directory.
+// The pointer must change, because Java's and Trino's commits compare only the pointer, and then overwrite the format. Removing
+// the pointer would not work, because CREATE TABLE would then take over the entry.
+//
+// The notice also replaces the format, because clients print the format when they refuse the table.
+//
+// The location is removed so that the metastore can't delete the directory, and so that no engine can treat the entry as a plain
+// Hive table and overwrite the directory.
 func (e *entry) withFence(movedTo string) *entry {
 	f := e.withoutFence()
 	maps.DeleteFunc(f.parameters, isFenceKey)

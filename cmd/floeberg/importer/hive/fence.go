@@ -12,7 +12,7 @@ import (
 // maxWrites limits the attempts to change an entry while racing with writers that acquire no locks.
 const maxWrites = 20
 
-// Fence blocks all further commits to an Iceberg table or view through the metastore, and returns the fenced entry. Its
+// Fence blocks all further commits to an Iceberg table or view through the metastore, and returns the fenced entry. The entry's
 // MetadataLocation is final, and includes every acknowledged commit. The metastore's clients see movedTo in their error messages.
 // An existing fence is left in place, but a fence from release 0.4 is converted to the current form (see isSealed).
 func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Table, error) {
@@ -117,8 +117,8 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 	return nil, refuse("%s.%s has changed in the metastore during each of %d attempts: stop its writers, and repeat the command", database, name, maxWrites)
 }
 
-// alter replaces an entry. Hive 2.3.10 and 4 reject the write if the entry's metadata pointer differs from pointer,
-// which protects the commits of writers that acquire no locks. alter waits for the response even if ctx is cancelled.
+// alter replaces an entry. Hive 2.3.10 and 4 reject the write unless the entry's current metadata pointer equals the given one.
+// This check protects the commits of writers that acquire no locks. alter waits for the response even if ctx is cancelled.
 func (c *Client) alter(ctx context.Context, database, name, pointer string, e *entry) error {
 	environment := map[string]string{"DO_NOT_UPDATE_STATS": "true"} // otherwise the metastore lists the table's directory
 	compares := !c.comparesNoPointers.Load()
@@ -137,9 +137,9 @@ func (c *Client) alter(ctx context.Context, database, name, pointer string, e *e
 // errNoComparison signals that the write must be retried without a comparison of the metadata pointer.
 var errNoComparison = errors.New("the metastore can't compare pointers")
 
-// failsAllComparisons reports whether err shows that the metastore can't compare and swap the metadata pointer. This
-// happens without direct SQL, and on Derby or Oracle, whose CLOB column can't be compared. Writers without locks can't
-// commit to such a metastore either, so the lock is enough.
+// failsAllComparisons reports whether err shows that the metastore can't compare and swap the metadata pointer. This happens if
+// the metastore's direct SQL feature is off. It also happens on Derby and Oracle, which store the pointer in a CLOB column that
+// can't be compared. Writers without locks can't commit to such a metastore either, so the lock is enough.
 func failsAllComparisons(err error) bool {
 	r, ok := errors.AsType[*Refusal](err)
 	return ok && (strings.Contains(r.whole, "Cannot update parameter with JDO") ||

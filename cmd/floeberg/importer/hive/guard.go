@@ -9,12 +9,12 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// A fenced entry must not be dropped, because two statements delete files after they have dropped the entry. DROP DATABASE CASCADE
-// deletes the database's directory, and Spark's DROP TABLE PURGE deletes the files of the table that Spark has cached.
+// A fenced entry must not be dropped, because two SQL statements would then go on to delete the table's files. DROP DATABASE
+// CASCADE deletes the database's directory, and Spark's DROP TABLE PURGE deletes the files of the table that Spark has cached.
 //
-// A guard is a materialized view without data that names the fenced tables of one database as its sources. The metastore refuses to
-// drop a source of such a view: Hive 4 checks that, and Hive 3 has a foreign key. One view for each table would be simpler, but Hive 4
-// reads all materialized views in each drop.
+// A guard prevents such drops. It is an empty materialized view whose source tables are the fenced tables of one database. The
+// metastore refuses to drop a source of such a view: Hive 4 checks that, and Hive 3 has a foreign key. One view for each table
+// would be simpler, but Hive 4 reads all materialized views in each drop.
 
 // GuardDatabase is the database that contains the guards. Each guard is named after the database that it protects. A guard can't be in
 // that database, because DROP DATABASE CASCADE drops the materialized views first.
@@ -51,7 +51,8 @@ func (c *Client) Guard(ctx context.Context, database string, guarded []string) e
 
 func (c *Client) catalogName() thrift.Value { return thrift.Text(cmp.Or(c.catalog, defaultCatalog)) }
 
-// sources returns Thrift's CreationMetadata. Hive 3 reads the set of names. Hive 4 prefers the list, in which a name may have dots.
+// sources returns the CreationMetadata struct, which names the source tables of a materialized view. The struct has the tables
+// twice: as a set of names, which Hive 3 reads, and as a list, which Hive 4 prefers. In the list, a name may contain dots.
 func (c *Client) sources(database string, names []string) thrift.Value {
 	var qualified []string
 	var tables []thrift.Value

@@ -13,8 +13,8 @@ import (
 const (
 	// agent is the name that identifies an import's locks in the metastore.
 	agent = "floeberg import"
-	// abandonedAfter is the age from which a lock of another import counts as abandoned by a killed process. Many
-	// metastores never remove old locks by themselves.
+	// abandonedAfter is the age after which another import's lock counts as abandoned, because that import was probably killed.
+	// Many metastores never remove old locks by themselves.
 	abandonedAfter = 20 * time.Second
 
 	// The values of Thrift's LockType, LockLevel and LockState.
@@ -38,8 +38,8 @@ func (c *Client) lock(ctx context.Context, database, name string) (*lock, error)
 	// Ignore cancellation, because the id in the response is needed to release the lock.
 	response, err := c.call(context.WithoutCancel(ctx), request{method: "lock", args: thrift.Struct{1: fields.Value()}, result: thrift.TypeStruct, once: true})
 	if IsRefusal(err) {
-		// The refusal does not name its cause, so try to list the locks. If that is refused too, the metastore's database lacks
-		// the tables for locks. No writer can be using locks then, so continue without a lock.
+		// The refusal does not name its cause, so try to list the locks. If the listing is refused too, the metastore's backing
+		// database has no lock tables. No writer can be using locks then, so continue without a lock.
 		if _, err := c.locks(ctx, database, name); IsRefusal(err) {
 			return &lock{}, nil
 		}

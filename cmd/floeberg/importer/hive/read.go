@@ -73,8 +73,8 @@ func (c *Client) names(ctx context.Context, method string, args thrift.Struct) (
 	return slices.Compact(names), nil
 }
 
-// Tables returns the tables and views with these names, in their order. It leaves out those that
-// don't exist, and ends after an error.
+// Tables yields the tables and views with the given names, in the order of the names. It skips names that don't exist, and stops
+// after an error.
 func (c *Client) Tables(ctx context.Context, database string, names []string) iter.Seq2[*Table, error] {
 	return func(yield func(*Table, error) bool) {
 		for some := range slices.Chunk(names, tablesPerCall) {

@@ -1,9 +1,11 @@
 // Package thrift reads and writes Thrift's strict binary protocol.
 //
-// It is used instead of Apache's library for two reasons. A Value keeps the bytes that it was read from, so a table goes back
-// to the metastore with all fields of any version of Hive. The library's generated structs drop unknown fields, and without
-// these structs the library reads only single numbers and strings. Also, this package allocates memory for the bytes that
-// arrive, not for the lengths that a message announces.
+// This package is used instead of Apache's library for two reasons.
+//
+// First, a Value keeps the bytes that it was read from, so a table can be written back to any version of Hive without losing fields. The
+// library's generated structs drop unknown fields, and without these structs the library reads only single numbers and strings.
+//
+// Second, this package allocates memory only for the bytes that arrive, not for the lengths that a message announces.
 package thrift
 
 import (
