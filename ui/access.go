@@ -13,8 +13,8 @@ import (
 
 const (
 	accessTab = "access"
-	// shownHolders limits the rows on a page of the Access tab. shownOrigins limits the policies or groups that one row lists as the origin of an
-	// access.
+	// shownHolders limits the rows on a page of the Access tab. Each row lists the policies or groups that give the access, and shownOrigins limits
+	// the length of that list.
 	shownHolders, shownOrigins = 32, 4
 )
 

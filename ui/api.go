@@ -26,7 +26,8 @@ const (
 
 var errTooLarge = errors.New("this is too large for the console: use the floeberg command")
 
-// client returns a client of this node's API that acts for the user of a page. The timeout applies only to GET pages, which change nothing.
+// client returns a client for this node's API. The client acts as the user who requested the page. The timeout applies only if the page was
+// requested with GET, because such a request changes nothing.
 func (c *console) client(w http.ResponseWriter, page *http.Request, key string, timeout time.Duration) (*client.Client, error) {
 	opts := client.Options{
 		Addresses: []string{"http://node"}, Key: key, Warehouse: page.FormValue("warehouse"),

@@ -18,7 +18,7 @@ import (
 
 const (
 	auditPath = "/ui/audit"
-	// recordsPerPage is the number of records on a full page. searches limits the API requests that fill a page. Each
+	// recordsPerPage is the number of records on a full page. The constant searches limits the number of API requests made to fill a page. Each
 	// request scans only a part of the nodes' audit files, so it may find no record.
 	recordsPerPage, searches = 50, 10
 	// followedAge is how far back an auto-refreshing audit page looks for records. The limit keeps the search fast.

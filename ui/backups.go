@@ -59,7 +59,8 @@ func since(t time.Time) string {
 	return ageOf(&seconds)
 }
 
-// abandonedNote returns a note to show after the id of a backup that a revert has abandoned. For other backups it returns "".
+// abandonedNote returns a note to show after a backup's id if the backup is abandoned, and "" otherwise. A backup becomes abandoned if all machines
+// are reverted to disk images; see docs/backup.md.
 func abandonedNote(b *management.Backup) string {
 	if b.Abandoned {
 		return " abandoned by a revert"

@@ -14,14 +14,15 @@ import (
 
 // change describes an action that the user must confirm on the shared confirmation page.
 type change struct {
-	// page is the path of the page that shows the result. The confirmation page is at page/name.
+	// page is the path of the page that shows the result. The confirmation page has the path page + "/" + name.
 	page, name string
 	// ask is the format of the confirmation prompt, with %s for the subject's id. done is the message after the change.
 	button, ask, done string
 	consequences      []string
 	// dangerous is true if the change destroys something or locks somebody out.
 	dangerous bool
-	// send calls the API for the subject with an id. It returns a page with the result, or nil to redirect the browser to page.
+	// send calls the API for the object with the given id. It returns a page with the result. If it returns nil instead, the browser is redirected
+	// to the path in the field page.
 	send func(r *request, id string) (templ.Component, error)
 }
 

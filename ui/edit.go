@@ -87,7 +87,8 @@ type subject struct {
 	warnings []string
 }
 
-// subject loads the place that a form edits. A namespace's name must have at least the given number of levels.
+// subject loads the warehouse, namespace, table or view that a form edits. For a namespace, the argument levels is the minimum number of levels in
+// the name.
 func (r *request) subject(levels int) (s *subject, err error) {
 	if s = new(subject); r.kind() != client.KindNamespace {
 		levels = 2
@@ -111,8 +112,8 @@ func (r *request) subject(levels int) (s *subject, err error) {
 	return s, err
 }
 
-// uuidField is the form field with the subject's UUID. The page passes the UUID with each API request, so the API
-// refuses the change even if the table is replaced after the check in editForm.
+// uuidField is the form field with the subject's UUID. editForm checks this UUID, but the table could be replaced right after the check. So the
+// console also sends the UUID with each API request, and the API refuses the change if the UUID differs.
 const uuidField = "uuid"
 
 // errUnconfirmed makes editForm show the form again, with warnings that the user must confirm.

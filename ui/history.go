@@ -80,7 +80,7 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 	return droppedPage(r, &subject{place: at, refusal: refusal}, links, list), err
 }
 
-// changeRow is a change, with the URL of the undo that restores the state before it. The URL is "" if no undo is offered.
+// changeRow is a change with an undo link. The undo restores the state before the change. The field undo is "" if no undo is offered.
 type changeRow struct {
 	management.Change
 	undo string
@@ -94,8 +94,8 @@ type changePage struct {
 	severalTables bool
 }
 
-// The API returns a short page if it skips many changes that the user may not see. maxShortPages limits the requests
-// made to fill a page. maxEmptyPages is the limit while no change has been found.
+// The API returns a short page if it skips many changes that the user may not see. The console then makes more requests to fill its own page. It
+// makes up to maxShortPages requests, or up to maxEmptyPages as long as it has found no change at all.
 const maxShortPages, maxEmptyPages = 5, 25
 
 // changesOperation is an operation that lists changes.
@@ -175,8 +175,8 @@ func (c *console) events(r *request) (templ.Component, error) {
 // wayBack is a sentence about a missing object, and a link to the page that restores it.
 type wayBack struct{ text, label, link string }
 
-// wayBackAfter explains a "not found" error by describing the rename or drop that removed the page's object. It returns
-// nil for other errors and for hidden objects.
+// wayBackAfter explains a "not found" error. It describes how the page's object was renamed or dropped. It returns nil for other errors and for
+// hidden objects.
 func (r *request) wayBackAfter(err error) *wayBack {
 	kind := client.MissingKind(err)
 	if kind == "" {
@@ -191,7 +191,7 @@ func (r *request) wayBackAfter(err error) *wayBack {
 			return back
 		}
 	}
-	// The first page is enough, because the API lists the name itself before the names below it.
+	// The first page is enough, because the API lists the drops of this exact name before the drops of objects nested in it.
 	query := pathQuery(at)
 	query.Set("kind", string(kind))
 	query.Set("page_size", strconv.Itoa(shownChanges))

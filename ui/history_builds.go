@@ -37,8 +37,11 @@ func (r *request) newestChanges(at place) ([]management.ChangeGroup, error) {
 	return groups[:min(len(groups), overviewChanges)], err
 }
 
-// firstUndoneStep decides how far an undo of the first group goes back. It returns the revision of the oldest reverted step, or 0 if no undo is
-// offered. The undo excludes the staging steps of a dbt build if reverting them would also revert a step of the next older group.
+// firstUndoneStep decides how far back an undo of the first group goes. It returns the revision of the oldest step to revert, or 0 if no undo is
+// offered.
+//
+// The steps of a dbt build can interleave with those of the next older group. The undo then leaves out the build's earlier (staging) steps, because
+// reverting them would also revert a step of the older group.
 func firstUndoneStep(groups []management.ChangeGroup, offered map[uint64]bool) (revision uint64) {
 	for _, step := range groups[0].Steps {
 		undoesGroup := offered[step.Revision] && step.Revision <= groups[0].Revision

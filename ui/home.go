@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
-// The home page shows the homeTables tables that occur most often in the last homeChanges changes. If that yields too
-// few tables, it adds tables from the first homeNamespaces namespaces.
+// The home page shows up to homeTables tables. It picks the tables that changed most often in the recent history, of which it reads homeChanges
+// changes. If that yields too few tables, it adds tables from the first namespaces, and reads up to homeNamespaces of these.
 const homeTables, homeChanges, homeNamespaces = 10, shownChanges, 8
 
 // homeRow is a table on the home page.

@@ -55,8 +55,9 @@ func (c *console) keys(r *request) (_ templ.Component, err error) {
 	return keysPage(r, list), err
 }
 
-// mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may change two kinds of keys: a key with a group that the
-// user is not in, and another principal's key without any group.
+// mayChangeKey reports whether the user may update, rotate and revoke a key. Two kinds of keys can be changed only by admins:
+//   - a key that has a group of which the user is not a member
+//   - another principal's key that has no groups
 func (r *request) mayChangeKey(k *management.Key) bool {
 	me := r.permissionsAt(r.here()).caller
 	foreign := len(without(k.Groups, me.Groups)) > 0 || len(k.Groups) == 0 && k.Principal != me.ID

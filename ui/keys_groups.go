@@ -53,8 +53,8 @@ func (c *console) keyGroups(r *request) (templ.Component, error) {
 	return warningsPage(r, keyGroupsDone, updated.Warnings, next), nil
 }
 
-// needsForce reports whether the form should offer to force a change of groups that the API has refused. Force overrides two refusals: of a group
-// that looks like a misspelled built-in group, and of removing the last key from the group admin.
+// needsForce reports whether the form should offer to force a change of groups after the API has refused the change. Two changes can be forced:
+// adding a group that looks like a misspelled built-in group, and removing the last key from the group admin.
 func needsForce(err error, added, removed []string) bool {
 	switch statusOf(err) {
 	case http.StatusBadRequest:

@@ -55,9 +55,9 @@ func (r *request) changeLabel(s *subject, name string, value *string) error {
 	return r.api.ChangeLabels(r.Context(), r.kind(), s.name, management.ChangeLabels{Fields: []management.ChangeFieldLabels{{FieldID: id, Labels: change}}})
 }
 
-// postedField returns the field id of the column that the submitted form refers to. A column's name may have passed to another column
-// since the form was shown. So the form sends the id for a listed column, and a typed name is accepted only if the schema has not
-// changed.
+// postedField returns the field id of the column that the submitted form refers to. Columns may have been renamed since the form was shown, so a
+// name may now mean another column. If the user picked a listed column, the form therefore sends its id. If the user typed a name, the name is
+// accepted only if the schema has not changed.
 func (r *request) postedField(s *subject) (int32, error) {
 	if field := r.PostFormValue("field"); field != "" {
 		id, err := strconv.ParseInt(field, 10, 32)

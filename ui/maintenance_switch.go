@@ -20,8 +20,8 @@ func switchLink(warehouse string) string {
 	return switchPath + "?" + url.Values{"name": {warehouse}}.Encode()
 }
 
-// switchMaintenance shows and changes which parts of maintenance are scheduled for a warehouse. A dry run measures the
-// warehouse, and redirects back here with the chosen setting in the parameter "dry".
+// switchMaintenance shows and changes which parts of maintenance are scheduled for a warehouse. If the user asks for a dry run, the handler starts
+// a measurement of the warehouse's storage usage instead. It then redirects to this page, with the chosen setting in the URL parameter "dry".
 func (c *console) switchMaintenance(r *request) (templ.Component, error) {
 	name, refusal := r.FormValue("name"), ""
 	if name == "" {

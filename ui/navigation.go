@@ -73,7 +73,8 @@ func (r *request) navigation() (pages []tab) {
 	return pages
 }
 
-// home shows the overview or the user's tables, or else leads to the first page that the user may open.
+// home shows the cluster overview if the user may see it, and otherwise the user's tables. If the user may not use any warehouse either, home
+// redirects to the first page that the user may open.
 func (c *console) home(r *request) (templ.Component, error) {
 	if r.may(authz.ActionShowCluster) {
 		return c.overview(r)
@@ -116,8 +117,8 @@ func warehouseTabs(r *request, at place) templ.Component {
 	return tabs("Warehouses", links)
 }
 
-// openWarehouse returns the warehouse of the page, the default one, or the first that the user may
-// connect to. It returns "" if there is none.
+// openWarehouse returns a warehouse that the user may connect to, or "" if there is none. It prefers the page's warehouse, then the default
+// warehouse, and then the first of the others.
 func (r *request) openWarehouse() string {
 	for _, at := range []place{{warehouse: r.here().warehouse}, {}} {
 		if r.mayAt(authz.ActionGetConfig, at) {
@@ -155,8 +156,8 @@ func (r *request) tree() (roots []branch) {
 	})
 }
 
-// branches returns a closed branch for each name, except that it uses the branch open for open.name. If names lacks open.name, that branch is
-// appended.
+// branches returns a branch for each name. For the name open.name it uses the argument open, and for all other names it calls closed. If open.name
+// is not among the names, open is appended at the end.
 func branches(names []string, open branch, closed func(name string) branch) (all []branch) {
 	for _, name := range names {
 		if name == open.name {

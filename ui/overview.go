@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// refreshHeader marks the requests of refresh.js. That script uses only the part of a page that the template wraps in @refreshing.
+	// refreshHeader marks the requests that refresh.js sends. The script uses only one part of the returned page: the part that the template wraps
+	// in @refreshing.
 	refreshHeader = "Floeberg-Refresh"
 	// overviewChanges is the number of changes on the overview.
 	overviewChanges = 8

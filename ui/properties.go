@@ -41,8 +41,8 @@ func (c *console) properties(r *request) (templ.Component, error) {
 	})
 }
 
-// confirmRetention makes the user confirm a property change that sets a new row retention. Until the user has done so, it adds the retention's
-// preview to the warnings, and returns errUnconfirmed.
+// confirmRetention makes the user confirm a property change that sets a new row retention. Until the user has confirmed, confirmRetention shows the
+// retention's effects as warnings in s, and returns errUnconfirmed.
 func (r *request) confirmRetention(s *subject, change map[string]*string) error {
 	if s.table == nil || r.PostFormValue("confirmed") == r.retentionDigest(s) {
 		return nil

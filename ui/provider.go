@@ -17,8 +17,8 @@ import (
 type Provider interface {
 	// Name is the provider's name on the button.
 	Name() string
-	// Begin returns the URL of the provider's sign-in page. That page later sends the browser to the redirect address,
-	// with the state and an authorization code.
+	// Begin returns the URL of the provider's sign-in page. After the sign-in, the provider sends the browser to the URL in redirect, with the
+	// state and an authorization code.
 	Begin(ctx context.Context, redirect, state, verifier string) (address string, err error)
 	// Finish exchanges an authorization code for a sign-in. The verifier must be the one that was passed to Begin.
 	Finish(ctx context.Context, redirect, code, verifier string) (authn.SignIn, error)
@@ -101,9 +101,9 @@ func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// logIn returns a login token for a sign-in. Creating the token needs a leader, but operators must be able to sign in
-// without one. So logIn falls back to the ID token, unless a part of the person's identity came from the UserInfo
-// endpoint.
+// logIn returns a login token for a sign-in. Creating the token needs a leader, but operators must be able to sign in without one. So if no login
+// token can be created, logIn returns the provider's ID token instead. This fallback is not used if a part of the person's identity came from the
+// UserInfo endpoint, because the ID token lacks that part.
 func (c *console) logIn(w http.ResponseWriter, r *http.Request, signIn authn.SignIn) (string, error) {
 	api, err := c.client(w, r, signIn.IDToken, readTimeout)
 	if err != nil {

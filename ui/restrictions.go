@@ -84,8 +84,8 @@ func (r *request) createRestriction(at place, old *management.Restriction, dryRu
 	return made, r.dropReplaced(at, old, made)
 }
 
-// splitCoverage divides the lines that describe a restriction's coverage in two. leaks are the ways to bypass the restriction, and effects are all
-// other lines. It omits the objects that don't have the column.
+// splitCoverage splits the description of a restriction's coverage into two lists of lines. The result leaks has the ways to bypass the
+// restriction, and effects has all other lines. Neither list mentions the objects that don't have the restricted column.
 func splitCoverage(c *management.Coverage) (leaks, effects []management.CoverageLine) {
 	if c == nil {
 		return nil, nil

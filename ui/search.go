@@ -15,7 +15,8 @@ const searchPath = "/ui/catalog/search"
 
 // search shows the hits for the words in the parameter "q". The form is in the header of each page.
 func (c *console) search(r *request) (templ.Component, error) {
-	// The page's HTTP status is sent before the search begins. So make an API call now, to detect an expired key or a missing leader in time.
+	// The page's HTTP status is sent before the search begins. So make an API call now, while the status can still report an expired key or a
+	// missing leader.
 	_, err := client.Call(r.Context(), r.api, management.OpWhoami)
 	return searchPage(r, strings.TrimSpace(r.FormValue("q"))), err
 }

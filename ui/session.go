@@ -66,8 +66,8 @@ func setKey(w http.ResponseWriter, r *http.Request, key string) {
 	}
 }
 
-// toSignIn redirects the browser to the sign-in page, which later returns to the requested page. The argument refused is true if the user's key is no
-// longer valid. For a POST, it instead renders a page from which the user can resubmit the form.
+// toSignIn redirects the browser to the sign-in page, which later returns to the requested page. The argument refused is true if the user's key is
+// no longer valid. For a POST, toSignIn instead renders a page from which the user can resubmit the form.
 func (c *console) toSignIn(w http.ResponseWriter, r *http.Request, refused bool) {
 	if r.Method == http.MethodPost {
 		c.render(w, r, http.StatusUnauthorized, unsentFormPage(r.URL.RequestURI(), r.PostForm))

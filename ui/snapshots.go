@@ -182,8 +182,8 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	return out
 }
 
-// estimatedRows returns a snapshot's row count for a plot. If the count is only an upper bound, it is reported as unknown, because the bound drops at
-// each compaction.
+// estimatedRows returns a snapshot's row count for a plot. If the count is only an upper bound, estimatedRows reports it as unknown. Such a bound
+// drops at each compaction, which the plot would show as a loss of rows.
 func estimatedRows(s *client.Summary) client.Count {
 	rows := s.Rows()
 	if rows == nil || rows.AtMost {

@@ -150,8 +150,8 @@ func TestClocksOfWritersDiffer(t *testing.T) {
 	wantWords(t, w, "−170 | 30 | unknown | 2 |", "−700 | 200 | unknown | 1 |")
 }
 
-// tableWithHistory requests the page of a table. The function history serves the load of all snapshots, and receives
-// the part of the page that was sent so far.
+// tableWithHistory requests the console's page of a table. The callback history responds to the console's API request for all snapshots. Its
+// argument page holds the part of the page that the console has sent so far.
 func tableWithHistory(t *testing.T, history func(w http.ResponseWriter, page *httptest.ResponseRecorder)) *httptest.ResponseRecorder {
 	t.Helper()
 	const table = "/v1/default/namespaces/a/tables/b"

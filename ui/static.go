@@ -41,8 +41,8 @@ var styleSheets = sync.OnceValue(func() []string {
 	return names
 })
 
-// static serves one of the console's embedded files. These files hold no catalog data, so a page from another node may request a file to check
-// whether this node responds.
+// static serves one of the console's embedded files. The files hold no catalog data, so cross-origin requests are allowed. A page from another node
+// uses such a request to check whether this node responds.
 func static(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("file")
 	version, known := fileVersions()[name]

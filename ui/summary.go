@@ -68,8 +68,8 @@ func uncertainChange(s *client.Summary, hadDeletes bool) string {
 		if earlier := s.RemovedPositionDeletes.N; earlier > 0 {
 			text += " in place of " + grouped(earlier)
 		} else if hadDeletes || s.TotalPositionDeletes.N > n {
-			// DuckDB also merges earlier deletes into a new deletion vector, but counts them again, both as added and in the total. So n is only an
-			// upper bound.
+			// DuckDB also merges earlier deletes into a new deletion vector. But it counts the earlier deletes a second time, both in the added
+			// deletes and in the total. So n is only an upper bound.
 			text = "at most " + counted(n, "new position delete")
 		}
 		parts = append(parts, text)

@@ -32,8 +32,8 @@ func (r *request) changesAt(at place) (*management.AuditList, error) {
 	return list, nil
 }
 
-// repeatsDenial reports whether a record is the outcome of a request whose denial is among the records.
-// Clients can choose the id of a request, so the principal and the operation must match too.
+// repeatsDenial reports whether the record a is the outcome of a denied request, and records already has the "deny" record of that request. Clients
+// can choose the request id, so the principal and the operation must match too.
 func repeatsDenial(a *management.AuditRecord, records []management.AuditRecord) bool {
 	refused := a.Decision != audit.Deny && (a.Status == http.StatusForbidden || a.Status == http.StatusNotFound)
 	return refused && a.RequestID != "" && slices.ContainsFunc(records, func(d management.AuditRecord) bool {

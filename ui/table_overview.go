@@ -19,8 +19,8 @@ const (
 	overviewSnapshots = 100
 )
 
-// dataUpdate returns the time of the last snapshot in which a writer changed the rows of main. If that snapshot
-// has expired or can't be found, exact is false, and the rows are older than the returned time.
+// dataUpdate returns the time of the last snapshot in which a writer changed the rows of the main branch. If that snapshot has expired or can't be
+// found, the result exact is false, and the last change happened before the returned time.
 func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.Time, exact bool) {
 	summary := client.SummaryOf(current.Summary)
 	if !isMaintenance(summary) && !mayBeEmptyAppend(summary) {
@@ -60,7 +60,8 @@ func (r *request) growth(at place, t *client.Table) ([]plot, error) {
 	return slices.DeleteFunc(plotsOf(t, newest), func(p plot) bool { return p.title == dataFilesPlot }), err
 }
 
-// owner is an owner of a table. The field source says where the owner was found: "label", "property", a namespace, or the kind of a grant's holder.
+// owner is an owner of a table. The field source names the origin of this information: "label", "property", or a namespace. For an owner from a
+// grant, source is the kind of the grant's holder.
 type owner struct{ name, source string }
 
 // ownersOf returns the owner that a table or its namespace names. If the user may see grants, it adds the holders of

@@ -94,8 +94,8 @@ type schemaStep struct {
 
 const changesPerStep = 10
 
-// wentBack is the key of an extra step that exists if the current schema is not the newest one. That step leads from the newest schema
-// back to the current one. Engines reuse an earlier schema if a change results in the same columns.
+// wentBack is the key of an extra schemaStep, which leads from the newest schema back to the current one. The step exists only if the current
+// schema is not the newest. This can happen because engines reuse an earlier schema if a change results in the same columns.
 const wentBack = -2
 
 // schemaSteps returns the history of a table's schemas, the newest first, and the URL of the history's next page, or "". The parameter "schema"

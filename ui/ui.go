@@ -128,8 +128,8 @@ func secured(next http.Handler) http.Handler {
 		h.Set("Content-Security-Policy", policy)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("X-Frame-Options", "DENY")
-		// With no-referrer, browsers send forms with "Origin: null", and CrossOriginProtection
-		// refuses these over plain HTTP. With same-origin, other sites get no referrer either.
+		// Don't use no-referrer: browsers would then send forms with "Origin: null", which CrossOriginProtection refuses over plain HTTP. The
+		// policy same-origin also hides the referrer from other sites.
 		h.Set("Referrer-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
 		next.ServeHTTP(w, r)

@@ -32,8 +32,8 @@ type api struct {
 }
 
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// Don't record the stale reads that the frame of each page makes. The sign-in also makes a stale read, but without a
-	// query, and is recorded.
+	// Don't record the stale reads that every page makes for its header and navigation. These reads have a query string. The sign-in's stale read
+	// has none, so it is recorded.
 	if r.Header.Get("Floeberg-Consistency") != "stale" || r.URL.RawQuery == "" {
 		a.mu.Lock()
 		a.asked = append(a.asked, r)
@@ -94,8 +94,8 @@ type visit struct {
 	cookies      []*http.Cookie
 }
 
-// of sends the visit's request to a console. Before that, it sends the same request as if through a proxy, so that every test also checks the links
-// in its pages.
+// of sends the visit's request to a console. It first sends the same request as if through a proxy, so that every test also checks that the page's
+// links work behind a proxy.
 func (v visit) of(t *testing.T, a *api, opts ui.Options) *httptest.ResponseRecorder {
 	t.Helper()
 	unseen := api{responses: a.responses, refusals: a.refusals, key: a.key}

@@ -94,7 +94,8 @@ func snapshotSizes(list *management.SnapshotList, now time.Time) (sizes []point)
 	return sizes
 }
 
-// trendPlot plots the total size of the tables over time. For the time before a table's first known size, it assumes that size.
+// trendPlot plots the total size of the tables over time. If a table's sizes begin later than the plot, the table's first known size is used for
+// the earlier times.
 func trendPlot(trends []sizeTrend, now time.Time) *plot {
 	var steps []point
 	first := point{at: now.Add(-time.Minute)}

@@ -153,8 +153,8 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	}
 	if value("sts") != "" {
 		body.STSRole = value("sts_role")
-		// Derive the STS endpoint only for an access key without a role. A role implies the endpoint, and a warehouse
-		// without an access key uses the nodes' STS.
+		// Derive the STS endpoint only if the warehouse has an access key and no role. With a role, the endpoint is implied. Without an access key,
+		// the warehouse uses the nodes' STS.
 		if body.STSRole == "" && body.Credentials != nil {
 			if body.STSEndpoint = body.Endpoint; body.Endpoint == "" {
 				return newWarehousePage(r, "Vended credentials need an STS role on AWS, or the endpoint of another store. Enter one, or clear Vended credentials."), nil

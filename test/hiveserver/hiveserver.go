@@ -27,7 +27,8 @@ const Warehouse = "s3a://lake/hive"
 
 // Options describe a metastore.
 type Options struct {
-	// Jars is the directory with the metastore's jars. For Hive 3 and 4, hive3.xml and hive4.xml list them. For Hive 2, use PySpark's jars.
+	// Jars is the directory with the metastore's jars. The files hive3.xml and hive4.xml list the jars for Hive 3 and Hive 4. For Hive 2, use
+	// PySpark's jars.
 	Jars string
 	// JavaFlags are more flags for the JVM.
 	JavaFlags []string

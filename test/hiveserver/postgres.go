@@ -59,8 +59,8 @@ func (p *Postgres) start(t testing.TB) string {
 	return fmt.Sprintf("jdbc:postgresql://%s:%s/postgres", host, number)
 }
 
-// dataDirectory returns an empty directory. PostgreSQL refuses to run as root, so if the test runs as root, it also
-// returns the credential of another user.
+// dataDirectory returns an empty directory. If the test runs as root, dataDirectory also returns the credential of the user "nobody", because
+// PostgreSQL refuses to run as root.
 func dataDirectory(t testing.TB) (string, *syscall.Credential) {
 	t.Helper()
 	const nobody = 65534

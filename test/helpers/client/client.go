@@ -1,6 +1,5 @@
-// Package client is a small Iceberg REST client for tests that hides nothing: it returns every response as the server
-// sent it. It retries only if a connection is refused or breaks, and then sends the same request with the same
-// Idempotency-Key to the next node.
+// Package client is a small Iceberg REST client for tests. The client returns every response as the server sent it. It retries only if a connection
+// is refused or breaks, and then sends the same request with the same Idempotency-Key to the next node.
 package client
 
 import (
@@ -138,8 +137,8 @@ func (r *Response) SameBody(other *Response) bool {
 	return bytes.Equal(r.Body, other.Body) || r.Decode(&a) == nil && other.Decode(&b) == nil && reflect.DeepEqual(a, b)
 }
 
-// Do sends a request to the next node. While connections are refused or break, it goes on to the following nodes, until a
-// node responds or ctx ends. A change without an Idempotency-Key is not sent again once a node may have received it.
+// Do sends a request to the nodes in round-robin order. If a connection is refused or breaks, Do tries the next node, until a node responds or ctx
+// ends. A write without an Idempotency-Key is not sent again once a node may have received it.
 func (c *Client) Do(ctx context.Context, r Request) (*Response, error) {
 	return c.DoAt(ctx, int(c.next.Add(1)), r)
 }
@@ -183,9 +182,9 @@ func (c *Client) DoAt(ctx context.Context, i int, r Request) (*Response, error) 
 	}
 }
 
-// once sends a request to one node. If there is no response, sent reports whether the node may have received the request.
-// The error does not show that: when an idle connection breaks, net/http itself resends a request with an
-// Idempotency-Key, and that attempt can be refused.
+// once sends a request to one node. If there is no response, the result sent reports whether the node may have received the request. Even a
+// "connection refused" error does not rule that out. If a reused connection breaks, net/http itself resends a request that has an Idempotency-Key,
+// and returns only the error of the second attempt.
 func (c *Client) once(ctx context.Context, url string, r Request, body []byte) (res *Response, sent bool, err error) {
 	var wrote atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { wrote.Store(true) }})

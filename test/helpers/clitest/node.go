@@ -91,7 +91,7 @@ func (n *Node) Run(t *testing.T, want int, args ...string) (stdout, stderr strin
 	return stdout, stderr
 }
 
-// RunLine is like Run, but splits a line at its spaces. The line may have its own --key.
+// RunLine is like Run, but takes the arguments as one line, which it splits at spaces. The line may have its own --key.
 func (n *Node) RunLine(t *testing.T, want int, line string) (stdout, stderr string) {
 	t.Helper()
 	if !strings.Contains(line, "--key") {

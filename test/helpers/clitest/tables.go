@@ -36,8 +36,8 @@ func (n *Node) NewestPointInTime(t *testing.T) string {
 	return fmt.Sprint("r", h.NewestRevision)
 }
 
-// CommitSnapshot commits a snapshot to the main branch of a table in the namespace "a". The id is also the snapshot's
-// sequence number, and summary has the JSON fields of its summary.
+// CommitSnapshot commits a snapshot to the main branch of a table in the namespace "a". The id is also the snapshot's sequence number. The argument
+// summary holds the JSON fields of the snapshot's summary.
 func (n *Node) CommitSnapshot(t *testing.T, table string, id int, summary string) {
 	t.Helper()
 	parent := ""
@@ -63,8 +63,8 @@ func (n *Node) StubManifestList(t *testing.T, table string, id int) string {
 	return location
 }
 
-// EmptyManifestList writes a valid manifest list without entries into a table's directory, and returns its location.
-// The path is the table's REST path.
+// EmptyManifestList writes a valid manifest list without entries into a table's directory, and returns the list's location. The argument path is
+// the table's REST path.
 func (n *Node) EmptyManifestList(t *testing.T, path string) string {
 	t.Helper()
 	var doc client.Document[struct{ Location string }]
@@ -80,8 +80,8 @@ func (n *Node) EmptyManifestList(t *testing.T, path string) string {
 	return file
 }
 
-// SwapTable replaces a table in the namespace "a": it creates a new table with two rows, renames both tables, and drops
-// the old one.
+// SwapTable replaces a table in the namespace "a". It creates a new table with two rows, renames the old table, gives the original name to the new
+// table, and drops the old table.
 func (n *Node) SwapTable(t *testing.T, table string) {
 	t.Helper()
 	n.CreateTable(t, "a", table+"__tmp")

@@ -132,7 +132,8 @@ func symbol(image []byte, name string) (int, error) {
 	return 0, fmt.Errorf("the vDSO has no %s", name)
 }
 
-// stopped calls f while the process is stopped. It picks a time at which no thread is executing the code at entry that f overwrites.
+// stopped stops the process, calls f, and resumes the process. Since f overwrites the code at the address entry, stopped retries until it has
+// stopped the process with no thread inside that code.
 func stopped(pid int, entry int64, f func() error) error {
 	for range 100 {
 		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
@@ -150,8 +151,8 @@ func stopped(pid int, entry int64, f func() error) error {
 	return errors.New("a thread was always reading the clock")
 }
 
-// standsClear waits until all threads have stopped. It reports whether all threads are outside of the bytes at entry that the jump instruction
-// overwrites.
+// standsClear waits until all threads have stopped. It reports whether a jump instruction can safely be written at the address entry, which is the
+// case if no thread has stopped inside the bytes to be overwritten.
 func standsClear(pid int, entry int64) (bool, error) {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/syscall", pid))
 	if err != nil {

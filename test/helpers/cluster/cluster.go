@@ -171,8 +171,8 @@ func (c *Cluster) URLs() []string {
 	return urls
 }
 
-// Client returns a client that sends each request to a different node, and retries with the next only if a connection is
-// refused or breaks.
+// Client returns a client that uses the nodes in round-robin order. The client retries a request on the next node only if a connection is refused
+// or breaks.
 func (c *Cluster) Client() *client.Client {
 	return c.client(c.URLs()...)
 }

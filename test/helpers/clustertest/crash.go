@@ -38,7 +38,7 @@ func (c *Cluster) KillNodes(nodes ...int) {
 			crashed = append(crashed, i)
 		}
 	}
-	// Disconnect the nodes, so that they can't acknowledge a write that is missing from the copies of their files.
+	// Disconnect the nodes. Their files were just copied, so a write that they acknowledged from now on would be missing from the copies.
 	for _, i := range crashed {
 		c.Network.disconnect(c.Address(i))
 	}
@@ -70,9 +70,10 @@ func (c *Cluster) CopyDir(i int, to string) {
 	}
 }
 
-// awaitStillness waits until all other goroutines are blocked, so that no file changes until the caller blocks again.
-// Virtual time advances only when all goroutines are blocked, and no other timer fires at this odd nanosecond.
+// awaitStillness waits until all other goroutines are blocked, so that no file changes until the caller blocks again. A sleep achieves this,
+// because virtual time advances only when all goroutines are blocked. No other timer fires after just one nanosecond, so only the caller wakes up.
 func awaitStillness() { time.Sleep(time.Nanosecond) }
 
-// crashDir returns the directory that keeps the files as they were at the crash, while the node closes the originals.
+// crashDir returns the directory for a copy of the node's files from the time of the crash. The copy replaces the original files once the node has
+// closed them.
 func (m *member) crashDir() string { return m.dir + ".crash" }

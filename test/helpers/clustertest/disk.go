@@ -61,8 +61,8 @@ func (d *delayedDisk) Do(a disk.Access, do func() error) error {
 	})
 }
 
-// watchState tells the disk watch about an access to the state database, as the real binary does. It injects no delay, because Pebble holds mutexes
-// during the access, and virtual time stops while a goroutine waits for a mutex.
+// watchState reports an access to the state database to the cluster.DiskWatch, as the real binary does. It injects no delay, because Pebble holds
+// mutexes during the access, and virtual time stops while a goroutine waits for a mutex.
 func (d *delayedDisk) watchState(bytes int64, timeout time.Duration, do func() error) error {
 	return d.Watch.Do(disk.Access{Part: disk.State, Bytes: bytes, Timeout: timeout}, do)
 }

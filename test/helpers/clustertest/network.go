@@ -102,7 +102,7 @@ func (n *Network) Heal(address string) {
 	}
 }
 
-// disconnect closes the listener of an address and its ends of all connections, as the kernel does for a killed process.
+// disconnect closes an address's listener, and that address's end of each connection, as the kernel does for a killed process.
 func (n *Network) disconnect(address string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -43,8 +43,8 @@ type Loss struct {
 // String implements fmt.Stringer.
 func (l Loss) String() string { return l.Path + " " + string(l.Kind) }
 
-// List returns all losses that would change a data directory, sorted by path. old is an older copy of the directory, or
-// "" if there is none.
+// List returns every Loss that would change the data directory dir, sorted by path. The argument old is the path of an older copy of dir, or "" if
+// there is no copy.
 func List(dir, old string) (losses []Loss, err error) {
 	err = fs.WalkDir(os.DirFS(dir), ".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
@@ -84,7 +84,7 @@ func (l Loss) changes(dir, old string) (bool, error) {
 	return !bytes.Equal(data, l.Kind.remaining(data)), err
 }
 
-// differs reports whether the file or directory at old exists and differs from the one at present.
+// differs reports whether the path old exists, and its file or directory differs from the one at the path present.
 func differs(old, present string) (bool, error) {
 	was, err := read(old)
 	if errors.Is(err, fs.ErrNotExist) {

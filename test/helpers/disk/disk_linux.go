@@ -29,7 +29,7 @@ type Disk struct {
 	server *fuse.Server
 }
 
-// Start mounts a disk at dir until the test ends. The disk's files are stored in the directory that the argument contents names, which must be on a
+// Start mounts a disk at dir until the test ends. The argument contents is the directory that stores the disk's files. This directory must be on a
 // working disk. The test fails if mounting is not possible. Processes that use the disk must end before the test does.
 func Start(t testing.TB, dir, contents string) *Disk {
 	t.Helper()

@@ -18,8 +18,8 @@ type Faults struct {
 	SyncFails bool
 	// Slow delays each write and each sync.
 	Slow time.Duration
-	// Hangs makes every change, sync and statfs wait until the fault ends. Reads go on, as they do
-	// from the page cache. The request of a killed process fails, so that the process can end.
+	// Hangs makes every change, sync and statfs wait until the fault ends. Reads go on, as they do from the page cache. If a waiting process is
+	// killed, its request fails, so that the process can end.
 	Hangs bool
 	// Only limits Hangs to a file, or to a directory with its contents. The path is relative to the mount point, and may
 	// be a pattern of path.Match.

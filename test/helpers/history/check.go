@@ -9,9 +9,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Check returns an error unless the history is linearizable, and every acknowledged append is an ancestor of the last
-// loaded snapshot of its table. The history of each table must end with a load. If the search for a linearization takes
-// longer than the limit, Check returns an error.
+// Check verifies that the history is linearizable. It also verifies that each table's last loaded snapshot descends from every acknowledged append
+// to that table. The history of each table must end with a load. If the search for a linearization takes longer than the limit, Check returns an
+// error.
 func (h *History) Check(limit time.Duration) error {
 	operations := h.Operations()
 	return errors.Join(lost(operations), linearizable(settle(operations), limit))
@@ -60,8 +60,8 @@ func draw(info porcupine.LinearizationInfo) string {
 	return "drawn in " + file.Name()
 }
 
-// lost returns an error that names the acknowledged appends missing from the last loaded state of their tables. The
-// linearizability check would also fail for them, but lost needs no search and says what is missing.
+// lost returns an error that names each acknowledged append that is missing from the last load of its table. The linearizability check would detect
+// such a loss too, but this function needs no search and can name the missing appends.
 func lost(operations []Operation) error {
 	type table struct {
 		parents map[int64]int64

@@ -2,10 +2,11 @@ package history
 
 import "time"
 
-// settle resolves the appends with an unknown outcome, so that the checker need not try each of them at every position.
-// Snapshot ids are unique. If an append took effect, its id is therefore the parent of the table's next append, or the
-// result of the final load. If a successful load or append observed the id, settle marks the append as done by the time
-// that the first such operation returned. Otherwise it removes the append from the history.
+// settle resolves the appends with an unknown outcome, so that the checker need not try each such append at every position in the history. Snapshot
+// ids are unique. So if an append took effect, its id appears later: as the parent in the table's next append, or as the result of the final load.
+//
+// If a successful load or append observed the id, settle marks the unknown append as done. The append then counts as having returned when the first
+// observer returned. If nothing observed the id, settle removes the append from the history.
 //
 // Drops and creates stay unknown, because they have no ids.
 func settle(operations []Operation) []Operation {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// enough is how many writes, and how many reads, must succeed to show that a cluster works.
+// enough is the number of writes that must succeed to show that a cluster works. The same number of reads must succeed too.
 const enough = 20
 
 // Burst makes the workers send requests without pauses until end is called. Bursts may overlap.

@@ -31,9 +31,12 @@ type reading struct {
 	current  int64
 }
 
-// read interprets a response. It is strict about the codes that clients act on: 503 promises that the node did nothing
-// and says when to retry, 500 means that the outcome of a change is unknown, and 409 and 404 depend on the state. All
-// other codes are wrong.
+// read interprets a response. It is strict about the error codes that clients act on:
+//   - 503 promises that the node did nothing, and must say when to retry. So does 429.
+//   - 500 means that the outcome of a change is unknown.
+//   - 409 and 404 depend on the catalog's state.
+//
+// Any other error code is a bug.
 func (a response) read() reading {
 	write := a.op.Writes()
 	if a.err != nil {

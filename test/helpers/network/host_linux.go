@@ -44,7 +44,8 @@ func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, err
 	return conn, err
 }
 
-// Listen opens a TCP port at the host's address, so that a server outside of the simulated network can serve all hosts.
+// Listen opens a TCP port at the host's address. With the returned listener, a server that runs outside of the simulated network can serve all
+// hosts.
 func (h *Host) Listen(port int) (listener net.Listener, err error) {
 	err = inside(h.space, func() error {
 		listener, err = net.Listen("tcp4", net.JoinHostPort(h.Address(), strconv.Itoa(port)))

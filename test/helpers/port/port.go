@@ -34,9 +34,9 @@ var own struct {
 	free   []int
 }
 
-// On Linux, the first use of a process handle makes Go fork once to check for pidfd support. That fork ignores
-// syscall.ForkLock, so its child would hold the socket that bindable has just closed. Trigger the fork before any socket
-// is open.
+// On Linux, the first use of an os.Process makes Go fork once to check for pidfd support. This fork ignores syscall.ForkLock. If it happened during
+// bindable, the child would inherit the socket, and the port would stay in use after bindable has closed the socket. So trigger the fork now,
+// before any socket is open.
 func init() {
 	if self, err := os.FindProcess(os.Getpid()); err == nil {
 		_ = self.Release()
@@ -112,8 +112,8 @@ func claimBlock() (claim net.Listener, base int, err error) {
 	return nil, 0, fmt.Errorf("%w: %d to %d", errNone, first, last)
 }
 
-// bindable reports whether a port is free. The check is needed because only tests respect the blocks. No child process may start during the check,
-// because the child would inherit the open socket until it calls exec.
+// bindable reports whether a port is free. The check is needed because processes other than tests can use a port in a claimed block. No child
+// process may start during the check, because the child would inherit the open socket until it calls exec.
 func bindable(port int) bool {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

@@ -26,7 +26,7 @@ var starts = func() chan func() {
 // Start starts cmd so that it is killed when the test process ends.
 func Start(cmd *exec.Cmd) error { return StartIn(cmd, nil) }
 
-// StartIn is like Start, but in a network namespace; nil is the namespace of the test process.
+// StartIn is like Start, but starts the process in the network namespace space. If space is nil, it uses the test process's namespace.
 func StartIn(cmd *exec.Cmd, space *os.File) error {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}

@@ -19,8 +19,8 @@ func ToolsDir() (string, error) {
 	return filepath.Join(home, ".cache", "floeberg-tools"), nil
 }
 
-// Tool returns the path of a binary that a script in test/tools has installed. The test fails if the binary is missing.
-// Tool deliberately does not run the script, so that a make target that forgets to install a tool fails on a new machine.
+// Tool returns the path of a binary that a script in test/tools has installed. The test fails if the binary is missing. Tool deliberately does not
+// run the script. If a make target forgets to install a tool, the tests should reveal that by failing on a new machine.
 func Tool(t testing.TB, script string, path ...string) string {
 	t.Helper()
 	tools, err := ToolsDir()

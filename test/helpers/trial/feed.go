@@ -15,9 +15,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// Follow starts a consumer of the change feed that asks the nodes in turn. The consumer lists the load's tables at one point in time, and then tracks
-// their snapshots from the events alone. The returned function waits for the last event and compares the consumer's copy with the catalog. It also
-// checks that each node still returns the same data for that first point in time. Call the returned function after Verify.
+// Follow starts a consumer of the change feed, which polls the nodes in turn. The consumer lists the load's tables at a starting point in time, and
+// then tracks their snapshots from the events alone.
+//
+// Call the returned function after Verify. The function waits for the last event, and compares the consumer's copy of the tables with the catalog.
+// It also checks that each node still lists the same tables for the starting point.
 func (tr *Trial) Follow() (verify func()) {
 	tr.t.Helper()
 	c := &consumer{client: tr.cluster.Client(), namespace: tr.Load.Namespace(), seen: map[string]bool{}}

@@ -14,7 +14,7 @@ type Expectation int
 const (
 	// NoFailure means that every request must succeed as if there was no fault.
 	NoFailure Expectation = iota
-	// Trouble means that requests may be refused or have an unknown outcome, as long as the error reports that correctly.
+	// Trouble means that requests may be refused or have an unknown outcome. The error response must correctly say which of the two happened.
 	Trouble
 )
 

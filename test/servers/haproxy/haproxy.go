@@ -120,14 +120,14 @@ func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Prox
 	return p
 }
 
-// Retire sends the signal that the old process gets at a reload: it finishes its connections, and accepts no more.
+// Retire sends HAProxy the signal that an old process gets during a reload. HAProxy then finishes its open connections, and accepts no new ones.
 func (p *Proxy) Retire() error { return p.process.Signal(syscall.SIGUSR1) }
 
 // Logged counts the occurrences of text in HAProxy's log.
 func (p *Proxy) Logged(text string) int { return strings.Count(p.printed.String(), text) }
 
-// Served counts the requests that each node served, by its name in the configuration. Requests that no node served count
-// for "<NOSRV>".
+// Served returns the number of requests that each node served, keyed by the node's name in the configuration. Requests that no node served are
+// counted under the key "<NOSRV>".
 func (p *Proxy) Served() map[string]int {
 	served := map[string]int{}
 	for _, line := range requestLine.FindAllStringSubmatch(p.printed.String(), -1) {

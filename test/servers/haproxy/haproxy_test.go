@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// lostNodes are three fake nodes. The first node that gets a request dies before it responds. All nodes continue to report ready, so that only the
-// broken connection shows the loss. The query parameter "status" chooses the response's status.
+// lostNodes are three fake nodes. The first node that gets a request dies before it responds. All nodes still pass the health check, so HAProxy
+// learns of the failure only from the broken connection. The query parameter "status" chooses the response's status.
 type lostNodes struct {
 	addresses [3]string
 	listeners [3]net.Listener
@@ -197,8 +197,8 @@ func TestLossOnAKeptConnection(t *testing.T) {
 	}
 }
 
-// TestRefusalAfterALoss kills a node that may have applied a write, and lets the next node refuse HAProxy's retry. The refusal must not reach the
-// client. The client would conclude that its commit failed, and delete the commit's files.
+// TestRefusalAfterALoss kills a node that may have applied a write. HAProxy retries the write, and the next node refuses it. The refusal must not
+// reach the client, because the client would conclude that its commit failed, and would delete the commit's files.
 func TestRefusalAfterALoss(t *testing.T) {
 	t.Parallel()
 	proxy := haproxy.Start(t, startLostNodes(t, reset).addresses)
@@ -213,7 +213,8 @@ func TestRefusalAfterALoss(t *testing.T) {
 			}
 		}
 	}
-	// A 409 for the retry may reach the client: the Raft log decides conflicts, so the result also holds for the first attempt.
+	// If the retry gets a 409, HAProxy may pass it to the client. Conflicts are decided in the Raft log, so a conflict for the retry means that the
+	// first attempt did not succeed either.
 	if status, _, _ := send(t, once, proxy, http.MethodPost, "/lost/conflict?status=409", nil, false); status != http.StatusConflict {
 		t.Errorf("a conflict: %d", status)
 	}

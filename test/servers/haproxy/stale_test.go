@@ -42,7 +42,8 @@ func check(t testing.TB, errs ...error) {
 	}
 }
 
-// enableStaleReads tries to switch stale reads on until HAProxy has no ready node left. It returns the error of the last attempt.
+// enableStaleReads switches stale reads on. This is refused while HAProxy still has a ready node, so enableStaleReads retries until no ready node
+// is left. It returns the error of the last attempt.
 func enableStaleReads(t *testing.T, p *haproxy.Proxy) (err error) {
 	t.Helper()
 	await.True(t, "HAProxy to lose its nodes", func() bool {
@@ -105,7 +106,8 @@ func TestStaleReads(t *testing.T) {
 	wantRefused(load)
 }
 
-// After a restored cluster has replaced a node's cluster, the node's /ready endpoint also fails the check for stale reads.
+// If a restored cluster replaces a node's cluster, the node's /ready endpoint fails even the health check for stale reads. HAProxy must then stop
+// serving stale reads.
 func TestStaleReadsEndWhenTheNodeRefuses(t *testing.T) {
 	t.Parallel()
 	var replaced atomic.Bool

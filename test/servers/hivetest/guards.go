@@ -9,7 +9,7 @@ import (
 // fieldSources is the Thrift field id of a materialized view's CreationMetadata, which lists the view's source tables.
 const fieldSources = 16
 
-// changeViews carries out a call that creates, changes or drops a materialized view or its database in the default catalog.
+// changeViews handles the calls that create, change or drop a materialized view or the view's database. It works in the default catalog only.
 func (m *Metastore) changeViews(method string, args thrift.Struct) thrift.Struct {
 	switch fields := args[1].Struct(); method {
 	case "create_database":

@@ -62,8 +62,8 @@ type Settings struct {
 	Compares bool
 	// ComparisonError, if set, is returned for every change that specifies expected_parameter_key.
 	ComparisonError string
-	// Methods in Unknown don't exist. Those in Failing return an internal error. Those in NoResponse take effect, and
-	// then the connection is closed.
+	// These fields list Thrift methods. The methods in Unknown don't exist. The methods in Failing return an internal error. The methods in
+	// NoResponse take effect, and then close the connection without a response.
 	Unknown, Failing, NoResponse []string
 }
 
@@ -122,7 +122,7 @@ func (m *Metastore) serve(conn net.Conn) {
 	}
 }
 
-// Before sets a function that runs before each call is served. It may use the metastore's methods.
+// Before sets a function that runs before each call is served. The function f may call the methods of the Metastore.
 func (m *Metastore) Before(f func(method string)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package otelcol runs an OpenTelemetry Collector on a free loopback port, and keeps the spans that it passes on.
+// Package otelcol runs an OpenTelemetry Collector on a free loopback port, and records the spans that the Collector exports.
 package otelcol
 
 import (

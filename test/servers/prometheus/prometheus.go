@@ -1,5 +1,5 @@
-// Package prometheus runs Prometheus with the settings from deploy/prometheus, and reads the queries of its rules and of
-// the dashboard in deploy/grafana.
+// Package prometheus runs Prometheus with the settings from deploy/prometheus. It also reads the queries in the Prometheus rules, and in the
+// dashboard in deploy/grafana.
 package prometheus
 
 import (

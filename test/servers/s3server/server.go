@@ -1,8 +1,6 @@
-// Package s3server runs VersityGW, an S3 server, on a free loopback port with a data folder of
-// its own.
+// Package s3server runs VersityGW, an S3 server, on a free loopback port with its own data directory.
 //
-// README.md beside this file compares it with MinIO and SeaweedFS: it is maintained and quick
-// to build from source.
+// The tests use VersityGW because it is maintained and quick to build from source. README.md beside this file compares it with MinIO and SeaweedFS.
 package s3server
 
 import (

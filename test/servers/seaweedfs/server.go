@@ -37,8 +37,8 @@ var iam []byte
 type Server struct {
 	// Endpoint is http://127.0.0.1:port, for objects and for temporary credentials.
 	Endpoint string
-	// AccessKey and SecretKey may read, write, list and assume the roles. They are not an administrator's keys, because
-	// role policies don't restrict an administrator.
+	// AccessKey and SecretKey are credentials that may read, write, list and assume the roles. They deliberately don't belong to an administrator,
+	// because role policies don't restrict an administrator.
 	AccessKey, SecretKey string
 
 	client *minio.Client

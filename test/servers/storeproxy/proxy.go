@@ -34,7 +34,8 @@ type Fault struct {
 	Reset bool
 	// Status is the status that the proxy responds with. The store does not get the request.
 	Status int
-	// Lands sends the request to the store after this time and never responds: the client gives up, but the request is carried out.
+	// Lands is a delay after which the proxy sends the request to the store. The proxy never responds, so the client gives up although the store
+	// carries out the request.
 	Lands time.Duration
 	// Delay sends the request to the store after this time.
 	Delay time.Duration

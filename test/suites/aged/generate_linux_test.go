@@ -30,7 +30,7 @@ const (
 	historyEntryBytes = 2300
 )
 
-// generate adds tables to the catalog in dir, so that their number grows from the argument from to the argument to.
+// generate grows the catalog in dir. The arguments from and to are the numbers of tables before and after.
 func generate(b *testing.B, dir string, from, to int) {
 	s := open(b, dir, "--raft-heartbeat-timeout", "3s") // With the default timeout, the load would cause elections.
 	if from == 0 {
@@ -152,7 +152,7 @@ func (s *site) writeFiles(loaded *client.Response, snapshot object) error {
 	return errors.Join(err, s.put(r.Path, data), s.put(listed.Path, entries), s.put(snapshot["manifest-list"].(string), list))
 }
 
-// addStreams creates tables that have as many snapshots as five days of one commit per minute would leave.
+// addStreams creates tables with many snapshots: as many as one commit per minute would add in five days.
 func (s *site) addStreams() {
 	const perCommit = 900
 	check(s.b, s.send(client.NamespaceRequest(s.admin, nil, "streams"), grant("read", userTeam, "streams"), createTables("streams", "table%d", streams)))

@@ -35,7 +35,8 @@ func (s *site) awaitSchedule(reached func(scheduleStatus) bool) {
 func (s *site) scheduleAll(tables int) {
 	check(s.b, s.send(patch(warehouseAPI, object{"maintenance": "all"}), patch(management+"/maintenance", object{"paused": true, "interval_seconds": 3600})))
 	s.awaitSchedule(func(status scheduleStatus) bool { return status.Scheduled >= tables })
-	// Wait until the writes subside. A reused catalog already has the records, but the leader checks each table again.
+	// Wait until the writes subside. The wait is needed even if the catalog is reused from an earlier run and already has the records, because the
+	// leader checks each table again.
 	for last := -1.0; ; time.Sleep(2 * time.Second) {
 		written := s.scrape(s.Nodes[0])["floeberg_pebble_rows_written_total"]
 		if last >= 0 && written-last < idleRows {

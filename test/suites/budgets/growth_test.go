@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestReadsDoNotGrow checks that some requests don't read more records after other teams have added namespaces, tables, grants, masks and history. It
-// tests the requests of a team whose own data is unchanged, and an admin's requests for totals.
+// TestReadsDoNotGrow checks that the number of records that a request reads does not depend on other teams' data. The other teams add namespaces,
+// tables, grants, masks and history. The test covers the requests of a team whose own data is unchanged, and an admin's requests for totals.
 func TestReadsDoNotGrow(t *testing.T) {
 	const warehouse = "/management/v1/warehouses/default"
 	n := startNode(t, nil)

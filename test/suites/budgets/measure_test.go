@@ -64,8 +64,8 @@ func (n *node) measure(t *testing.T, user *client.Client, op operation) (least c
 			}
 		}
 	}
-	// Audit records and store calls may come after the response, and background tasks seldom add any. So use their rounded mean instead of the
-	// minimum.
+	// For audit records and store calls, use the rounded mean instead of the minimum. They may happen after the response, so the minimum could be
+	// too low. The mean is accurate, because background tasks seldom add to these two counters.
 	last := n.scrape(t)
 	for _, column := range []int{auditRecords, storeCalls} {
 		least[column] = (last[column] - first[column] + samples/2) / samples

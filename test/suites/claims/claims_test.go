@@ -1,7 +1,9 @@
 //go:build integration || long_random
 
-// Package claims runs random steps on tables that share directories and files, and checks against a model that no table
-// loses a file, that purges leave no file behind, and that no restricted principal gets a table's files.
+// Package claims runs random steps on tables that share directories and files. It checks three things against a model:
+//   - No table loses a file.
+//   - Purges leave no file behind.
+//   - A principal that is restricted on a table can't get access to that table's files.
 package claims
 
 import (
@@ -33,8 +35,8 @@ type kind struct {
 func isLive(_ *world, t *table) bool   { return t.status == live }
 func isImport(_ *world, t *table) bool { return t.status == live && t.imported && !t.adopted }
 
-// hasLeft selects the tables that have left the catalog and can be registered again. It excludes rolled-back tables, whose
-// abandoned metadata file would look like another catalog's commit.
+// hasLeft selects the tables that have left the catalog and can be registered again. It excludes tables that were rolled back. A rollback leaves a
+// newer metadata file behind, which would look like a commit by another catalog.
 func hasLeft(w *world, t *table) bool {
 	return t.status != live && !t.rolledBack && len(w.missing(&t.Table)) == 0
 }
@@ -96,7 +98,7 @@ func TestRandomClaims(t *testing.T) {
 	}
 	rounds, succeeded := long.Size(5, 40), map[string]int{}
 	lacking := func() []kind { return filter(kinds, func(k kind) bool { return succeeded[k.name] == 0 }) }
-	// Run extra rounds until each kind of step has succeeded once. Skip them if a round failed or was excluded by -run.
+	// Run extra rounds until each kind of step has succeeded once. Skip the extra rounds if any round failed or was excluded by -run.
 	for i, complete := 0, true; i < rounds || complete && len(lacking()) > 0; i++ {
 		if i == rounds+10 {
 			t.Fatalf("no step of the kind %q has succeeded", lacking()[0].name)
@@ -148,7 +150,7 @@ func round(t *testing.T, seed uint64, succeeded map[string]int) {
 		w.checkKept()
 	}
 
-	// Files that a purge skipped must be deleted once the tables that used them are purged too.
+	// A purge skips files that other tables use. Once those tables are purged too, the skipped files must be deleted.
 	w.logf("wait for all delays")
 	w.drain()
 	for _, t := range w.live() {

@@ -62,7 +62,8 @@ func (t *table) exempt() bool { return t.mapped() || t.registered && !t.adopted 
 
 func (t *table) directories() []string { return append([]string{t.Metadata.Location}, t.added...) }
 
-// world is the model of one round. It records the content of each manifest when it writes the manifest, and never reads the catalog's claims.
+// world is the model of one round. The model remembers the content of each manifest that the test writes. It never reads the catalog's own records
+// of claims.
 type world struct {
 	*node
 	random     *rand.Rand
@@ -161,8 +162,9 @@ func (w *world) checkKept() {
 	before := w.exists
 	w.exists = found
 	for _, t := range w.tables {
-		// A purge deletes the metadata file last, and then searches once for leftover files. It mistakes another table's
-		// files for leftovers in two cases: if the other table is only staged, or if the purged table was registered.
+		// A purge deletes the metadata file last. It then searches once for leftover files, and the table's claim may remain if any are found. The
+		// search mistakes another table's files for leftovers in two cases: the other table is only staged, or the purged table was added by a
+		// register request.
 		if before[t.MetadataLocation] {
 			t.claims = slices.ContainsFunc(keys(found), func(file string) bool {
 				return t.written[file] || (t.registered || w.staged[file]) && within(t.Metadata.Location, file)
@@ -183,13 +185,13 @@ func (w *world) checkKept() {
 	w.skipped.Add(int64(time.Minute))
 }
 
-// touches reports whether a table has ever had a directory or a file that equals, contains or lies inside one of the given
-// directories.
+// touches reports whether any directory or file that the table has ever had overlaps one of the given directories; see overlaps.
 func (t *table) touches(directories ...string) bool {
 	return overlaps(t.directories(), directories...) || overlaps(keys(t.used), directories...)
 }
 
-// blocked reports whether the purge of a table must keep all files, because the table may be a copy of an external one.
+// blocked reports whether the purge of a table must keep all files, because the table may be a copy of a table with the status external, which
+// another catalog may use.
 func (w *world) blocked(t *table) bool {
 	return t.status == purged && t.exempt() && !t.forced &&
 		slices.ContainsFunc(w.tables, func(o *table) bool { return o.status == external && o.touches(t.Metadata.Location) })
@@ -203,14 +205,15 @@ func (w *world) checkPurged() {
 		isUsed := func(file string) bool {
 			return slices.ContainsFunc(neighbors, func(o *table) bool { return o.status != purged && o.used[file] })
 		}
-		// If an earlier purge skipped a file, a later purge needs the metadata and the manifests to find that file. So these may remain.
+		// If an earlier purge skipped a file, a later purge needs the metadata and the manifests to find that file. So the metadata and the
+		// manifests may remain.
 		keptOne := slices.ContainsFunc(keys(t.used), func(file string) bool { return within(t.Metadata.Location, file) && isUsed(file) })
 		listed := t.generated && !slices.ContainsFunc(neighbors, func(o *table) bool { return overlaps(o.directories(), t.Metadata.Location) })
 		needed := w.needs(&t.Table)
 		for _, file := range keys(t.written) {
-			// A purge finds orphan files only if it lists the directory. Orphans are the files of failed writes, and files
-			// that snapshot expiry skipped because another table used them. If the table has a name mapping, a purge deletes
-			// no file while a neighboring table is external.
+			// A purge finds orphan files only if it lists the directory. There are two kinds of orphans: the files of failed writes, and files that
+			// snapshot expiry skipped because another table used them. If a table with a name mapping has an external neighbor, the purge deletes
+			// none of the table's files.
 			orphan := !t.used[file] || slices.ContainsFunc(neighbors, func(o *table) bool { return o.used[file] || t.mapped() })
 			known := slices.Contains(needed, file) || !t.registered && (listed || !orphan)
 			if known && w.exists[file] && !isUsed(file) && (!keptOne || path.Ext(file) == ".parquet") {
@@ -231,12 +234,14 @@ type result struct {
 	may  bool
 }
 
-// evaluate predicts the result of a request that assigns directories to a table. It ignores the live tables in replaced.
+// evaluate predicts the result of a request that assigns directories to a table. The argument replaced lists the live tables that the request
+// replaces. The prediction ignores their directories.
 func (w *world) evaluate(as string, directories []string, replaced ...*table) (v result) {
 	for _, t := range w.tables {
 		v.may = v.may || t.status == live && !slices.Contains(replaced, t) && overlaps(t.directories(), directories...)
 		if slices.ContainsFunc(t.earlierNames, func(name string) bool { return w.restricts(as, name) }) {
-			// An earlier drop of this table still claims the directories that the table used outside of its own location.
+			// This table was dropped earlier, under a name on which the principal is restricted. The claim from that drop still covers the
+			// directories that the table used outside of its own location.
 			borrowed := filter(keys(t.used), func(file string) bool { return !within(t.Metadata.Location, file) })
 			v.may = v.may || overlaps(append(borrowed, t.added...), directories...)
 		}
@@ -245,8 +250,8 @@ func (w *world) evaluate(as string, directories []string, replaced ...*table) (v
 		}
 		v.may = v.may || t.claims && t.touches(directories...) || overlaps(t.added, directories...)
 		for _, file := range w.needs(&t.Table) {
-			// The catalog does not know at once about files that add_files has added. It finds these files in a later search, or when their directory
-			// becomes one of the table's directories.
+			// The catalog does not learn immediately of files that were added with add_files. It finds such a file in a later search, or when the
+			// file's directory becomes one of the table's directories.
 			known := t.written[file] || w.keepsFiles(t) && overlaps(t.directories(), file)
 			if known && w.exists[file] && overlaps(directories, parent(file)) {
 				v.must = fmt.Sprintf("%v is restricted, and has %s", t, file)

@@ -45,7 +45,7 @@ type node struct {
 	*apitest.Site
 	handler http.Handler
 	stop    func()
-	// skipped is added to the virtual time, so that a test can skip weeks without running the node's polling for that long.
+	// skipped is an offset that is added to the virtual time. With it, a test can jump weeks ahead without simulating weeks of the node's polling.
 	skipped atomic.Int64
 	// resume, if set, pauses the next purge after its first batch until the channel is closed.
 	resume atomic.Pointer[chan struct{}]

@@ -47,7 +47,8 @@ func (w *world) freeName(as string) string {
 	})...)
 }
 
-// location returns one of the three shared locations, or sometimes a directory at, above or below the files of a table.
+// location returns one of the three shared locations. Sometimes it instead returns an existing table's location, that table's data directory, or
+// the parent of the shared locations.
 func (w *world) location() string {
 	if t := pick(w, w.tables...); t != nil && w.oneIn(4) {
 		return pick(w, t.Metadata.Location, t.Metadata.Location, t.Metadata.Location+"/data", w.at("s"))
@@ -226,8 +227,8 @@ func (w *world) newestDrop(name string) string {
 	return ""
 }
 
-// drop drops a table without requesting a purge. If the request comes with Trino's key, it stands for unregister_table,
-// because Trino requests a purge in all other drops.
+// drop drops a table without requesting a purge. With Trino's key, such a drop simulates Trino's unregister_table: Trino requests a purge in all
+// its other drops.
 func (w *world) drop(as string, t *table, purgeOnDrop bool) bool {
 	w.must(admin, "PATCH", warehousePath, object{"properties": object{"floeberg.purge-on-drop": fmt.Sprint(purgeOnDrop)}})
 	w.must(as, "DELETE", tablesPath+"/"+t.name, nil)
@@ -260,8 +261,8 @@ func (w *world) purgeNow(t *table) bool {
 	return true
 }
 
-// interruptPurge pauses a table's purge between two batches, and lets another table add one of that table's files. It
-// sometimes also restarts the node during the pause.
+// interruptPurge pauses a table's purge between two batches. During the pause, another table adds a file of the table that is being purged.
+// Sometimes the node also restarts during the pause.
 func (w *world) interruptPurge(t *table) bool {
 	resume := make(chan struct{})
 	defer close(resume)
@@ -312,7 +313,8 @@ func (w *world) rename(t *table) bool {
 	return true
 }
 
-// register registers the last metadata file of a table that is not in the catalog. It overwrites old, which may be nil.
+// register registers the last metadata file of t, a table that is no longer in the catalog. If old is not nil, the registration overwrites that
+// table.
 func (w *world) register(as string, t, old *table, imported bool) bool {
 	name := pick(w, t.name, w.freeName(as))
 	if old != nil {
@@ -449,7 +451,8 @@ func (w *world) restart() bool {
 	return true
 }
 
-// reclaim checks the list of reclaimable tables. Like "floeberg reclaim", it then purges them, but each only with a probability of 1/oneIn.
+// reclaim checks the list of reclaimable tables, and then purges tables from the list, as "floeberg reclaim" does. It picks each table with a
+// probability of 1/oneIn.
 func (w *world) reclaim(oneIn int) (purgedAny bool) {
 	list := apitest.Decode[management.ReclaimableList](w.T, w.must(admin, "GET", warehousePath+"/reclaimable?page_size=1000", nil)).Tables
 	for _, t := range filter(w.tables, func(t *table) bool { return t.status == dropped }) {

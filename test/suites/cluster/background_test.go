@@ -59,7 +59,7 @@ func keepCommitting(t testing.TB, c *client.Client, ns, name string) (stop func(
 	}
 }
 
-// startLoad starts clients that read and change tables through all nodes. finish lets them send some more requests, stops
+// startLoad starts clients that read and change tables through all nodes. The returned function lets the clients send some more requests, stops
 // them, and checks that every request got a normal response.
 func startLoad(t *testing.T, c *cluster.Cluster) (finish func()) {
 	t.Helper()

@@ -37,8 +37,8 @@ func backups(t *testing.T, addr string, args ...string) []listed {
 	return list
 }
 
-// TestSnapshotsToAFolder writes two encrypted snapshots to a directory: one on schedule, and one on demand. Each must pass
-// verification, both by a node and by the command alone without a cluster. After a byte is flipped, verification must fail.
+// TestSnapshotsToAFolder writes two encrypted snapshots to a directory: one on schedule, and one on demand. Each snapshot is verified twice: by a
+// node, and offline by the command-line tool. After a byte is flipped, verification must fail.
 func TestSnapshotsToAFolder(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

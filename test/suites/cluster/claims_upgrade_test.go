@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestUpgradeKeepsEachKindOfDrop makes each kind of drop with release 0.5, which had no index of the directories that dropped tables still claim. It
-// then checks the dropped tables after an upgrade to this version.
+// TestUpgradeKeepsEachKindOfDrop drops tables in every possible way with release 0.5, upgrades to this version, and checks the dropped tables.
+// Release 0.5 had no index of the directories in which dropped tables still have files.
 func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -164,7 +164,7 @@ func makeDrops(t *testing.T, s *cluster.Cluster, released string) *oldDrops {
 		t.Fatal(err)
 	}
 	create("due", "")
-	// On an idle machine, this delay ends only after the caller has stopped the nodes of the old release.
+	// On an idle machine, the caller stops the old release's nodes within these two seconds, so the purges become due only after that.
 	run("warehouse update default --purge-delay 2s")
 	purge("held")
 	purge("due")
@@ -194,8 +194,8 @@ func (d *oldDrops) awaitPurge(name string) {
 	delete(d.files, name)
 }
 
-// wantKept asserts that the files of all tables whose purge is not due still exist, and that the restricted key can't
-// register the masked table under another name.
+// wantKept asserts that no table has lost a file, except for the table whose purge is due. It also asserts that the API key d.writer, to which the
+// mask applies, can't register the masked table under another name.
 func (d *oldDrops) wantKept() {
 	d.t.Helper()
 	for name, files := range d.files {
@@ -238,8 +238,8 @@ func checkConverted(d *oldDrops) {
 
 	d.run("table drop " + d.ns + ".replaced --purge --now --yes")
 	d.awaitPurge("replaced")
-	// Release 0.5 did not record whether a plain drop was Trino's unregister_table, so reclaim lists these tables, but
-	// does not purge them.
+	// A drop without a purge may have been Trino's unregister_table, and release 0.5 did not record whether it was. So "floeberg reclaim" lists the
+	// tables that were dropped in this way, but does not purge them.
 	d.run(reclaim + " --yes")
 	d.wantKept()
 	for _, name := range []string{"plain", "masked"} {

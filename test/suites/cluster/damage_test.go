@@ -87,8 +87,8 @@ func readyOrEnded(t *testing.T, n *cluster.Node) (ready bool, words string) {
 	return false, lastWords(t, n, code)
 }
 
-// TestDamagedFiles damages the directory of a follower in one way after the other and starts it. The node must name the
-// damaged file and exit, or serve correct data. The other nodes go on.
+// TestDamagedFiles damages a follower's data directory in several ways, and starts the follower after each damage. The node must name the damaged
+// file and exit, or serve correct data. The other nodes go on.
 func TestDamagedFiles(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
@@ -320,8 +320,8 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	}
 }
 
-// writeUntilItEnds creates namespaces through one node until the node has exited. The returned function made then returns the HTTP status for each
-// namespace; 0 means no response.
+// writeUntilItEnds creates namespaces through one node until the node has exited. Afterwards, the returned function gives the HTTP status for each
+// namespace. The status is 0 if there was no response.
 func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[string]int) {
 	t.Helper()
 	c := s.At(i)
@@ -335,8 +335,8 @@ func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[
 		writers.Go(func() {
 			for k := 0; ctx.Err() == nil && s.Nodes[i].Running(); k++ {
 				ns := fmt.Sprintf("w%d_%d", w, k)
-				// Without an Idempotency-Key the client sends the request once, so the response is about this attempt. The client still retries
-				// refused connections until ctx ends.
+				// Omit the Idempotency-Key, so that the client never resends the request, and the response describes the only attempt. The client
+				// still retries refused connections until ctx ends.
 				req := client.NamespaceRequest(c, nil, ns)
 				req.Key = client.NoKey
 				res, err := c.Do(ctx, req)

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestFeedPage follows docs/feed.md. Its consumer reports a write and a swap, but neither a property change nor the write
-// that filled the swapped-in table.
+// TestFeedPage runs the examples in docs/feed.md. The page's feed consumer must report two events: a write to a table, and the replacement of that
+// table by renames. It must not report a property change, or a write to the replacement table before the renames.
 func TestFeedPage(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})

@@ -34,7 +34,7 @@ type lake struct {
 	c     *client.Client
 	store *minioserver.Server
 	ns    string
-	// files maps each table to the folders in which it has a file. The file is named after the table's UUID.
+	// files maps each table to the directories in which the table has a file. Each file is named after its table's UUID.
 	files map[string]map[string]string
 }
 
@@ -119,8 +119,8 @@ func (l *lake) exclusive(name, folder string) bool {
 	return true
 }
 
-// check asserts that each table's vended credentials and remote signatures give access to its own files in unshared
-// folders, and to no file of another table.
+// check tests each table's vended credentials and remote signing. Both must give access to the table's own files, except in directories that are
+// shared with another table. Neither may give access to a file of another table.
 func (l *lake) check() {
 	l.t.Helper()
 	for reader := range l.files {
@@ -152,8 +152,8 @@ func (l *lake) check() {
 	}
 }
 
-// TestRandomFolders changes the folders of tables at random. After each change, the credentials and signatures of a table
-// must give access to its own files, except those in shared folders, and to no file of another table.
+// TestRandomFolders changes the directories of tables at random. After each change, it runs lake.check: a table's vended credentials and remote
+// signing must give access to its own files in unshared directories, and to no file of another table.
 func TestRandomFolders(t *testing.T) {
 	t.Parallel()
 	s, store := startLake(t, cluster.Options{Nodes: 1})

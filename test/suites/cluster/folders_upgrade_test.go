@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestFoldersOfTheSecondRelease upgrades a cluster node by node. The cluster's tables move before and during the upgrade, and share a directory. The
-// second release knows only the tables' current locations.
+// TestFoldersOfTheSecondRelease upgrades a cluster of the second release node by node. The second release knows only each table's current location.
+// Some tables share a directory, and tables move both before and during the upgrade.
 func TestFoldersOfTheSecondRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

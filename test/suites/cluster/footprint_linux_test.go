@@ -32,8 +32,8 @@ func startWithTables(t testing.TB) *cluster.Cluster {
 	return c
 }
 
-// TestIdleMemory checks the memory of idle nodes. It counts RssAnon, because the rest is pages of the binary's file,
-// which the system shares and can drop.
+// TestIdleMemory checks the memory of idle nodes. It counts only anonymous memory (RssAnon). The other resident pages are mapped from the binary's
+// file, so the system can share or drop them.
 func TestIdleMemory(t *testing.T) {
 	t.Parallel()
 	for _, n := range startWithTables(t).Nodes {

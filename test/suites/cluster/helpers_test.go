@@ -50,8 +50,8 @@ func asJSON(t *testing.T, into any, addr string, args ...string) {
 	}
 }
 
-// floeberg runs the binary with the address and key in the environment. If addr is "", it uses an address at which no
-// node listens, not even the developer's own.
+// floeberg runs the binary, and passes the address and the API key in the environment. If addr is "", it passes an unused address, so that the
+// command can't reach a node that the developer is running.
 func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	binary, err := cluster.Binary()

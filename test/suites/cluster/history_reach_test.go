@@ -27,8 +27,9 @@ func randomText(seed, size int) string {
 	return string(text)
 }
 
-// TestHistoryAcrossAnUpgrade writes history with the last release, in a mixed cluster and after the upgrade. Each point
-// in time stays readable, also after a restore, until one warehouse exceeds the size limit and loses its history.
+// TestHistoryAcrossAnUpgrade writes history with the third release, in a mixed cluster, and after the upgrade. Each point in time must stay
+// readable. Then one warehouse exceeds the history's size limit, and loses its older history. The other warehouse's history must stay readable,
+// also after a restore.
 func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

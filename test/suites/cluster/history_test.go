@@ -129,8 +129,8 @@ func BenchmarkLimitFeed(b *testing.B) {
 	limitMedian(b, "event", events, 10*time.Millisecond)
 }
 
-// BenchmarkHistorySize appends to 100 tables that keep 10 snapshots each. The history must stay near its limit. It reports the
-// node's processor time and the median time of a commit, each in the first and the last twentieth of the run.
+// BenchmarkHistorySize appends to 100 tables that keep 10 snapshots each. The history must stay near its limit. The benchmark reports the node's
+// CPU time and the median commit latency, for the first 5% and the last 5% of the run.
 func BenchmarkHistorySize(b *testing.B) {
 	nodes := start(b, cluster.Options{Nodes: 1})
 	c, node := nodes.Client(), nodes.Nodes[0]

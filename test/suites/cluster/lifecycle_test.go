@@ -60,8 +60,8 @@ func TestLeaderLeavesInOrder(t *testing.T) {
 	t.Logf("the slowest write took %s", slices.Max(stop()).Round(time.Millisecond))
 }
 
-// TestWithoutMajority kills two of three nodes. The third must respond with 503 only if a change was not made, and 500 if
-// it may have been made.
+// TestWithoutMajority kills two of three nodes. The third node may respond with 503 only if a change was certainly not made. If the change may have
+// been made, the node must respond with 500.
 func TestWithoutMajority(t *testing.T) {
 	const staleness = 500 * time.Millisecond
 	s := start(t, cluster.Options{Args: []string{"--max-staleness", staleness.String()}})
@@ -196,8 +196,7 @@ func TestPausedLeader(t *testing.T) {
 	must.Load(t, deposed, ns, name)
 }
 
-// TestFirstStartInPieces starts the nodes of a new cluster one by one, and stops and restarts
-// one before there is a quorum.
+// TestFirstStartInPieces starts the nodes of a new cluster one by one. It restarts one of the nodes before there is a quorum.
 func TestFirstStartInPieces(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

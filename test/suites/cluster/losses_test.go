@@ -64,7 +64,8 @@ const victim, holder, third = 0, 1, 2
 // crashedCluster is a stopped cluster with copies of its directories.
 type crashedCluster struct {
 	*cluster.Cluster
-	// copies holds the data directories after the crash. old is an earlier copy of the victim's directory, made while the cluster was running.
+	// The field copies is the directory with the nodes' data directories after the crash. The field old is the path of an earlier copy of the
+	// victim's directory, made while the cluster was running.
 	copies, old string
 	gossipKey   string
 	namespace   string
@@ -77,7 +78,7 @@ type crashedCluster struct {
 func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedCluster {
 	c := &crashedCluster{copies: t.TempDir(), old: t.TempDir(), gossipKey: strings.Repeat("A", 43) + "="}
 	dir := t.TempDir()
-	// Plant admin.key.pending, so that the nodes store the first admin key in a file as if they had generated it.
+	// Write the test's key to admin.key.pending. The nodes then treat it as a first admin key that they have generated, and store it in a file.
 	for _, id := range []string{"n1", "n2", "n3"} {
 		noErrors(t, os.Mkdir(filepath.Join(dir, id), 0o700), os.WriteFile(filepath.Join(dir, id, "admin.key.pending"), []byte(cluster.Key), 0o600))
 	}
@@ -122,9 +123,9 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 	return c
 }
 
-// awaitAuditHead waits until the cluster's copy of the victim's audit.Head covers all records in c.audited. The head marks the end of a node's audit
-// log, so the loss of later records may go unnoticed. A stopping node tries to report its head for only a second, so the first report may not arrive
-// until the node has restarted.
+// awaitAuditHead waits until the cluster has stored an audit.Head of the victim that covers all records in c.audited. A head marks the end of a
+// node's audit log, so the cluster can't detect the loss of records after the head. A stopping node tries to report its head for only a second. If
+// that fails, the head arrives only after the node has restarted.
 func (c *crashedCluster) awaitAuditHead(t *testing.T) {
 	var last uint64
 	for _, line := range c.audited {
@@ -270,8 +271,8 @@ func (c *crashedCluster) checkServes(t *testing.T, i int) {
 	must.Namespace(t, c.At(i))
 }
 
-// repairKeyring waits until the victim uses the same gossip key as the other nodes. It skips the first logged bytes of the victim's log. If the rest
-// advises a repair, repairKeyring performs that repair and returns true.
+// repairKeyring waits until the victim uses the same gossip key as the other nodes. Meanwhile it reads the victim's log, starting at the byte
+// offset logged. If the log advises a repair, repairKeyring performs that repair and returns true.
 func (c *crashedCluster) repairKeyring(t *testing.T, logged int) (repaired bool) {
 	n := c.Nodes[victim]
 	await.Success(t, "all nodes to have the same gossip key", func() error {

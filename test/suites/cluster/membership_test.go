@@ -295,8 +295,8 @@ func address(t *testing.T, n *cluster.Node, id string) (string, error) {
 	return "", fmt.Errorf("%s is not a member: %+v", id, list)
 }
 
-// TestRunningNodeJoins tells a running node that has no cluster to join a cluster. Until then, the node knows only its own admin key, which permits
-// nothing but joining.
+// TestRunningNodeJoins starts a node without a cluster, and then asks the running node to join one. Until the node has joined, it accepts only its
+// own admin key, and this key permits nothing but joining.
 func TestRunningNodeJoins(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Nodes: 1, Args: []string{"--stabilize-after", "200ms"}})

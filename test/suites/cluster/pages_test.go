@@ -40,8 +40,8 @@ func BenchmarkLimitPages(b *testing.B) {
 	}
 }
 
-// listAmongChanges lists a namespace repeatedly while tables are created and dropped, and checks each listing. It
-// continues past the given number of listings until enough changes have happened. It returns how long each page took.
+// listAmongChanges lists a namespace repeatedly while tables are created and dropped, and checks each listing. The argument listings is a minimum:
+// the listing is repeated until enough tables have also been created and dropped. The result is the latency of each page.
 func listAmongChanges(t testing.TB, listings, perSecond int) (took []time.Duration) {
 	const stay = 10_000
 	c := start(t, cluster.Options{})

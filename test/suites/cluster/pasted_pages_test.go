@@ -202,8 +202,8 @@ func TestStoragePage(t *testing.T) {
 	}.paste(t, address)
 }
 
-// TestBackupPage follows docs/backup.md to restore a point in time before a drop. The loss of all machines is in
-// test/suites/runbook, and the recovery file in test/conformance.
+// TestBackupPage follows docs/backup.md to restore a point in time before a drop. Other suites test the rest of that page: test/suites/runbook
+// covers the loss of all machines, and test/conformance covers the recovery file.
 func TestBackupPage(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()

@@ -22,8 +22,8 @@ type scanPart struct {
 	} `json:"file-scan-tasks"`
 }
 
-// TestPlanFromAllNodes plans a scan at one node and fetches its parts from the others, although all nodes
-// were killed meanwhile.
+// TestPlanFromAllNodes plans a scan on one node, and fetches the plan's tasks from the other nodes. This must work although all nodes were killed
+// and restarted in between.
 func TestPlanFromAllNodes(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{})

@@ -89,8 +89,8 @@ func awaitTaskThat(t testing.TB, c *client.Client, ns, name string, holds func(t
 	return last
 }
 
-// fill adds files to a table as engines write them: one snapshot per manifest, each manifest
-// with this many empty data files. It returns the number of files.
+// fill adds empty data files to a table, as engines write them: each snapshot adds one manifest. The argument files is the number of data files per
+// manifest. fill returns the number of files written.
 func fill(t testing.TB, c *client.Client, ns, name string, manifests, files int) (written int) {
 	t.Helper()
 	put := func(location string, body []byte) string {
@@ -212,7 +212,7 @@ func (l *purgeLake) dropFailing(c *client.Client, name string) {
 	replace([]byte("not Avro"))
 	must.Do(l.t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
 	awaitTaskThat(l.t, c, l.ns, name, func(i task) bool { return i.Failures > 0 })
-	// From now on all reads of manifest lists hang, so no attempt sees that the file is missing.
+	// From now on all reads of manifest lists hang, so no later attempt of the purge sees that the manifest list is missing.
 	l.hold()
 	replace(body)
 }

@@ -64,8 +64,8 @@ func TestPurgeOfManyFiles(t *testing.T) {
 	}
 }
 
-// A purge must continue although the node that runs it is killed, several times in a row. To keep a node from finishing before it is killed, the
-// store's proxy lets the node read the manifests of only one more batch.
+// A purge must continue even if the node that runs it is killed, several times in a row. A node must not finish the purge before it is killed. So
+// the store's proxy lets each node read the manifests of only one more batch, and blocks the other reads.
 func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	t.Parallel()
 	lake := newPurgeLake(t)

@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestRestoreAcrossARecovery recovers a cluster from one node and restores points from before and after the recovery. The
-// operator knows the time or the index, but neither cluster's id. The recovered cluster must not warn of missing backups.
+// TestRestoreAcrossARecovery recovers a cluster from one node and restores points from before and after the recovery. The operator knows a point's
+// time or log index, but knows neither the old nor the new cluster id. The recovered cluster must not warn of missing backups.
 func TestRestoreAcrossARecovery(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

@@ -142,8 +142,9 @@ func TestRecover(t *testing.T) {
 	t.Logf("all %d acknowledged writes are there", len(acknowledged))
 }
 
-// TestRecoverBesideTheMajority recovers a node whose cluster is alive. The recover command refuses that. If the recovery is forced, the other nodes
-// lose no acknowledged write, and each side warns about the other. The majority refuses changes until an operator chooses it as the cluster to keep.
+// TestRecoverBesideTheMajority runs a recovery on one node while the rest of its cluster is still running. The recover command must refuse. If the
+// recovery is forced, there are two clusters, and each must warn about the other. The old cluster must lose no acknowledged write, and must refuse
+// changes until an operator chooses it as the cluster to keep.
 func TestRecoverBesideTheMajority(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

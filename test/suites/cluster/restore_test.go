@@ -24,9 +24,9 @@ func (r *restored) checksum() string {
 	return *r.StateChecksum
 }
 
-// passedPointInTime returns the present time once replicated time has passed it, so that the next change is later.
-// Replicated time lags by the time that voters need to report their clocks. A staged create reveals the replicated time
-// without changing the catalog.
+// passedPointInTime reads the current time, and waits until the cluster's replicated time has passed it. Any later change therefore gets a
+// timestamp after the returned time. The wait is needed because replicated time lags until the voters have reported their clocks. To read the
+// replicated time without changing the catalog, the function stages the creation of a table.
 func passedPointInTime(t *testing.T, c *client.Client, ns string) time.Time {
 	t.Helper()
 	at := time.Now().UTC()
@@ -178,7 +178,7 @@ func TestRestoreSurvivesItsNode(t *testing.T) {
 		}
 		ended <- nil
 	}()
-	// The restore command has contacted this node first. The restore may have reached any step by now.
+	// Kill the node that the restore command contacted first. The kill may hit any step of the restore.
 	if err := s.Nodes[0].Kill9(); err != nil {
 		t.Fatal(err)
 	}

@@ -37,9 +37,9 @@ func revocations(t *testing.T) int {
 	return n
 }
 
-// TestRevokedKeysAreNotHonoured creates keys through one node, uses them, revokes them through another and uses them at once through a third.
-// Meanwhile other clients write through all nodes, and the leader is killed now and then. Once a revocation is acknowledged, no node may accept the
-// key, or a token that was issued for it.
+// TestRevokedKeysAreNotHonoured creates keys through one node, and uses them. It revokes each key through a second node, and immediately tries the
+// key on a third node. Meanwhile other clients write through all nodes, and the leader is killed now and then. Once a revocation is acknowledged,
+// no node may accept the key, or a token that was issued for it.
 func TestRevokedKeysAreNotHonoured(t *testing.T) {
 	t.Parallel()
 	const workers = 3

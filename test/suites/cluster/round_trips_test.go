@@ -62,7 +62,8 @@ func (g *waveGate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.store.ServeHTTP(w, r)
 }
 
-// want checks that an operation makes one round trip for each wave, with that many requests in parallel.
+// want runs do, and checks that its store requests arrive in the given waves. Each value in waves is the number of requests that must be sent in
+// parallel in one round trip.
 func (g *waveGate) want(t *testing.T, operation string, do func(), waves ...int) {
 	t.Helper()
 	g.mu.Lock()

@@ -130,7 +130,8 @@ func logFile(t *testing.T, dir string) string {
 	return found[0]
 }
 
-// TestLargeCommitBody sends a commit of 32 MB, a size that engines do send, and one above the limit, which must get a proper error.
+// TestLargeCommitBody sends a commit of 32 MB, which is a realistic size for engines. It also sends a commit above the size limit, which must get a
+// proper error.
 func TestLargeCommitBody(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})

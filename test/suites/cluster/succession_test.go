@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
 
-// TestActivationStopsOldClusters restores a cluster, and then restores the restored cluster. The first old cluster is
-// down while its successor is activated; the second is running.
+// TestActivationStopsOldClusters restores cluster A as cluster B, and then B as C. Activating C must stop both old clusters.
+// B is running during the activation. A is down, and must stop when it returns.
 func TestActivationStopsOldClusters(t *testing.T) {
 	t.Parallel()
 	check := func(err error) {

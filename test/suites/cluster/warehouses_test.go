@@ -21,7 +21,7 @@ import (
 const warehousesPath = "/management/v1/warehouses"
 
 // TestWarehousesOfRunTime creates a warehouse in an object store through one node, and immediately uses, changes and deletes it through the other
-// nodes. The warehouse uses the nodes' credentials, or its own credentials if the nodes have none.
+// nodes. In one case, the warehouse uses the nodes' credentials. In the other case, the nodes have no credentials and the warehouse has its own.
 func TestWarehousesOfRunTime(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

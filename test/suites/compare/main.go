@@ -1,6 +1,6 @@
-// Command compare benchmarks this version against a release or another catalog, on one machine and in one run. It runs
-// each operation on one server after the other, or on all at once, so that all have the same conditions. It prints Go's
-// benchmark format for benchstat, or Markdown tables.
+// Command compare benchmarks this version against a release or another catalog, on one machine and in one run. To give all servers the same
+// conditions, it finishes each operation on all servers before it starts the next operation. The servers take turns, or run the operation at the
+// same time. It prints Go's benchmark format for benchstat, or Markdown tables.
 package main
 
 import (

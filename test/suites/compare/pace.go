@@ -37,8 +37,8 @@ func (p *pacer) wait(step string) {
 	<-w.start
 }
 
-// leave records that a server has finished its step. If no other server is running a step, it starts the earliest operation
-// that any server is waiting for. Servers can wait for different operations, because a server may skip some.
+// leave records that a server has finished its step. If no other server is running a step, leave starts the earliest operation that any server is
+// waiting for. The servers may be waiting for different operations, because a server can skip operations.
 func (p *pacer) leave() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -122,8 +122,8 @@ func (r *results) cell(server, operation string, t table) string {
 	return strings.Join(all, " / ")
 }
 
-// relative divides a server's CPU time by the first server's for each operation, and returns the lowest and the highest ratio. It covers all changes
-// if write is set, and otherwise all reads.
+// relative compares a server's CPU time with the first server's. It computes the ratio for each operation, and returns the lowest and the highest
+// ratio. If write is set, it covers the write operations, and otherwise the read operations.
 func (r *results) relative(server string, write bool) string {
 	var ratios []float64
 	for _, res := range r.runs[0].Results {

@@ -21,8 +21,8 @@ import (
 const (
 	// manyTables is the number of tables that the large transaction changes.
 	manyTables = 40
-	// writers is the number of clients that append to the busy table. busyTimes is the factor by which that measurement
-	// lasts longer than the others.
+	// writers is the number of clients that append to the busy table. The measurement of the busy table lasts busyTimes times as long as the other
+	// measurements.
 	writers, busyTimes = 16, 5
 )
 
@@ -135,8 +135,8 @@ func (c *session) transaction(ctx context.Context, tables []string) error {
 	return err
 }
 
-// busy lets writers append to a table without a pause, each through one node. It fails unless the table then has
-// exactly the acknowledged snapshots.
+// busy runs writers that append to a table without pausing. Each writer uses one node. Afterwards the table must have exactly the acknowledged
+// snapshots, or busy returns an error.
 func (c *session) busy(ctx context.Context, name string, rebase bool, duration time.Duration) (busyTable, error) {
 	path := c.prefix + "/namespaces/" + waitsNamespace + "/tables/" + name
 	appended := make([][]int64, writers)

@@ -23,8 +23,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// alias is a host name for this machine in the browser. The browser trusts a plain HTTP page less under a host name than
-// under a loopback address.
+// alias is a host name for this machine in the browser. Tests need it because the browser treats plain HTTP as secure at a loopback address, but
+// not at a host name.
 const alias = "node.test"
 
 // browser is Chromium with one page. It reaches this machine only.
@@ -144,8 +144,8 @@ func (b *browser) do(what string, actions ...chromedp.Action) {
 	}
 }
 
-// inLoadedPage runs the body of a function if the page is loaded and painted. Before the first paint,
-// Chromium drops clicks. find takes a CSS selector, or an XPath that begins with a slash.
+// inLoadedPage is a script template that runs a function body only if the page is loaded and painted, because Chromium drops clicks before the
+// first paint. The body can call find with a CSS selector, or with an XPath that begins with a slash.
 const inLoadedPage = `(() => {
 	if (document.left) throw "the browser still shows " + location.href;
 	if (document.readyState !== "complete" || !performance.getEntriesByType("paint").length) throw "the page is loading";
@@ -205,8 +205,8 @@ func (b *browser) read(text string) {
 	b.await(fmt.Sprintf("the page to show %q", text), fmt.Sprintf(`if (!shown().includes(%q)) throw shown()`, text), nil)
 }
 
-// watch begins to look for a text that the page will show only briefly, so that the method read could miss it. The returned function waits until the
-// page has shown the text.
+// watch starts looking for a text that the page will show only briefly. The method read could miss such a text. The returned function waits until
+// the page has shown the text.
 func (b *browser) watch(text string) (awaitShown func()) {
 	b.t.Helper()
 	b.await("the page", fmt.Sprintf(`new MutationObserver(() => shown().includes(%[1]q) && reportSeen(%[1]q))

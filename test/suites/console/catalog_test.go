@@ -230,8 +230,8 @@ func (b *browser) wantFrame(user, pages string) {
 	}
 }
 
-// fetchPage is a script that fetches a URL, and returns the page's problems and its links to this node. Each link has a
-// pattern in the field "form", made of its path, its tab and the names of its parameters.
+// fetchPage is a script that fetches a URL, and returns the page's problems and its links to this node. Similar links have the same value in the
+// field "form", which joins the link's path, its tab and the names of its parameters.
 const fetchPage = `return (async (address) => {
 	const answer = await fetch(address), faults = [];
 	const page = new DOMParser().parseFromString(await answer.text(), "text/html");

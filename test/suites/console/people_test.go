@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestStorageChangesAndPeople uses the pages about storage, changes and people as a reader under a row filter, an owner
-// and an admin.
+// TestStorageChangesAndPeople visits the pages Storage, Changes and People as three users: a reader to whom a row filter applies, an owner and an
+// admin.
 func TestStorageChangesAndPeople(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})

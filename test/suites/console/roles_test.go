@@ -108,7 +108,7 @@ func (b *browser) useMasks(all *client.Client) {
 	b.look("filtered-table")
 }
 
-// choose selects an engine, and checks that the page then shows text, and only that engine's section.
+// choose selects an engine. It checks that the page then contains the given text, and shows only that engine's section.
 func (b *browser) choose(engine, text string) {
 	b.t.Helper()
 	b.click(`[href="#` + engine + `"]`)

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestChartPage runs each block of docs/kubernetes.md. It adds only the store's address, and replaces only ids and machines' names.
+// TestChartPage runs each block of docs/kubernetes.md. The blocks run as written, except that the test adds the store's address, and replaces ids
+// and the names of machines.
 func TestChartPage(t *testing.T) {
 	c := startChartCluster(t)
 	c.install()
@@ -101,7 +102,8 @@ func (c *chartCluster) drainOnlyOneMachine() {
 	c.paste(blocks[1])
 }
 
-// loseMachine cuts the power of a machine. That machine's pod then shares a machine with another pod, until the dead machine is back.
+// loseMachine cuts the power of a machine. The dead machine's pod then moves to a machine that already runs another pod, and stays there until the
+// dead machine is back.
 func (c *chartCluster) loseMachine() {
 	dead, shared := c.section("A machine is dead"), c.section("Two pods share a machine")
 	machine := c.kubernetes.Machine(c.run("kubectl -n lake get pod floeberg-0 -o jsonpath={.spec.nodeName}"))

@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// etcdTimeout is the timeout of a write to etcd. Writes need a timeout because etcd drops a request that it has forwarded to a lost leader. A
-// measured gap is too long by at most this timeout.
+// etcdTimeout is the timeout of a write to etcd. Writes need a timeout because etcd drops a request that it has forwarded to a lost leader. As a
+// result, a measured gap between writes can exceed the real gap by up to this timeout.
 const etcdTimeout = 50 * time.Millisecond
 
 // etcd is a cluster of three etcd processes with their defaults.

@@ -74,7 +74,8 @@ func (c *catalog) write(ctx context.Context, node int) bool {
 	return err == nil && res.Status == http.StatusOK
 }
 
-// mixedCatalog has one node of the last release, which is a follower whenever a fault is injected.
+// mixedCatalog is a cluster in which one node runs the last release. The benchmark makes sure that this node is a follower whenever it injects a
+// fault.
 type mixedCatalog struct{ *catalog }
 
 func (c mixedCatalog) leader(b *testing.B) int {

@@ -14,9 +14,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestManualUpgradeBesideARelease runs one node with --upgrade manual, while the leader runs the second release, which does
-// not know that setting. The leader must still keep the first release's command version, even while the node with the
-// setting is down.
+// TestManualUpgradeBesideARelease starts a cluster of the first release, and upgrades one node to this version with --upgrade manual. The other
+// nodes, including the leader, get the second release, which does not know that setting. The leader must still not raise the command version, even
+// while the node with the setting is down.
 func TestManualUpgradeBesideARelease(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{Binary: cluster.FirstRelease.MustBinary(t)})

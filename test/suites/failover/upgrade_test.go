@@ -45,10 +45,10 @@ func upgradeToNext(t testing.TB) load.Gaps {
 	return upgrade(t, "", next, float64(command.NewestVersion+1))
 }
 
-// upgrade installs a newer binary on one node after the other, under load; "" is the binary under test. The newer binary
-// writes log entries of the raised command version, but only after all nodes run it. Until then nodes can be downgraded,
-// and the test downgrades one node. No request may fail. The change feed works once the version is raised. Afterwards the
-// older binary refuses to start, unless it knows that version.
+// upgrade installs a newer binary on one node after the other, under load. A path of "" means the binary under test. No request may fail.
+//
+// Until all nodes run the newer binary, a node can be downgraded, and the test downgrades one. After that, the cluster switches to the command
+// version given in raised. The change feed must then work, and the older binary must refuse to start unless it supports that version.
 func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)

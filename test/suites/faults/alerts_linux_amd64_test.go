@@ -40,8 +40,8 @@ const (
 	// wrongClock lasts until the end of the round.
 	wrongClock cause = "a wrong clock"
 
-	// These causes appear in the responses to the clients, or in the logs. Their alerts aggregate over many minutes, so
-	// the causes last until the test ends.
+	// The test detects these causes in the clients' responses or in the logs. The matching alerts aggregate over many minutes, so the test treats
+	// each of these causes as present until it ends.
 	failedRequests cause = "failed requests"
 	failedBackups  cause = "backups that met a failing disk"
 	slowRequests   cause = "slow requests"
@@ -115,9 +115,8 @@ func (p periods) end(at time.Time, causes ...cause) {
 	}
 }
 
-// explains reports whether cause c justifies an alert that fired at the given time, after it had been pending for wait. The
-// cause must have been present without a break for at least half of the pending time. The other half allows for delays in
-// the nodes and in Prometheus.
+// explains reports whether cause c justifies an alert. The alert fired at the time fired, after it had been pending for the duration wait. The
+// cause must have been present without a break for at least half of that duration. The other half allows for delays in the nodes and in Prometheus.
 func (p periods) explains(c cause, fired time.Time, wait time.Duration) bool {
 	return slices.ContainsFunc(p[c], func(present period) bool {
 		before := time.Duration(0)
@@ -156,7 +155,7 @@ type watch struct {
 	server *prometheus.Server
 	// waits has the time that each alert is pending before it fires, by name and severity.
 	waits map[[2]string]time.Duration
-	// since is a time after the first scrape. Earlier alerts don't count, because Prometheus has not seen any node yet.
+	// since is a time after the first scrape. Alerts before this time don't count, because Prometheus may not have seen any node yet.
 	since time.Time
 }
 
@@ -203,7 +202,7 @@ func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 // failedBackup matches a backup that failed because of a node's disk. The backup store has no faults.
 var failedBackup = regexp.MustCompile(`writing a backup failed.*(no space left on device|read-only file system|input/output error)`)
 
-// addRound records the causes of alerts that appear in a round's load report or in the nodes' logs.
+// addRound searches a round's load report and the nodes' logs for causes of alerts, and records the causes that it finds.
 func (w *watch) addRound(began time.Time, r load.Report, logs string) {
 	for c, seen := range map[cause]bool{
 		failedRequests: float64(len(r.Failed)) > 0.003*float64(r.Requests), // half of the lowest threshold in the alert rules
@@ -235,8 +234,8 @@ func (w *watch) awaitEnd(t *testing.T) {
 	}))
 }
 
-// evaluate reports the alerts that fired without their cause. Alerts about gaps in the log archive, and alerts with the
-// cause never, are reported even if they appeared only briefly.
+// evaluate fails the test for each alert that fired without its cause. Two kinds of alerts fail the test even if they appeared only briefly: alerts
+// about gaps in the log archive, and alerts whose cause is the constant never.
 func (w *watch) evaluate(t *testing.T) {
 	t.Helper()
 	run := time.Since(w.since).Milliseconds()
@@ -253,7 +252,8 @@ func (w *watch) evaluate(t *testing.T) {
 			continue
 		}
 		for i, at := range a.Times {
-			// A gap longer than wait marks a new firing, because a resolved alert must be pending for that long before it fires again.
+			// If two samples are more than wait apart, the alert has resolved and fired again. A shorter gap can't be a new firing, because an
+			// alert must be pending for the duration wait before it fires.
 			if begins := i == 0 || at.Sub(a.Times[i-1]) > wait; begins && !w.explains(c, at, wait) {
 				t.Errorf("an alert fired at %s, although %s had not lasted for half of %s: %v", at.Format(clockTime), c, wait, a.Labels)
 			}

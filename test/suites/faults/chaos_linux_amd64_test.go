@@ -92,7 +92,8 @@ func newChaos(t *testing.T) *chaos {
 	// The fourth host is for the node that joins and leaves.
 	c.meshed = mesh(t, 4, cluster.Options{Dir: dir, Args: []string{
 		"--snapshot-store", "file://" + dir + "/snapshots", "--snapshot-upload-interval", "2s", "--stabilize-after", "500ms",
-		// In a long run, a node that joins gets a snapshot. Otherwise each join would take longer than the last.
+		// Truncate the Raft log, so that in a long run a joining node gets a snapshot. With the whole log to replay, each join would take longer
+		// than the last.
 		"--raft-snapshot-threshold", "4096", "--raft-trailing-logs", "4096", "--raft-snapshot-interval", "20s",
 		"--memory-mb", strconv.Itoa(chaosMemoryMB),
 	}})
@@ -173,8 +174,8 @@ func (c *chaos) kinds() []fault {
 	}
 }
 
-// inject begins a fault during a burst, and removes it after a while. If patient is set, it first waits
-// until the cluster has recovered from the last fault.
+// inject starts a fault while the workers send without pauses (Load.Burst), and removes the fault after a while. If patient is set, inject first
+// waits until the cluster has recovered from the previous fault.
 func (c *chaos) inject(l *load.Load, f fault, patient bool) {
 	if patient {
 		c.awaitReady()
@@ -247,8 +248,7 @@ func (c *chaos) hangDisk(_ context.Context, i int) error {
 	return nil
 }
 
-// setClock changes a clock by up to ten minutes. That is less than the lifetime of an
-// Idempotency-Key, so repeated changes are still recognized.
+// setClock changes a clock by up to ten minutes. An Idempotency-Key lasts longer than that, so the nodes still recognize a retried request.
 func (c *chaos) setClock(_ context.Context, i int) error {
 	pid, offset := c.Nodes[i].PID(), time.Duration(c.random.IntN(20)-10)*time.Minute
 	if c.clocks[i].pid != pid {

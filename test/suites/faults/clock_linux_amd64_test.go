@@ -94,8 +94,8 @@ func TestClockOfLeader(t *testing.T) {
 	}
 }
 
-// TestLeapOfAllClocks makes the cluster's time jump to clocks that are two hours ahead. When the clocks are corrected, the cluster's time moves back
-// automatically, and a table that was created meanwhile gets a time that clients accept.
+// TestLeapOfAllClocks sets all clocks two hours ahead, and makes the cluster accept that time. When the clocks are corrected, the cluster's time
+// must move back automatically. A table that was created while the clocks were ahead must then get a timestamp that clients accept.
 func TestLeapOfAllClocks(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})

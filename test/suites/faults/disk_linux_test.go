@@ -20,10 +20,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestDisks makes the disk of the leader, and then of a follower, fail in different ways under
-// load. The other nodes go on. A node with a full disk keeps running, reports the problem and
-// serves its own state. A node with a damaged disk may exit instead, and logs the reason. With
-// good disks, all nodes have the same state again.
+// TestDisks makes the disk of the leader, and then of a follower, fail in different ways under load. The other nodes go on. A node with a full disk
+// keeps running, reports the problem and serves its own state. A node with a damaged disk may exit instead, and must log the reason. Once the disks
+// work again, all nodes must reach the same state.
 func TestDisks(t *testing.T) {
 	parallel(t)
 	dir := t.TempDir()

@@ -72,8 +72,8 @@ type hangingFiles struct {
 	writesWithin time.Duration
 }
 
-// startHangingFiles starts a cluster. An "old" cluster takes snapshots, flushes its state and truncates its log all the
-// time.
+// startHangingFiles starts a cluster. If old is set, the nodes constantly take snapshots, flush their state and truncate their logs, to simulate a
+// cluster that has run for a long time.
 func startHangingFiles(t *testing.T, old, leads bool, others string) *hangingFiles {
 	o := cluster.Options{Dir: t.TempDir()}
 	h := &hangingFiles{leads: leads, others: others, writesWithin: 1200 * time.Millisecond}
@@ -163,8 +163,8 @@ func (h *hangingFiles) moveLeadership(t *testing.T) {
 	})
 }
 
-// awaitReaction waits until the first node reports its disk as faulty, or is still serving after it has had enough time to
-// notice the hang.
+// awaitReaction waits for one of two outcomes. Either the first node reports that its disk hangs, or the node still serves requests after it has
+// had enough time to notice the hang.
 func (h *hangingFiles) awaitReaction(t *testing.T) (outcome string) {
 	// Noticing a hang takes longest for raft.db, because the journal buffers new entries for a while.
 	const notices = 9 * time.Second

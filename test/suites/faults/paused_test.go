@@ -15,16 +15,17 @@ import (
 // pauseFor is long enough for several elections, and for the other nodes to close their connections to the paused node.
 const pauseFor = 3 * time.Second
 
-// TestPaused pauses the leader's process under load, as a live migration does, and resumes it after the others have
-// elected another leader. The old leader then still believes that it leads, and has old responses of the followers in its
-// sockets. Its responses must include all acknowledged writes, and no write that it acknowledges may be lost.
+// TestPaused pauses the leader's process under load, as a live migration does, and resumes it after the others have elected another leader. The old
+// leader then still believes that it leads, and its sockets hold outdated Raft responses from the followers. Even so, its responses to clients must
+// include all acknowledged writes, and no write that it acknowledges may be lost.
 func TestPaused(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})
 	tr := trial.New(t, c, c.Client(), load.Options{})
 	old := c.MustLeader(t)
 
-	// The first workers also use the old leader. It responds to their pending requests when it resumes.
+	// The first half of the workers uses all nodes, including the leader that will be paused. When that leader resumes, it responds to their
+	// pending requests.
 	before, stop := context.WithCancel(t.Context())
 	defer stop()
 	tr.Load.Go(before, c.Client(), trial.Workers/2)

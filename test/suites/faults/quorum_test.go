@@ -35,8 +35,8 @@ func loseQuorum(t testing.TB) time.Duration {
 	c := cluster.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})
 	alone := c.Follower(t)
 	gone := others(c, alone)
-	// The third node gets requests only after the loss of the quorum. If it had acknowledged a write to a client without
-	// having applied it yet, it would refuse bounded reads.
+	// Send no requests to the third node until the quorum is lost. Otherwise that node could acknowledge a write before it has applied the write
+	// itself, and would then refuse bounded reads.
 	tr := trial.New(t, c, c.But(alone), load.Options{})
 	l := tr.Load
 	tr.Go(c.But(alone), trial.Workers/2)

@@ -20,7 +20,7 @@ func TestReplacedNodeRefusesConnections(t *testing.T) {
 	must(t, errors.Join(n.Kill9(), os.RemoveAll(n.Dir)))
 	began := time.Now()
 	must(t, n.Start())
-	// The node may accept clients after three seconds without having joined, because a node that makes no progress then opens its port.
+	// A node that makes no progress for three seconds opens its port anyway. So after that time, the node may accept clients without having joined.
 	if status, body := letIn(t, n); status != http.StatusOK && time.Since(began) < 3*time.Second {
 		t.Errorf("%s accepted clients before it had joined: %s", n.ID, body)
 	}

@@ -59,9 +59,8 @@ func awaitSnapshot(t *testing.T, c *client.Client, after uint64) uint64 {
 	return newest
 }
 
-// TestSnapshotStore makes the store for snapshots fail while one is written every second. Only
-// snapshots are delayed. Failures are counted and reported, and snapshots continue when the
-// store works again.
+// TestSnapshotStore makes the snapshot store fail, while the cluster writes a snapshot every second. The failure must delay nothing but the
+// snapshots. Failed snapshots must be counted and reported, and snapshots must continue when the store works again.
 func TestSnapshotStore(t *testing.T) {
 	parallel(t)
 	p, s3 := behindProxy(t, "vault")

@@ -17,9 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// supervisor restarts nodes that exit by themselves, as systemd does. A node may do so only if
-// its disk failed since its process started. The exit can come seconds after the failure, when
-// the disk is good again.
+// supervisor restarts nodes that exit by themselves, as systemd does. Such an exit is allowed only if the node's disk has failed since the process
+// started. The exit can come seconds after the failure, when the disk already works again.
 type supervisor struct {
 	cluster *cluster.Cluster
 	disks   []*disk.Disk // disks[i] belongs to node i; later nodes may have no entry

@@ -142,9 +142,9 @@ func warned(ctx context.Context, c *client.Client, id, text string) error {
 	return nil
 }
 
-// askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest response time. It returns an
-// error if a response is neither a success nor a refusal with Retry-After. If hangs is set, writes may also have an unknown
-// outcome until the node first refuses a write, because a leader can propose writes before it notices that its disk hangs.
+// askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest response time. It returns an error if a response is
+// neither a success nor a refusal with Retry-After. If hangs is set, there is one exception: until the node first refuses a write, writes may have
+// an unknown outcome. This is because a leader can propose writes before it notices that its disk hangs.
 func askUntilDone(ctx context.Context, c *client.Client, l *load.Load, hangs bool) (slowest time.Duration, err error) {
 	table := c.TablePath(l.Namespace(), l.Tables()[0])
 	refusesWrites := false

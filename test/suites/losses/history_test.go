@@ -19,15 +19,16 @@ type history struct {
 	name string
 	// snapshots makes the nodes flush their states and truncate their logs.
 	snapshots bool
-	// election changes the leader after the older copy was made, so that this copy lacks a term and a vote.
+	// election causes an election after the older copy of the data directories was made. The copy then lacks the newest term and vote.
 	election bool
 	// stopped makes the nodes shut down cleanly. Otherwise they crash, with the last commits only in their journals.
 	stopped bool
 	// powerCut makes all nodes also lose their last writes to unsyncedFile.
 	powerCut bool
 
-	// These fields select the cases that run without -all-losses. fixedLog tests all damage to the log's files, in the first
-	// column of the test matrix. fixedSample covers each file and each kind of damage, spread over all columns.
+	// These fields select the cases that run without -all-losses. If fixedLog is set, the first column of the test matrix gets every kind of damage
+	// to the Raft log's files. If fixedSample is set, a sample of cases is spread over all columns. The sample covers each file and each kind of
+	// damage.
 	fixedLog, fixedSample bool
 }
 

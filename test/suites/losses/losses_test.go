@@ -21,7 +21,7 @@ type others string
 const (
 	// current means that both undamaged nodes are running and have all commits.
 	current others = "current"
-	// behind is the dangerous case: the running undamaged node lacks commits, and the undamaged node that has these commits is down.
+	// behind is the dangerous case. Of the two undamaged nodes, the one that is running lacks commits, and the one that has these commits is down.
 	behind others = "behind"
 	// down means that both undamaged nodes have all commits, but start after the damaged node.
 	down others = "down"
@@ -48,8 +48,8 @@ const (
 	reported = "reported"
 )
 
-// TestLosses stops a cluster, damages one file or directory of one node, and starts the nodes again. The files are those
-// that the node really has, so a new file is covered automatically.
+// TestLosses stops a cluster, damages one file or directory of one node, and starts the nodes again. The test finds the files by listing the node's
+// data directory, so it covers any new file automatically.
 func TestLosses(t *testing.T) {
 	var table damage.Table
 	t.Cleanup(func() { t.Log(&table) })

@@ -16,16 +16,16 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/damage"
 )
 
-// isOldCopy reports whether the damage reverts all of the victim's files to an earlier time. The node can't detect that,
-// so its stale reads may go back to that time. Without snapshots, reverting only the Raft directory has the same effect,
-// because the state on disk has not changed.
+// isOldCopy reports whether the damage reverts all of the victim's files to an earlier time. The node can't detect that, so its stale reads may go
+// back to that time. If the nodes took no snapshots, reverting only the Raft directory has the same effect, because the state database was not
+// flushed in the meantime.
 func (tr *trial) isOldCopy() bool {
 	return tr.loss.Kind == damage.Older && (tr.loss.Path == "." || tr.loss.Path == "raft" && !tr.from.snapshots)
 }
 
-// runWithoutObserver runs the one loss that no node can prevent: a node that was reverted to an old copy of its disk forms
-// a quorum with a node that has been down since before the copy. When the node with the later commits returns, it must
-// stop, report the loss, and preserve those commits.
+// runWithoutObserver runs the only case in which no node can prevent a loss of commits. The victim was reverted to an old copy of its disk. It
+// forms a quorum with a node that has been down since before the copy was made. The "observer", the only node that has seen the later commits, is
+// down. When the observer returns, it must stop, report the loss, and preserve those commits.
 func (tr *trial) runWithoutObserver() string {
 	holder := 3 - tr.victim - tr.from.third
 	tr.acknowledged = append(commits{}, tr.shown[tr.victim]...)

@@ -121,8 +121,8 @@ func (tr *trial) startOthers() {
 	}
 }
 
-// start starts a node. If the node refuses to start, start tries again, as a supervisor would. This checks that the first attempt has not destroyed
-// the signs of the loss.
+// start starts a node. If the node refuses to start, start tries again, as a supervisor would. The second attempt checks that the node can still
+// detect the damage after the first attempt.
 func (tr *trial) start(i int) {
 	err := tr.c.TryStartNode(i)
 	if err != nil {

@@ -108,8 +108,8 @@ func TestDuckDBWritesAfterAStagedCreate(t *testing.T) {
 	}
 }
 
-// TestSeparatorThatAlwaysWorks uses 0x1F to separate the levels of nested namespaces on every
-// kind of path. Rust, DuckDB and Trino send it whatever separator the catalog advertises.
+// TestSeparatorThatAlwaysWorks uses 0x1F to separate the levels of nested namespaces on every kind of path. The Rust client, DuckDB and Trino
+// always send 0x1F, even if the catalog advertises another separator.
 func TestSeparatorThatAlwaysWorks(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

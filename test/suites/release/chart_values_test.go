@@ -37,8 +37,8 @@ var platformValues = []string{
 	"affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator=Exists",
 }
 
-// TestChartKeepsItsRequests checks that an upgrade keeps the resource requests, because a pod with a local volume can't
-// move to a machine with more room.
+// TestChartKeepsItsRequests checks that the pods request no more resources than with earlier charts. After an upgrade, a larger request might not
+// fit on the pod's machine, and a pod with a local volume can't move to another machine.
 func TestChartKeepsItsRequests(t *testing.T) {
 	manifest, _ := render(t)
 	words := strings.Join(strings.Fields(manifest), " ")

@@ -24,8 +24,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// TestFirstRow follows the manual from the settings of one machine to a row that PyIceberg writes and reads with
-// only an address and a key. It follows docs/import.md on that node, and writes a second row over HTTPS.
+// TestFirstRow follows the manual to set up one machine. PyIceberg must then write and read a row, given only an address and a key. The test also
+// follows docs/import.md on that node, and writes a second row over HTTPS.
 func TestFirstRow(t *testing.T) {
 	t.Parallel()
 	store := s3server.Start(t)

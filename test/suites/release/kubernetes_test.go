@@ -19,8 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// kubernetes is an API server with the controller of StatefulSets. It has no machines: no pod runs, and the test says
-// which are ready.
+// kubernetes is an API server with the StatefulSet controller. It has no machines, so no pod really runs. The test itself marks pods as ready.
 type kubernetes struct {
 	t        *testing.T
 	binaries string // the directory with the Kubernetes binaries

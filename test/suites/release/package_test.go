@@ -189,7 +189,8 @@ func (s *system) checkPurge(deb string) {
 	s.run("useradd", "--system", "other") // gets the highest free UID
 	installAgain()
 
-	// Imitate the purge of older packages, which removed the user. The recreated user gets a different UID than the owner of the files.
+	// Imitate older packages, which deleted the user floeberg when the package was purged. When the user is created again, its UID no longer
+	// matches the owner of the files.
 	purge()
 	s.run("sh", "-ec", "chown root:root /etc/floeberg "+data+"; userdel floeberg; useradd --system --user-group --uid 900 floeberg")
 	installAgain()

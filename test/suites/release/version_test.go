@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestVersion builds the binary in a clone with a tag, and in an archive of a commit after it.
+// TestVersion checks the version that the binary reports. It builds the binary twice: in a Git clone at a tag, and in a source archive of a later
+// commit.
 func TestVersion(t *testing.T) {
 	source := clone(t)
 	git := func(args ...string) string {

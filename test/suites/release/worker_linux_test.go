@@ -21,7 +21,8 @@ import (
 // merged is what a worker reports for a table that createScatteredTable has created.
 const merged = "job=manifests outcome=done"
 
-// TestRunbookWorkers has a table maintained under systemd: first by the node's own worker, then by the worker's unit.
+// TestRunbookWorkers runs maintenance on a table under systemd. First a worker that the node starts does the work, and then a worker with its own
+// systemd unit.
 func TestRunbookWorkers(t *testing.T) {
 	for _, warehouse := range []string{"bucket", "folder"} {
 		t.Run(warehouse, func(t *testing.T) {

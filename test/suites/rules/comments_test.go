@@ -10,12 +10,11 @@ import (
 	"testing"
 )
 
-// maxIndirect is the highest share of indirect comment sentences, in percent. Lower
-// it when the share has fallen; never raise it.
+// maxIndirect is the highest share of indirect comment sentences, in percent. Lower this limit when the actual share has fallen. Never raise it.
 const maxIndirect = 1.0
 
-// indirect are the signs of a sentence that most readers must read twice. They are
-// signs only: a sentence can match and be clear, so the limit is not 0.
+// indirect lists patterns that suggest that a sentence must be read twice. A sentence can match a pattern and still be clear, so maxIndirect is not
+// 0.
 var indirect = []struct {
 	sign    *regexp.Regexp
 	instead string

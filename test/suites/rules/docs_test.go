@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestDesignPage checks that the tree in DESIGN.md shows the top-level packages in the order of their imports, and
-// that the page links to each other DESIGN.md.
+// TestDesignPage checks the DESIGN.md in the module's root. Its tree must show the top-level packages in the order of topPackages, and the page
+// must link to every other DESIGN.md.
 func TestDesignPage(t *testing.T) {
 	t.Parallel()
 	page := read(t, "DESIGN.md")
@@ -29,8 +29,8 @@ func TestDesignPage(t *testing.T) {
 	}
 }
 
-// TestReadmeFigures checks that each measurement in the README appears in the linked section, which describes the method,
-// and that the README has no other measurements.
+// TestReadmeFigures checks the measurements in the README. Each measurement must be in the README's table, with a link to a section that describes
+// the method. The linked section must contain the same measurement.
 func TestReadmeFigures(t *testing.T) {
 	t.Parallel()
 	readme := read(t, "README.md")

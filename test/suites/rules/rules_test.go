@@ -150,8 +150,8 @@ func TestClient(t *testing.T) {
 	}
 }
 
-// TestFormat checks that internal/iceberg needs the standard library only, and
-// the libraries for JSON, Parquet, Roaring bitmaps and the compression of Avro files and temporary files.
+// TestFormat checks that internal/iceberg depends only on the standard library and a few others. The allowed libraries are for JSON, Parquet,
+// Roaring bitmaps, and the compression of Avro files and temporary files.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)

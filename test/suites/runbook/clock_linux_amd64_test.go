@@ -30,7 +30,8 @@ func TestRunbookTimeIsAhead(t *testing.T) {
 		s.wantUnfinished()
 		s.asAdmin()
 		s.finish()
-		// A new commit must not be more than a minute ahead of the clocks, because the Java client refuses to commit to such a table.
+		// A new commit's timestamp must be at most a minute ahead of the clocks. Otherwise the Java client would refuse further commits to the
+		// table.
 		m.commit(m.Nodes...)
 		if ahead := time.UnixMilli(m.last.Metadata.LastUpdatedMs).Sub(time.Now().Add(offset)); ahead > time.Minute {
 			t.Errorf("a new commit is %s ahead of the clocks", ahead)

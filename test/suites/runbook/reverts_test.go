@@ -34,7 +34,7 @@ func TestRunbookOldCopy(t *testing.T) {
 	})
 }
 
-// showProgress lets the node "to" see that the node "of" has applied a new commit. These two must be the only running nodes.
+// showProgress makes a new commit, and lets the node "to" learn that the node "of" has applied it. No other node may be running.
 func (m *machines) showProgress(of, to *cluster.Node) {
 	m.t.Helper()
 	m.commit(of, to)

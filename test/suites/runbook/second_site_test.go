@@ -74,7 +74,8 @@ func (m *machines) changeMembers(commands string) {
 	}
 }
 
-// TestRunbookMoveAfterALoss follows the loss of the main site and its return. The second time, the sites have changed roles.
+// TestRunbookMoveAfterALoss follows the manual when the main site is lost, and when that site returns. It then repeats the procedure with the roles
+// of the sites swapped.
 func TestRunbookMoveAfterALoss(t *testing.T) {
 	t.Parallel()
 	m, main, second := startSites(t)

@@ -18,8 +18,8 @@ import (
 // callSystemd passes the arguments of systemctl to the test, and waits for its response.
 const callSystemd = `systemctl() { echo "$*" >&3; read -r _ <&4; }` + "\n"
 
-// shell runs a script as root and returns its output. On the machine of a node the shell has no key. If on is nil, the
-// shell is on the administrator's machine, with a key and no data directory.
+// shell runs a script as root and returns its output. If the argument "on" is a node, the script runs on that node's machine, without an API key.
+// If "on" is nil, the script runs on the administrator's machine, which has an API key but no data directory.
 func (m *machines) shell(on *cluster.Node, script string) (string, error) {
 	m.t.Helper()
 	calls, callsOfShell, err := os.Pipe()

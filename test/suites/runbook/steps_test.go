@@ -67,7 +67,8 @@ func (s *steps) finish() {
 	s.repeat(b)
 }
 
-// wantUnfinished waits until the section's last block, which checks for the emergency, fails. This shows that the check can fail at all.
+// wantUnfinished waits until the section's last block fails. This block checks whether the emergency is over, so a failure before the repair shows
+// that the check works.
 func (s *steps) wantUnfinished() {
 	s.t.Helper()
 	b := s.blocks[len(s.blocks)-1]

@@ -24,7 +24,8 @@ func fillWith(t *testing.T, s *cluster.Cluster, count int) client.Object {
 	return pattern
 }
 
-// filler creates a template table. It returns a function that creates the copies numbered first to last-1, and the template's metadata.
+// filler creates a template table, and returns a function and the template's metadata. The function creates copies of the template, numbered from
+// first to last-1.
 func filler(t *testing.T, s *cluster.Cluster) (fill func(first, last int), pattern client.Object) {
 	t.Helper()
 	c := s.Client()

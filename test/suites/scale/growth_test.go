@@ -24,8 +24,8 @@ import (
 const (
 	// few is the number of tables that TestGrowth begins with. The test ends with at least 20 times as many.
 	few = 1_000
-	// The factors by which the work for a request may grow. A lookup reads blocks in each level of the database, and a
-	// larger database has more levels.
+	// These are the factors by which the work for a request may grow. Some growth is expected: a lookup reads blocks in each level of the database,
+	// and a larger database has more levels.
 	allocatedGrowth, blocksGrowth = 2, 5
 	// batches is the number of batches of requests for which the test counts the work. A node's background work can only increase a count, so the
 	// lowest count is the most accurate.
@@ -93,7 +93,8 @@ func restart(t *testing.T, node *cluster.Node, count int) {
 	})
 }
 
-// findTable searches for one table by name, twice. The first search makes the index, in several requests if there are very many tables.
+// findTable searches for one table by name, twice. The first search builds the search index. With very many tables, that search must be retried
+// until the index is complete.
 func findTable(t *testing.T, node *cluster.Node, c *client.Client, count int) {
 	t.Helper()
 	before, err := memoryOf(node.PID())
@@ -127,7 +128,7 @@ func findTable(t *testing.T, node *cluster.Node, c *client.Client, count int) {
 	}
 }
 
-// work is the number of bytes that a node allocates, and of the blocks that it reads from its database.
+// work holds two counts: the bytes that a node allocates, and the blocks that the node reads from its database.
 type work struct{ allocated, blocks float64 }
 
 func (w work) String() string {

@@ -173,8 +173,8 @@ func join(t *testing.T, s *cluster.Cluster, count int) {
 	must(t, c, client.Request{Method: http.MethodGet, Path: c.TablePath("many", scale.Name(count-1))})
 }
 
-// trailing is the number of log entries that nodes keep. It is lower than the number of entries written before the new node joins, so that node needs
-// a snapshot. It is higher than the number written while the node installs the snapshot.
+// trailing returns the number of Raft log entries that nodes keep. More entries than this are written before the new node joins, so the new node
+// needs a snapshot. Fewer entries than this are written while that node installs the snapshot, so one snapshot is enough.
 func trailing(count int) int { return 400 + count/100 }
 
 // isCut returns an error unless a node has truncated its log.

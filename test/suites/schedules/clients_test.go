@@ -202,8 +202,8 @@ func (p *process) propose(ctx context.Context, table int) error {
 
 // resend sends a transaction again, and checks invariant I3.
 func (p *process) resend(ctx context.Context, r repeat) {
-	// A real node never resends a transaction after its process has ended. So don't resend one after a possible data loss, when the transaction's
-	// revisions may refer to other changes.
+	// A real node never resends a transaction after its process has ended. So the test must not resend a transaction after a possible data loss
+	// either: by then, the revisions in the transaction may belong to different changes.
 	if p.node.ClusterID() != r.timeline.id || p.model.mayFork() {
 		return
 	}

@@ -122,8 +122,8 @@ func (p *process) newCatalog(l *ledger.Ledger) *catalog.Catalog {
 	return c
 }
 
-// trimmer wraps a node for the catalog's trimming, and reports each attempt to write to the log as a violation. Nothing in a
-// schedule is old enough to be trimmed.
+// trimmer is the node as seen by the code that trims history and dropped objects. Nothing in a schedule is old enough to be trimmed, so trimmer
+// reports each attempt to write to the log as a violation.
 type trimmer struct {
 	*cluster.Node
 	journal *journal

@@ -86,8 +86,8 @@ func (r *run) rollBack() {
 	}
 }
 
-// rollBackUnseen tries to cause a data loss that no node can prevent. It reverts a node to an old copy. The only other
-// running node can't detect that, because it never saw the reverted node progress beyond the copy.
+// rollBackUnseen tries to cause a data loss that no node can prevent. It reverts a node to an old copy of its data directory. Only one other node
+// is running then. This node can't detect the revert, because it has been down since the copy was made.
 func (r *run) rollBackUnseen() {
 	if nodes := r.shuffled(isRunning); len(nodes) == 3 && r.mayLose(nodes[0]) {
 		r.copyFolder(nodes[0])
@@ -114,8 +114,8 @@ func (r *run) rollBackSeen() {
 	r.forgetChanges(nodes[0], nodes[1], nodes[2], true)
 }
 
-// forgetChanges stops the three nodes in turn, and reverts the node "forgets" to its old copy. That node thereby loses
-// changes that only it and the observer had. The observer stays down, while the other two nodes restart.
+// forgetChanges stops the three nodes in turn, and reverts the node "forgets" to its old copy. The reverted node thereby loses changes that the
+// node "behind" never had, so only the node "observer" still has them. The observer stays down, while the other two nodes restart.
 func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.end(behind)
 	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)

@@ -25,7 +25,7 @@ type change struct {
 	key string
 	// responseUntilMs is the steady time until which the idempotency record for key must be kept.
 	responseUntilMs uint64
-	// repeatsExpired is set if an ancestor has the same key, and its idempotency record may be gone.
+	// repeatsExpired is set if an ancestor of this change has the same Idempotency-Key, and the ancestor's idempotency record may have expired.
 	repeatsExpired bool
 	// refusedIn is the timeline of the cluster that has definitively refused this change. The model's lock guards the field.
 	refusedIn *timeline
@@ -61,7 +61,8 @@ type point struct {
 	tables        [tables]*change
 }
 
-// covers reports whether p has all changes of an earlier point. Within one cluster, p's time must not be earlier either.
+// covers reports whether p has all changes of an earlier point. If both points belong to the same cluster, p's log index and time must also be at
+// least those of the earlier point.
 func (p point) covers(earlier point) bool {
 	for i, c := range p.tables {
 		if !c.includes(earlier.tables[i]) {
@@ -81,9 +82,9 @@ type timeline struct {
 	// known has every change that was acknowledged or returned by a read.
 	known point
 	sums  map[uint64]checksum // by index
-	// mayFork is set while acknowledged entries can be lost without a bug: a node was reverted to an old copy, and can form
-	// a quorum with nodes that never had those entries. No node in that quorum can notice the loss. forked is set once such
-	// a loss has happened.
+	// mayFork is set while acknowledged entries can be lost without a bug. This is the case if a node was reverted to an old copy, and can form a
+	// quorum with nodes that never had the later entries. No node in that quorum can notice the loss. The field forked is set once such a loss has
+	// happened.
 	mayFork, forked bool
 }
 
@@ -166,7 +167,8 @@ func (m *model) newChange(v *state.View, table int, parent *change, key string) 
 	if first := parent.withKey(key); key != "" && first != nil {
 		c.repeatsExpired = v.Calendar.Steady(v.TimeMs) >= first.responseUntilMs
 	}
-	// Before SetTimeVersion, steady time jumps with the clocks when all nodes start, so the idempotency record may expire early.
+	// In command versions before SetTimeVersion, steady time follows a jump of the clocks when all nodes restart. Such a jump can make the
+	// idempotency record expire early.
 	if v.CommandVersion < command.SetTimeVersion {
 		c.responseUntilMs = v.Calendar.Steady(v.TimeMs) + uint64(idempotencyLifetime.Milliseconds())
 	}
@@ -305,8 +307,8 @@ func (m *model) lowerBoundOf(node string, linearizable bool) lowerBound {
 	return f
 }
 
-// checkRead checks the result of a read. A node must never drop changes that it has returned from a read, even if the model allows a data loss. That
-// node is the only one that can detect the loss.
+// checkRead checks the result of a read. Once a node has returned a change from a read, its later reads must include that change. This holds even
+// if the model allows a data loss, because that node is the only one that can detect the loss.
 func (m *model) checkRead(node string, f lowerBound, p point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -37,8 +37,8 @@ type node struct {
 	damaged bool
 	// forgetful is true if the node has lost files or was emptied, and has not caught up since.
 	forgetful bool
-	// reverted is set after all machines were reverted to images from different times. The node's data may then be older
-	// than its peers remember.
+	// reverted is set after all machines were reverted to images from different times. The node may then have fewer entries than its peers have
+	// seen it acknowledge.
 	reverted bool
 	// hasOnlyCopy is set while the node has applied entries that all other nodes have forgotten or missed.
 	hasOnlyCopy bool
@@ -68,8 +68,8 @@ func isRemoved(n *node) bool {
 	return errors.Is(err, cluster.ErrRemoved)
 }
 
-// abstains reports whether a running node is unready because a peer has told it that its data directory is an old copy. This
-// can happen even after the node has helped to elect a leader by mistake, and has caught up with that leader.
+// abstains reports whether a running node is unready because it has learned from a peer that its own data directory is an old copy. The node may
+// learn this late: after it has wrongly helped to elect a leader, and has caught up with that leader.
 func abstains(n *node) bool {
 	return (n.damaged || n.reverted) && strings.Contains(n.process.node.Status().NotReady, "old copy")
 }
@@ -157,8 +157,8 @@ func (r *run) matching(holds func(*node) bool) []*node {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(n *node) bool { return !holds(n) })
 }
 
-// shuffled returns the matching nodes in a random order. It starts from an order with the leader first, so that a seed picks
-// the same roles in each run, although a different node may win the first election.
+// shuffled returns the matching nodes in a random order. Before shuffling, it rotates the list so that the leader is first. A seed then picks the
+// same roles (leader or follower) in each run, no matter which node won the election.
 func (r *run) shuffled(holds func(*node) bool) []*node {
 	nodes := r.matching(holds)
 	if at := slices.IndexFunc(nodes, isLeader); at >= 0 {
@@ -264,8 +264,8 @@ func (r *run) refuses(n *node, err error) {
 	n.refusal = err
 	r.journal.step("refusal", "%s: %v", n, err)
 	isObserver := r.model.mayFork() && strings.Contains(err.Error(), cluster.ErrLostChanges.Error())
-	// A node that was reverted to an old copy without being noticed can vote twice in one term. The two resulting histories
-	// have the same terms, so only a comparison of the states reveals the fork.
+	// A node can vote twice in one term if it was reverted to an old copy and no node noticed. Two leaders can then write different histories with
+	// the same terms, so only a comparison of the states reveals the fork.
 	hasOtherHistory := r.model.isForked() && strings.Contains(err.Error(), cluster.ErrDiverged.Error())
 	if !n.damaged && !isObserver && !hasOtherHistory {
 		r.journal.violation("false alarm: %s has lost nothing", n)

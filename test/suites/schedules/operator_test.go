@@ -96,7 +96,8 @@ func (r *run) demandWhole() {
 
 // repair performs the next repair. It returns why the cluster has not fully recovered, or "" if it has.
 func (r *run) repair(leader *node) string {
-	// Handle this case first. Otherwise both leaders would add the nodes that are emptied below to their clusters.
+	// Repair a replaced copy first, because it acts as a second leader. Otherwise, when the code below empties a node, both leaders would add that
+	// node to their clusters.
 	if n := r.pick(r.isReplacedCopy); n != nil {
 		r.journal.step("two histories", "empty the old copy %s", n)
 		r.founders = 0
@@ -142,8 +143,9 @@ func (r *run) repair(leader *node) string {
 	return r.verify(admin)
 }
 
-// isReplacedCopy reports whether a node was reverted to a copy in which it is the only voter, and now leads alone although the real cluster has
-// removed it. Such a node needs no vote, so no other node can stop it. The manual tells the operator to reset that node.
+// isReplacedCopy reports whether a node leads a cluster of its own although the real cluster has removed it. This happens if the node was reverted
+// to a copy from a time when it was the only voter. The node then needs no other vote, so no other node can stop it. The manual advises the
+// operator to reset that node.
 func (r *run) isReplacedCopy(n *node) bool {
 	isCopyOfOnlyVoter := n.damaged && n.oldVoters == 1 && r.model.mayFork()
 	if !isCopyOfOnlyVoter || !n.removalAsked || !isLeader(n) {
@@ -211,8 +213,8 @@ func (r *run) empty(n *node) {
 	r.model.update(func() { delete(r.model.shown, n.id) })
 }
 
-// hasLostMajority reports whether data loss explains the lack of a leader: in some node's configuration, the voters that
-// still have all their data don't form a quorum.
+// hasLostMajority reports whether data loss explains the lack of a leader. This is the case if, according to some node's Raft configuration, too
+// few voters for a quorum still have all their data.
 func (r *run) hasLostMajority() bool {
 	members := r.matching(func(n *node) bool { return isRunning(n) && !isRemoved(n) && len(n.voters()) > 0 })
 	if r.model.currentTimeline() == nil {
@@ -232,8 +234,8 @@ func (r *run) hasMajority(n *node, belongs func(*node) bool) bool {
 	return len(able) > len(voters)/2
 }
 
-// otherHistories returns the ids of the nodes that have acknowledged changes which n lacks, according to n's warnings. The
-// result is empty unless the model allows such a loss.
+// otherHistories returns the ids of the nodes that n names in its warnings about lost changes. These nodes hold changes that were acknowledged, and
+// that n lacks. The result is empty unless the model allows such a loss.
 func (r *run) otherHistories(n *node) map[string]bool {
 	apart := map[string]bool{}
 	if !r.model.mayFork() {

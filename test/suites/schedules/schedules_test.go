@@ -82,7 +82,7 @@ type run struct {
 	// change the later steps.
 	random *rand.Rand
 
-	// founders is the number of nodes that bootstrap a cluster; 0 once all nodes must join one.
+	// founders is the number of nodes that bootstrap a cluster. It is 0 once all nodes must join an existing cluster instead.
 	founders int
 	// snapshots makes the nodes truncate their logs each second. verifies makes leaders compare the states often.
 	snapshots, verifies bool

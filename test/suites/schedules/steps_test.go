@@ -147,8 +147,8 @@ func (r *run) jumpClocks() {
 	}
 }
 
-// isCalm reports whether the operator may change members and directories: there is one cluster, and no undetected loss.
-// Otherwise a step could destroy the only node that can detect a loss.
+// isCalm reports whether there is exactly one cluster, and no undetected data loss is possible. Only then may the operator change members and data
+// directories. Otherwise a step could destroy the only node that can detect a loss.
 func (r *run) isCalm() bool {
 	return r.model.currentTimeline() != nil && !r.split && !r.model.mayFork()
 }

@@ -63,9 +63,12 @@ func printAffected(files []testFile, changed []string, stdout, stderr io.Writer)
 	return err
 }
 
-// affectedBy returns the packages whose tests depend on the files, grouped by distance. The first group has the packages that contain the files. The
-// second group has the dependent packages that are in parent directories of the first group. Then come the direct importers, the importers of those,
-// and so on. A package can appear in several groups.
+// affectedBy returns the packages whose tests depend on the files, in groups from the nearest to the farthest:
+//  1. The packages that contain the files.
+//  2. The packages that depend on group 1, and are also in one of its parent directories.
+//  3. The direct importers of group 1, then their importers, and so on, with one group for each level.
+//
+// A package can appear in several groups.
 func (g graph) affectedBy(files []string) [][]string {
 	var own, changedCode []string
 	for _, file := range files {
