@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Outline reduces a table's metadata to what a mask or filter does not hide: its columns, its layout, its properties and the
-// times of its changes. It leaves out files, statistics, keys, default values, and the partitions in summaries.
+// Outline reduces a table's metadata to the information that no mask or filter hides: the columns, the layout, the properties and
+// the times of changes. It leaves out files, statistics, keys, default values, and the partitions in snapshot summaries.
 type Outline struct {
 	// Counts keeps the numbers of rows, files and bytes.
 	Counts bool

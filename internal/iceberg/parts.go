@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// List is a list of parts: elements of a table's document that are stored one by one, apart
-// from the head.
+// List identifies a list of parts. A part is an element of a table's metadata document, such as a snapshot, that is stored on its
+// own. The rest of the document is the head.
 type List uint8
 
 // The lists in document order. Stored keys contain these numbers: never change or reuse
@@ -175,8 +175,7 @@ func (l *list) add(it item) {
 	l.own.text = append(l.own.text, ',')
 }
 
-// edit replaces the text of each element by the result of change, and removes the element
-// if that is nil.
+// edit calls the function change for each element, and replaces the element's text with the result. A nil result removes the element.
 func (l *list) edit(change func(item) []byte) {
 	out := list{next: l.next}
 	var kept []item
@@ -244,8 +243,8 @@ func sameText(a, b []byte) bool {
 	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0] || bytes.Equal(a, b))
 }
 
-// ordinalsName is the start of a stored head. The next ordinals are stored in front of
-// the document's members and are not part of the document.
+// ordinalsName is the text with which every stored head starts. It is followed by the next ordinal of each list, and then by the
+// document's members. The ordinals are not part of the document.
 const ordinalsName = `{"part-ordinals":[`
 
 // splitHead separates the next ordinals of a stored head from the members.

@@ -10,8 +10,8 @@ import (
 // MaxPaths is the maximum number of paths that Table.Paths returns.
 const MaxPaths = 1 + len(pathProperties)
 
-// Paths returns the folders that the table names for new files: first its location, then those in
-// its properties.
+// Paths returns the directories in which the table's new files are written: first the table's location, then the directories that
+// its properties set.
 func (t *Table) Paths() []NamedLocation { return paths(t.location, t.properties) }
 
 func paths(location string, properties map[string]string) []NamedLocation {

@@ -6,9 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// LateReplacement returns the parentless snapshot of a commit such as CREATE OR REPLACE TABLE.
-// It returns false unless the catalog's maintenance, and no other writer, has since used the snapshot's sequence number or row ids.
-// Java resends the snapshot unchanged after a conflict, so its retries fail too.
+// LateReplacement returns the parentless snapshot of a commit such as CREATE OR REPLACE TABLE. It returns true only if the
+// snapshot's sequence number or row ids are already taken, and the catalog's maintenance alone has taken them. The Java client
+// can't resolve this conflict: each retry sends the same snapshot, and fails again.
 func LateReplacement(t *Table, ups []Update) (*Append, bool) {
 	adds := func(u Update) bool { return u.snapshot != nil }
 	i := slices.IndexFunc(ups, adds)

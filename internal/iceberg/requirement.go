@@ -171,7 +171,7 @@ func readAssertRef(r *jsonread.Reader) Requirement {
 	return refRequirement(r.String("ref"), r.OptLong("snapshot-id"))
 }
 
-// refRequirement requires that a branch or tag has a snapshot, or does not exist if expected is nil.
+// refRequirement requires that a branch or tag points to the expected snapshot. If expected is nil, the branch or tag must not exist.
 func refRequirement(name string, expected *int64) Requirement {
 	return Requirement{ref: name, snapshotID: expected, table: func(base *Table) error {
 		var refs []namedRef

@@ -22,7 +22,7 @@ const RetainWork = "retain"
 
 const maxRetainedDays = 36500
 
-// Retention is the rule that a table keeps its rows for some days. The zero value is no rule.
+// Retention is a rule that says for how many days a table keeps its rows. The zero value means that there is no rule.
 type Retention struct {
 	Days int64
 	// Column is a date or a timestamp of the current schema.
@@ -150,8 +150,8 @@ func CheckRetentionColumn(base, t *Table) error {
 		PropRetainBy, t.properties[PropRetainBy], PropRetainRows)
 }
 
-// revertRetention chooses the retention rule in the properties that an undo restores. It keeps the earlier rule
-// only if that rule removes no more rows than the current rule.
+// revertRetention decides which retention rule the table has after an undo, and sets it in properties. The earlier rule is restored
+// only if it removes no more rows than the current rule.
 func (b *reverter) revertRetention(properties map[string]string) {
 	then, _ := b.Earlier.Retention() // An invalid rule has no days.
 	rule, _ := b.base.Retention()

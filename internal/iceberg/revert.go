@@ -21,8 +21,8 @@ type Reverted struct {
 	Changes Changes
 	// Emptied is a new snapshot without files, whose manifest list the caller must write, or nil.
 	Emptied *Snapshot
-	// Returned are the snapshots that had left the table and are restored. Removed are the snapshots that leave the
-	// table. Their files must not be deleted at once.
+	// Returned are the snapshots that had left the table and are restored. Removed are the snapshots that leave the table. The
+	// files of removed snapshots must not be deleted immediately.
 	Returned, Removed []Snapshot
 	// Kept lists the settings that stay, such as "format version 3". Warnings are sentences about consequences.
 	Kept, Warnings []string
@@ -39,8 +39,9 @@ type reverter struct {
 	retyped map[int]bool
 }
 
-// Revert returns a new version of base that has the refs, the schema, the partitioning, the sort order, the location and the properties of
-// an earlier version. Counters, keys and the format version stay, and so do later snapshots that are compatible with the restored version.
+// Revert returns a new version of base that has the refs, the schema, the partitioning, the sort order, the location and the
+// properties of an earlier version. The new version keeps the counters, the keys and the format version of base. It also keeps the
+// later snapshots that are compatible with the restored version.
 func Revert(env Env, base *Table, to Reversion) (*Reverted, error) {
 	plain, err := newBuilder(env, base, nil)
 	if err != nil {
@@ -96,8 +97,9 @@ func (b *reverter) revertProperties() {
 // PropPurgeOnDrop makes a drop without a purge delete the files after a delay.
 const PropPurgeOnDrop = "floeberg.purge-on-drop"
 
-// KeepSafeguards copies the properties that an undo must not change from current to earlier. It returns those that differed, as name=value.
-// They must not change because another table or catalog may use some of the files by now, and because a deadline for erasure still holds.
+// KeepSafeguards copies the properties that an undo must not change from the map current to the map earlier. It returns the
+// properties that differed, as name=value. These properties are kept for two reasons: another table or catalog may use some of the
+// files by now, and an erasure deadline still holds after an undo.
 func KeepSafeguards(earlier, current map[string]string) (kept []string) {
 	for _, name := range []string{propGCEnabled, PropPurgeOnDrop, PropEraseWithin} {
 		value, isSet := current[name]

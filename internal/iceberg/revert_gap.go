@@ -2,8 +2,9 @@ package iceberg
 
 import "cmp"
 
-// removeBehindGap removes the snapshots that may be ancestors of main, but are cut off from main by an expired snapshot. Such snapshots exist if
-// an earlier undo has restored them. Before Iceberg 1.10, Java's expiry treats them as rolled back, and deletes all files that they have added.
+// removeBehindGap removes the snapshots that may be ancestors of main, but are cut off from main by an expired snapshot. An earlier
+// undo can have restored such snapshots. They are dangerous: before Iceberg 1.10, Java's expiry treats them as rolled back, and
+// deletes all files that they have added.
 func (b *reverter) removeBehindGap() error {
 	if b.currentSnapshotID == b.base.currentSnapshotID || b.currentSnapshotID == noSnapshot {
 		return nil

@@ -36,9 +36,9 @@ func (b *reverter) anyRetyped(sources []int) bool {
 	return slices.ContainsFunc(sources, func(id int) bool { return b.retyped[id] })
 }
 
-// revertSpecs restores the earlier partition specs, and reports whether it removed the fields of a later spec.
-// Such a spec keeps its id, because a writer may still commit files with it.
-// If a new spec reused the id, the partitions of those files would change their meaning.
+// revertSpecs restores the earlier partition specs, and reports whether it removed the fields of a later spec. A spec whose fields
+// are removed stays in the table under its id, because a writer may still commit files with that id. If a new spec reused the id,
+// the partition values of those files would change their meaning.
 func (b *reverter) revertSpecs(schema *types.SchemaIndex) (removed bool) {
 	specs := slices.Clone(b.specs)
 	for i, spec := range specs {
@@ -67,7 +67,7 @@ func (b *reverter) revertSpecs(schema *types.SchemaIndex) (removed bool) {
 	return removed
 }
 
-// needsSpec reports whether a spec that a client has removed as unused may be needed again after the revert.
+// needsSpec reports whether the table may need a spec again after the revert. A client had removed the spec as unused.
 func (b *reverter) needsSpec(spec *types.PartitionSpec) bool {
 	return spec.ID == b.Earlier.defaultSpecID || slices.ContainsFunc(b.Earlier.allRefs(), func(ref namedRef) bool { return !b.hasSnapshot(ref.SnapshotID) })
 }
@@ -98,8 +98,9 @@ func (b *reverter) revertSortOrders(schema *types.SchemaIndex) {
 	b.sortOrders = orders
 }
 
-// removeMisfits removes the later snapshots whose files can't be read with the restored schema.
-// If a partition spec was removed, all is set and every later snapshot is removed, because only manifests show which specs a snapshot uses.
+// removeMisfits removes the later snapshots whose files can't be read with the restored schema. If the argument all is true, it
+// removes every later snapshot. The caller requests this after removing a partition spec, because only the manifests show which
+// snapshots use that spec.
 func (b *reverter) removeMisfits(schema *types.SchemaIndex, all bool) error {
 	if !all && len(b.retyped) == 0 {
 		return nil
@@ -121,7 +122,8 @@ func (b *reverter) removeMisfits(schema *types.SchemaIndex, all bool) error {
 		return nil
 	}
 	b.warn("The undo removes %d of the later snapshots, which don't fit the columns. The undo can still be taken back", len(ids))
-	// Unlike an expiry, this leaves the earlier entries of the log, so that time travel still finds their snapshots.
+	// Remove only these snapshots' entries from the snapshot log. An expiry would also remove all earlier entries, but time travel
+	// needs them to find the earlier snapshots.
 	gone := setOf(ids)
 	b.lists[SnapshotLog].edit(func(it item) []byte {
 		id, _ := storedLong(it.raw, "snapshot-id") // it was checked before it was stored

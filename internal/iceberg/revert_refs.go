@@ -94,8 +94,8 @@ func (b *reverter) bringBackSchema(schema *types.Schema) (whyNot string) {
 	return ""
 }
 
-// bringBackPositions restores the snapshots of the earlier version that an expiry would always have retained.
-// Writers search these ancestors for their last commit, and write their rows again if they don't find it.
+// bringBackPositions restores the snapshots of the earlier version that an expiry would always have retained. A writer searches
+// these snapshots for its last commit. If that commit is missing, the writer writes its rows a second time.
 func (b *reverter) bringBackPositions() {
 	if b.Returned == nil {
 		return
@@ -115,7 +115,8 @@ func (b *reverter) bringBackPositions() {
 	}
 }
 
-// ReadersWarning is the warning for an undo after which the rows under a table's name no longer descend from its current rows.
+// ReadersWarning is the warning for an undo that breaks a table's history: the restored rows do not descend from the rows that the
+// table's name had before the undo.
 const ReadersWarning = "Streaming readers that have read past that point in time fail. If a restart does not help, start them without their checkpoints, from now"
 
 // warnOfStreams adds warnings about the streams that fail or lose rows if main is rolled back past later snapshots.
@@ -149,7 +150,8 @@ func (b *reverter) warnOfStreams() {
 // emptyMark is in the name of the manifest list of a snapshot from emptyMain.
 const emptyMark = "/metadata/snap-empty-"
 
-// emptyMain gives the main branch a snapshot without files. It does not remove the branch: DuckDB would read the newest snapshot.
+// emptyMain gives the main branch a snapshot without files. It does not remove the branch, because without a main branch DuckDB
+// would read the newest snapshot.
 func (b *reverter) emptyMain() error {
 	if b.base.currentSnapshotID == noSnapshot {
 		return nil

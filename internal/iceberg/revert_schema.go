@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// revertSchema restores the earlier schema, but keeps its columns as wide as they were in later schemas. A writer
-// may still use a later schema, and its commit does not show which schema it used.
+// revertSchema restores the earlier schema, except that a column stays widened if a later schema has widened it. The reason: a
+// writer may still use a later schema, and a commit does not show which schema the writer used.
 func (b *reverter) revertSchema() error {
 	earlier := b.Earlier.currentSchema()
 	then, err := earlier.Index()
@@ -51,7 +51,7 @@ func (b *reverter) revertSchema() error {
 	return b.setCurrentSchema(lastAdded)
 }
 
-// widened returns fields that can also hold the values of a later schema, as far as their types allow that.
+// widened returns a copy of fields in which each field can also hold its values from the later schema, if its type can be widened that far.
 func (b *reverter) widened(fields []types.Field, later *types.SchemaIndex) []types.Field {
 	fields = slices.Clone(fields)
 	for i := range fields {
@@ -76,7 +76,8 @@ func (b *reverter) widened(fields []types.Field, later *types.SchemaIndex) []typ
 	return fields
 }
 
-// tellColumns tells the user about the columns that stay wider than they were, and those that change their type.
+// tellColumns adds notes for the user about two kinds of columns: those that stay wider than in the earlier schema, and those whose
+// type the undo changes.
 func (b *reverter) tellColumns(then, restored *types.SchemaIndex) error {
 	today, err := b.base.currentSchema().Index()
 	if err != nil {

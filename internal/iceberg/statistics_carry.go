@@ -22,8 +22,9 @@ func (t *Table) statisticsBySnapshot() (map[int64][]byte, error) {
 	return all, nil
 }
 
-// carryStatistics returns the update that attaches raw, another snapshot's statistics file, to the snapshot snapshotID. It returns
-// nil if raw is nil or does not describe rows. Each blob still names the snapshot that it was computed from.
+// carryStatistics returns the update that attaches another snapshot's statistics file to the snapshot snapshotID. raw is the JSON
+// entry of that file. The result is nil if raw is nil or has no blob that describes rows. Each blob still names the snapshot that
+// it was computed from.
 func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 	if raw == nil {
 		return nil
@@ -45,8 +46,9 @@ func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 	return []map[string]any{{"action": "set-statistics", "statistics": file}}
 }
 
-// rescueStatistics returns the update that preserves main's newest statistics when the given snapshots are removed, or nil if none is needed.
-// Trino searches main's ancestors for statistics, and stops at the first missing ancestor.
+// rescueStatistics returns the update that keeps main's newest statistics reachable when the given snapshots are removed. It
+// returns nil if no update is needed. Trino searches main's ancestors for statistics and stops at the first missing ancestor, so it
+// would not find statistics beyond a removed snapshot.
 func (t *Table) rescueStatistics(removed map[int64]struct{}) ([]map[string]any, error) {
 	statistics, err := t.statisticsBySnapshot()
 	if err != nil || len(statistics) == 0 {

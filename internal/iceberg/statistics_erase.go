@@ -7,8 +7,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// StatisticsOfExpired returns the ids of the snapshots whose statistics were computed from a snapshot that is gone, or is listed in removed.
-// Such a statistics file can contain hashes of deleted values.
+// StatisticsOfExpired returns the ids of the snapshots that have a statistics file with an expired source. The source is the
+// snapshot from which the statistics were computed. It counts as expired if the table lacks it, or if the argument removed lists
+// it. Such a statistics file can contain hashes of deleted values.
 func (t *Table) StatisticsOfExpired(removed []Snapshot) (holders []int64, err error) {
 	statistics, err := t.statisticsBySnapshot()
 	for holder, raw := range statistics {
@@ -25,7 +26,8 @@ func (t *Table) StatisticsOfExpired(removed []Snapshot) (holders []int64, err er
 	return holders, err
 }
 
-// ErasingRemovals is Removals for a table whose statistics must not outlive the snapshot that they were computed from.
+// ErasingRemovals is like Removals, but also removes the statistics that were computed from a removed snapshot. Use it for a table
+// whose statistics must not outlive their source snapshot.
 func (t *Table) ErasingRemovals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
 	holders, err := t.StatisticsOfExpired(snapshots)
 	if err != nil {

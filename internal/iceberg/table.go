@@ -24,7 +24,8 @@ func (t *Table) WithSmallHead() *Table {
 	return &out
 }
 
-// separate switches the table to a small head. It updates the parts that hold the members which such a head omits.
+// separate switches the table to a small head. A small head omits some members of the document, so separate updates the parts that
+// store those members.
 func (t *Table) separate() {
 	t.small = true
 	for l := Schemas; l < Members; l++ {
@@ -66,7 +67,7 @@ func (t *Table) Parts() []Part {
 // Document returns the complete metadata document.
 func (t *Table) Document() []byte { return slices.Concat(t.Pieces(false)...) }
 
-// sharedBytes is the size of the table's lists above which Pieces shares their text with the table instead of copying it.
+// sharedBytes is the threshold for sharing. If a table's lists are larger than this, Pieces returns the table's own text instead of a copy.
 const sharedBytes = 128 << 10
 
 // Pieces returns the metadata document in pieces, which must not be modified. A large document shares the text of its history with

@@ -13,8 +13,7 @@ func (t *Table) CurrentSnapshotID() (int64, bool) {
 	return t.currentSnapshotID, t.currentSnapshotID != noSnapshot
 }
 
-// Schema returns the schema with an id, or the current one for nil. It returns nil if there
-// is none with the id.
+// Schema returns the schema with the given id, or nil if there is no such schema. If id is nil, it returns the current schema.
 func (t *Table) Schema(id *int) *types.Schema {
 	if id == nil {
 		return t.currentSchema()
@@ -44,8 +43,8 @@ func (t *Table) Schemas() []*types.Schema { return t.schemas }
 // PartitionSpecs returns all partition specs. They must not be modified.
 func (t *Table) PartitionSpecs() []*types.PartitionSpec { return t.specs }
 
-// FieldType returns the type of a field in a schema. If the schema does not have the field,
-// it returns the type in the last schema that does, and false.
+// FieldType returns the type of a field in the schema s. If s lacks the field, found is false, and the type comes from the table's
+// last schema that has the field.
 func (t *Table) FieldType(s *types.Schema, id int) (typ *types.Type, found bool, err error) {
 	return s.FieldType(id, t.schemas)
 }

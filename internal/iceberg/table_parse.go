@@ -153,10 +153,9 @@ func (t *Table) checkStatistics() error {
 	return nil
 }
 
-// TableFromParts restores a table from the results of Head and Parts, in the same order. It
-// does not repeat the checks made before storing: it decodes the head and only the ids of
-// the parts. The table keeps a reference to the head, and copies the parts. Errors match
-// ErrCorrupt.
+// TableFromParts restores a table from the results of Head and Parts. The parts must be in the order in which Parts returned them.
+// It does not repeat the checks made before storing: it decodes the head and only the ids of the parts. The table keeps a reference
+// to the head, and copies the parts. Errors match ErrCorrupt.
 func TableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	t, err := tableFromParts(storedHead, parts)
 	if err != nil {

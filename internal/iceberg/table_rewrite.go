@@ -58,7 +58,7 @@ func (t *Table) UsesEncryption() bool {
 	return len(t.encryptionKeys) > 0 || t.properties["encryption.key-id"] != ""
 }
 
-// SnapshotSummary returns the summary of a snapshot. It returns nil if there is no such snapshot, or if that has no summary.
+// SnapshotSummary returns the summary of a snapshot. It returns nil if there is no such snapshot, or if the snapshot has no summary.
 func (t *Table) SnapshotSummary(id int64) map[string]string {
 	raw, ok := t.snapshotJSON(id)
 	if !ok {

@@ -28,9 +28,9 @@ func ReadSchemaHistory(pieces ...[]byte) (*types.SchemaHistory, error) {
 	return types.ParseSchemaHistory(schemas, int(id))
 }
 
-// SchemaHistory returns the view's current schema, with the earlier names of its columns. Engines assign new column ids
-// in each version of a view. So a column counts as renamed only if its name has disappeared and a new name now has its
-// id.
+// SchemaHistory returns the view's current schema, with the earlier names of its columns. Engines assign new column ids in each
+// version of a view. An equal id alone therefore does not show a rename. A column counts as renamed only if its name has
+// disappeared, and its id now belongs to a name that is new.
 func (v *View) SchemaHistory() (*types.SchemaHistory, error) {
 	schema := v.Schema()
 	if schema == nil {

@@ -103,7 +103,8 @@ var updateParsers = map[string]func(*jsonread.Reader) Update{
 	"set-current-view-version":    readSetCurrentViewVersion,
 }
 
-// most limits how often an action may occur in one commit. It lists the actions whose cost per update grows with the number of updates.
+// most maps an action to the maximum number of times that it may occur in one commit. An action is listed if each update of that
+// kind gets more expensive as their number grows.
 var most = map[string]int{
 	"add-schema": 1000, "add-spec": 1000, "add-sort-order": 1000, "add-encryption-key": 1000,
 	"remove-schemas": 1000, "remove-partition-specs": 1000, "remove-encryption-key": 1000,
@@ -161,10 +162,9 @@ func ParseUpdates(ctx context.Context, raw []byte) ([]Update, error) {
 	return ups, nil
 }
 
-// AlreadyApplied reports whether a commit was applied before, so that a client can retry
-// after a lost response. This is the case if the table has all snapshots that the commit
-// adds, or if the commit creates this very table. It returns false if neither can be
-// determined.
+// AlreadyApplied reports whether a commit was applied before, so that a client can retry after a lost response. A commit counts as
+// applied if the table has all snapshots that the commit adds, or if the commit creates a table with this table's UUID. For a
+// commit that neither adds a snapshot nor creates a table, it returns false.
 func AlreadyApplied(t *Table, reqs []Requirement, ups []Update) bool {
 	found := false
 	for _, u := range ups {

@@ -298,8 +298,8 @@ func (b *viewBuilder) checkDialects() error {
 	return nil
 }
 
-// expireVersions removes the oldest versions beyond the configured number, and then the
-// schemas that no version uses. It keeps the current version, and new versions and schemas.
+// expireVersions removes the oldest versions beyond the configured number, and then the schemas that no version uses. It always
+// keeps the current version, and the versions and schemas that this commit adds.
 func (b *viewBuilder) expireVersions() error {
 	keep := defaultViewHistorySize
 	if text, ok := b.properties[viewHistorySize]; ok {

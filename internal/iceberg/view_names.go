@@ -16,8 +16,8 @@ var (
 	sqlToken = regexp.MustCompile(`'[^']*'|--.*|(?s:/\*.*?\*/)|((?:` + sqlIdentifier + `)(?:\s*\.\s*(?:` + sqlIdentifier + `))*)`)
 )
 
-// NamesInQuery returns the tables and views that the current queries may read, as folded "namespace.name". It does not
-// parse SQL, so the names of columns and aliases are among them. Use it only for advice.
+// NamesInQuery returns the tables and views that the view's current queries may read, as case-folded "namespace.name". It does not
+// parse SQL, so the result also contains names of columns and aliases. Use it only for advice.
 func (v *View) NamesInQuery() (names []string) {
 	version := v.version(v.currentVersionID)
 	for _, query := range version.sql {

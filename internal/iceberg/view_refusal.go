@@ -7,9 +7,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// FailingIn returns a copy of the view's document in which the current query in a dialect fails.
-// The query selects an unknown column whose name is message, so that the engine's error shows the message. The original query remains as a subquery.
-// It returns nil if the view has no query in that dialect.
+// FailingIn returns a copy of the view's document in which the current query for the given SQL dialect is made to fail. The new
+// query selects an unknown column and uses message as that column's name, so that the engine's error shows the message. The
+// original query remains as a subquery. FailingIn returns nil if the view has no query in that dialect.
 func (v *View) FailingIn(dialect, message string) []byte {
 	changed := *v
 	changed.versions = slices.Clone(v.versions)

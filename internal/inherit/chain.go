@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Chain has the levels at which a property can be set. The chain of a namespace or a warehouse lacks the levels below it.
+// Chain holds the levels at which a property can be set: the warehouse, the namespaces and the table. A chain for a namespace or a
+// warehouse ends there, and has no lower levels.
 type Chain struct {
 	Warehouse map[string]string
 	// Namespaces begin at the top level.
@@ -36,7 +37,8 @@ type Setting struct {
 	Origin      Origin
 	// Namespace is set with FromNamespace.
 	Namespace []string
-	// Ignored is the path of a nearer namespace that also has the property, or nil. That namespace's value has no effect until it is set again.
+	// Ignored is the path of a nearer namespace whose value for the property is ignored, or nil. An older release stored that value
+	// without applying it. The value has no effect until a user sets it again.
 	Ignored []string
 	// Exemption says why the value has no effect on a table. Get leaves it empty.
 	Exemption string

@@ -29,7 +29,8 @@ func (c Chain) Check(v *state.View, set []string) error {
 	return nil
 }
 
-// SetIn returns the inherited properties to which a version of a table gives a new value. base is nil for a new table.
+// SetIn returns the names of the inheritable properties that t sets or changes, compared with the table's previous version base.
+// base is nil for a new table.
 func SetIn(base, t *iceberg.Table) (names []string) {
 	for _, p := range properties {
 		value, isSet := t.Property(p.name)

@@ -21,7 +21,8 @@ const (
 	DefaultHistoryAge = 7 * timetext.Day
 	// DefaultInterval is the time from a commit to the maintenance run that follows it.
 	DefaultInterval = time.Hour
-	// GatherShare sets how long files that are due may wait to be deleted in one batch: 1/GatherShare of the delete delay.
+	// GatherShare limits how long files that are due for deletion may wait, so that they can be deleted in one batch. The limit is
+	// the delete delay divided by GatherShare.
 	GatherShare = 7
 )
 
@@ -76,8 +77,8 @@ func roundedUp(ms uint64) string {
 	return timetext.FormatDuration((d + unit - 1).Truncate(unit))
 }
 
-// Parts returns the scheduled parts of maintenance. If the parts come from the warehouse's setting, it adds the parts that an
-// erasure deadline needs. If the parts come from a property, it returns them unchanged.
+// Parts returns the maintenance parts that are scheduled, such as "compact,expire". If a property sets the parts, Parts returns
+// them unchanged. Otherwise it returns the warehouse's setting, plus the parts that an erasure deadline needs.
 func (c Chain) Parts(ofWarehouse string) string {
 	switch s := c.Get(Maintenance); {
 	case s.Origin != FromDefault:

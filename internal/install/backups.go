@@ -71,8 +71,8 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	return in.checkStopped(ctx, related)
 }
 
-// checkEarlierSource refuses the source cluster that an earlier run selected, if this run's point in time may belong to
-// another cluster.
+// checkEarlierSource checks the source cluster that an earlier run selected for a restore. It returns an error if another cluster
+// may have been in production at the point in time that this run requests.
 func (in *Installation) checkEarlierSource(related []storedCluster) error {
 	continues := in.RestoreID != "" && !in.HasOtherTime()
 	if in.Source == "" || in.request.ClusterID != "" || continues {
@@ -124,7 +124,8 @@ func (in *Installation) reportUsedWarehouse(ctx context.Context) error {
 }
 
 // acceptSuccessors allows the restore of a cluster that another cluster has replaced. Only --cluster-id can select such a source.
-// The node refuses the latest state of such a cluster unless the request names a backup.
+// The node refuses to restore the latest state of a replaced cluster unless the request names a backup, so acceptSuccessors sets
+// in.Backup.
 func (in *Installation) acceptSuccessors(source storedCluster, related []storedCluster) {
 	successors := slices.Clone(source.successors)
 	for _, c := range related {

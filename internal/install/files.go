@@ -113,8 +113,8 @@ func below(root string, settings map[string]string) map[string]string {
 	return moved
 }
 
-// isolateDrill removes the settings and keys by which a node could affect production. Until the restore has ended, the node does not
-// know that it is a drill, and would write to a warehouse and a backup store.
+// isolateDrill removes the settings and keys by which a drill's node could affect production. The node learns that it is part of a
+// drill only when the restore has ended. Until then, it would write to production's warehouse and backup store.
 func (in *Installation) isolateDrill(settings map[string]string) {
 	delete(in.files, settings["cluster-ca-key"])
 	delete(in.files, settings["proxy-key"])

@@ -1,5 +1,5 @@
-// Package install turns a machine with the package into a node: it plans the files, checks them, writes them and starts
-// the services. DESIGN.md has the order of the steps, and why each can be repeated.
+// Package install turns a machine on which the floeberg package is installed into a node. It plans the files, checks them, writes
+// them and starts the services. DESIGN.md gives the order of the steps, and explains why each step can be repeated.
 package install
 
 import (

@@ -102,8 +102,8 @@ func (in *Installation) checkName(ctx context.Context) error {
 	return nil
 }
 
-// checkMembers returns an error if only some of a member's ports are reachable. If none is, the member is assumed to be down,
-// which only causes a warning.
+// checkMembers returns an error if some of a member's ports are reachable and others are not. If no port is reachable, it assumes
+// that the member is down, and only logs a warning.
 func (in *Installation) checkMembers(ctx context.Context) error {
 	for _, member := range in.otherMembers() {
 		var closed []string

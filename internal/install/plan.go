@@ -115,7 +115,8 @@ func (in *Installation) plan(ctx context.Context) error {
 	return nil
 }
 
-// resumes reports whether the request continues an earlier installation. Otherwise the machine must be free for a new one.
+// resumes reports whether the request continues an earlier installation. If it does not, resumes returns an error unless the
+// machine is free for a new installation.
 func (in *Installation) resumes(earlier *record) (bool, error) {
 	m, kind := in.machine, in.request.Kind
 	production := m.exists(caKeyFile) || (earlier != nil && earlier.Kind != Drill)
@@ -157,8 +158,8 @@ func (in *Installation) begin(ctx context.Context) (err error) {
 			return err
 		}
 	default:
-		// Create a new admin key. A restore keeps the new cluster's API keys, so reusing the recovery file's admin key would make
-		// that key valid again even if it was revoked.
+		// Create a new admin key instead of reusing the one in the recovery file. A restore keeps the new cluster's API keys, so a
+		// reused key would become valid again even if it had been revoked.
 		in.Bundle = new(*r.Recovery)
 		in.Bundle.AdminKey = authn.MintKey()
 	}

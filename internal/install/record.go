@@ -45,7 +45,8 @@ type record struct {
 	Generated []string `json:"generated,omitempty"`
 	// Source is the id of the cluster that is joined or restored.
 	Source string `json:"source,omitempty"`
-	// Backup is the backup that a restore of the latest state must name. It is "" unless Source has a successor.
+	// Backup is the id of the backup to name in the request when restoring the latest state. It is set only if another cluster has
+	// replaced Source.
 	Backup string `json:"backup,omitempty"`
 	// RestoreID identifies the restore, once it was requested.
 	RestoreID string `json:"restore_id,omitempty"`

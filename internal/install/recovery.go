@@ -92,8 +92,8 @@ func WriteRecoveryFile(path string, b *bundle.Bundle) error {
 	return replaceFile(path, data, nil)
 }
 
-// checkNotSplit refuses OIDC and Trino settings that are split between the machine's files and the cluster settings.
-// They depend on each other, and a recovery file would contain only the machine's part.
+// checkNotSplit refuses OIDC and Trino settings that are split between the machine's files and the cluster settings. These settings
+// depend on each other, and a recovery file would contain only the machine's part.
 func checkNotSplit(b *bundle.Bundle) error {
 	var own, shared string
 	for _, s := range config.Settings() {

@@ -15,8 +15,8 @@ import (
 type storedCluster struct {
 	*backup.Manifest
 	repository *backup.Repository
-	// firstBackup is the creation time of the cluster's oldest backup. For a restored cluster, it ignores backups of
-	// the still empty cluster before the restore.
+	// firstBackup is the creation time of the cluster's oldest backup. For a restored cluster, backups from before the restore
+	// don't count, because the cluster was still empty then.
 	firstBackup time.Time
 	// lastWrite is the time of the cluster's last write to the store, by the store's clock. In a copy of the bucket, it
 	// is the time of the copy.

@@ -98,8 +98,8 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 	var taken error
 	nextCheck := time.Now().Add(takenInterval)
 	err := poll(ctx, waitTimeout, func() error {
-		// The "member" parameter makes the check pass even if the node has left the load balancer's rotation. That can happen if
-		// one warehouse's store does not allow this machine yet.
+		// The "member" parameter makes the check pass even if the node has left the load balancer's rotation. A node can be out of
+		// the rotation because one warehouse's store does not allow this machine yet.
 		_, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready?member="+in.Node.Address)
 		if exited = errors.Is(err, syscall.ECONNREFUSED) && in.machine.Proxy.Systemctl(ctx, "is-active", "floeberg") != nil; exited {
 			return nil

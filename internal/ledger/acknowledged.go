@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// maxStaleWait limits how long stale reads wait for this node to apply a change, measured from the change's
-// acknowledgement. A node that lags more is not ready, and a node without a leader may never receive the change.
+// maxStaleWait limits how long stale reads wait for this node to apply a change, measured from the change's acknowledgement. A
+// longer wait would be pointless: a node that lags more is not ready, and a node without a leader may never receive the change.
 const maxStaleWait = 2 * time.Second
 
 // acknowledged is the newest change that this node has acknowledged to a client. A follower gets the result from the

@@ -41,12 +41,12 @@ func (r Receipt) open(v *state.View) bool {
 	return err == nil && !written && v.Calendar.Steady(v.TimeMs) <= r.DeadlineMs
 }
 
-// Delegate hands a change to another node or goroutine, which applies it through Plan.Join. send delivers the change
-// and returns its outcome. If the outcome is unknown, Delegate resolves it by trying to write the receipt itself; see
+// Delegate hands a change to another node or goroutine, which applies it through Plan.Join. The function send delivers the change
+// and returns its outcome. If the outcome is unknown, Delegate finds out by trying to write the change's Receipt itself; see
 // withdraw.
 //
-// The result is a log index at which the change is applied. It is 0 if the change was not applied and never will be, so
-// that the caller can try it in another way.
+// The result is a log index at which the change is applied. The index is 0 if the change was not applied and never will be. The
+// caller can then try the change in another way.
 func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *cluster.ProposalResult) (index uint64, err error) {
 	if ch.Recorded != nil {
 		if err := ch.Recorded(ctx); err != nil {

@@ -37,8 +37,7 @@ type Log interface {
 type Options struct {
 	// IdempotencyLifetime is how long an Idempotency-Key is remembered. Default 30 minutes.
 	IdempotencyLifetime time.Duration
-	// MaxWaiters bounds the changes of one entity that wait for each other on this
-	// node. Default 256.
+	// MaxWaiters limits how many changes of one entity may be queued on this node. Default 256.
 	MaxWaiters int
 	// MaxChangeBytes limits the size of a transaction to fit the nodes' memory. With 0, only MaxTransactionBytes
 	// applies. A transaction of this size must fit into the log's queue of proposals.
@@ -138,8 +137,8 @@ func (l *Ledger) Local() (*state.View, error) { return l.View(context.Background
 // appliedPoll is how long WaitApplied pauses before it retries after cluster.ErrUnavailable.
 const appliedPoll = 100 * time.Millisecond
 
-// WaitApplied returns once this node has applied the log up to index. It waits until the context
-// ends, even if the node is far behind: a restored state takes long to apply. It does not wait for a disk that hangs.
+// WaitApplied returns once this node has applied the log up to index. Unlike Log.WaitApplied, it keeps waiting if the node is far
+// behind, because a restored state takes long to apply. It gives up if the context ends or the disk hangs.
 func (l *Ledger) WaitApplied(ctx context.Context, index uint64) error {
 	for {
 		err := l.log.WaitApplied(ctx, index)
@@ -198,8 +197,8 @@ func (l *Ledger) Apply(ctx context.Context, tx *command.Transaction) (revision u
 const supersededText = "This cluster takes no changes, because another cluster was restored from its backup or recovered from one of its nodes; nothing was changed. " +
 	"Use that cluster, or keep this one: floeberg cluster status has the steps"
 
-// notApplied converts the error of a proposal into a refusal. Clients retry if told that nothing was changed, so only
-// errors that guarantee this get such a refusal. Every other error becomes KindCommitUnknown.
+// notApplied converts the error of a proposal into a refusal. A refusal says "nothing was changed" only if the error guarantees it,
+// because clients retry after such a refusal. Every other error becomes KindCommitUnknown.
 func notApplied(err error) error {
 	switch {
 	case errors.Is(err, cluster.ErrUnknown):

@@ -151,7 +151,7 @@ func TestRefusalsComeFromCurrentState(t *testing.T) {
 	}
 }
 
-// A client deletes its files after a 409, so no other copy of its request may commit later.
+// A client deletes its files after a 409. So once a request is refused, a duplicate of that request must never commit.
 func TestRefusalAfterManyConflictsIsStored(t *testing.T) {
 	t.Parallel()
 	l := New(&failingLog{Log: fsmtest.NewLog(t)}, Options{})

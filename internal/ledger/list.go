@@ -16,9 +16,9 @@ const (
 	scanChunk = 5000
 )
 
-// maxScanned limits the entries that are scanned for one page, in case a filter hides nearly all of them. Beyond the
-// limit, the page ends as soon as another visible entry is found. It can't end sooner: a page token must not reveal a
-// hidden entry, and clients treat an empty page as the last one.
+// maxScanned limits the entries that are scanned for one page, in case a filter hides nearly all of them. Beyond the limit, the
+// page ends as soon as another visible entry is found. The page can't end exactly at the limit, for two reasons. The page token
+// would reveal a hidden entry, and the page could be empty, which clients treat as the last page.
 const maxScanned = 1_000_000
 
 // List is a listing from one fixed state. Entries are streamed as they are read, so a response may be larger than a

@@ -22,9 +22,9 @@ const (
 	firstGrace, longestGrace = 10 * time.Millisecond, 640 * time.Millisecond
 )
 
-// entityLocks serializes the changes of a busy entity across nodes, so that a change that would lose a conflict is
-// refused before it writes files. The locks are advisory and only save work: the preconditions still ensure
-// correctness. DESIGN.md has the rules.
+// entityLocks serializes the changes of a busy entity across nodes. A change that would lose a conflict is then refused before it
+// has written any files. The locks are advisory and only save work: the preconditions still ensure correctness. DESIGN.md has the
+// rules.
 type entityLocks struct {
 	// send sends a request to the leader's lock queue.
 	send func(context.Context, lockRequest) error
@@ -33,16 +33,16 @@ type entityLocks struct {
 	busy map[string]*busyEntity // by name
 }
 
-// busyEntity is an entity that has had a conflict. The fields declared after the forget timer need no mutex, because
-// only the first change in the entity's queue on this node uses them.
+// busyEntity is an entity that has had a conflict. The fields from lockID on need no mutex. Only one change uses them at a time:
+// the change at the front of the entity's queue on this node.
 type busyEntity struct {
 	name   []byte
 	forget *time.Timer
 
 	lockID string // identifies the lock that this node holds
 	grace  time.Duration
-	// keepUntil is the end of the grace period, set by the first conflict while the lock is held. kept is a timer that
-	// releases the lock then, unless another change on this node reuses the lock first.
+	// keepUntil is the end of the grace period. The first conflict that occurs while the lock is held sets it. The timer in the
+	// field kept releases the lock at keepUntil, unless another change on this node reuses the lock first.
 	keepUntil time.Time
 	kept      *time.Timer
 }
@@ -106,8 +106,8 @@ func (h *heldLocks) end(ctx context.Context, conflict bool) {
 	h.entities = nil
 }
 
-// end releases a lock. After a conflict it delays the release briefly, so that this node's next change can reuse the
-// lock. Otherwise the node that learns of each change first would always win.
+// end releases a lock. After a conflict it delays the release briefly, so that this node's next change can reuse the lock. Without
+// the delay, the node that is first to learn of each change would win every conflict.
 func (l *entityLocks) end(ctx context.Context, e *busyEntity, conflict bool) {
 	switch {
 	case !conflict:

@@ -91,9 +91,9 @@ func pageStart(r state.KeyRange, token string) ([]byte, error) {
 // after returns the smallest key greater than key.
 func after(key []byte) []byte { return append(bytes.Clone(key), 0) }
 
-// ScanPage reads one page of a range in byte order and returns the token of the next
-// page, or "" if this is the last. It calls read for each entry; if the entry belongs
-// to the listing, read returns a function that adds it to the page, else nil.
+// ScanPage reads one page of a range in byte order. It returns the token of the next page, or "" if this page is the last. It calls
+// the function read for each entry. If the entry belongs to the listing, read must return a function that adds the entry to the
+// page. Otherwise read must return nil.
 func ScanPage(v *state.View, all state.KeyRange, page Page, read func(key []byte, value state.Value) (add func(), err error)) (next string, err error) {
 	return ScanPageIn(v, all, []state.KeyRange{all}, page, read)
 }

@@ -13,9 +13,9 @@ type Permissions interface {
 	MayTake(claim *state.Claim) (bool, error)
 	// RequireUsable returns an error if a mask or filter would lock the caller out of a new table or view with these columns.
 	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
-	// LiftedPolicySets returns the policy sets that would stop restricting reads of a table or view if it got another
-	// name or other labels. Restrictions are masks, filters and policies that forbid reads. viewColumns is nil for a
-	// table: its columns don't matter, because a policy denies access to a table that lacks the policy's columns.
+	// LiftedPolicySets returns the policy sets whose restrictions would no longer apply to a table or view if it got another name
+	// or other labels. Restrictions are masks, filters and policies that forbid reads. viewColumns is nil for a table. A table's
+	// columns don't matter here: if the table lacks a column that a policy names, the policy denies access.
 	LiftedPolicySets(
 		v *state.View, warehouse string, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error),
 	) ([]string, error)
@@ -29,8 +29,8 @@ type Permissions interface {
 	// MayLocateIn reports whether the caller may choose directories inside a namespace's location. If namespace is
 	// nil, it checks the whole warehouse.
 	MayLocateIn(namespace []string) bool
-	// MayOwnViews reports whether the caller may write a view that runs as a user. Inherited is true if a new query keeps the
-	// user of the old one.
+	// MayOwnViews reports whether the caller may write a view that runs with a user's permissions. inherited is true if the caller
+	// changes the view's query, and the new query would run as the same user as the old query.
 	MayOwnViews(inherited bool) (bool, error)
 	// RequireRetentionChange returns an error unless the caller may change the row retention of a table.
 	RequireRetentionChange(warehouse string, path []string) error
@@ -38,8 +38,8 @@ type Permissions interface {
 	MayManageView(warehouse string, path []string, labels *state.Labels) (bool, error)
 	// PoliciesUseLabels reports whether a policy that applies in a warehouse depends on labels.
 	PoliciesUseLabels(v *state.View, warehouse string) (bool, error)
-	// RequireLabelMove returns an error if moving labels to a new name would grant more access there, or would make the labels lose
-	// their effect.
+	// RequireLabelMove checks a move of labels to a new name. It returns an error if the labels would grant more access under the
+	// new name, or would lose their effect.
 	RequireLabelMove(v *state.View, move LabelMove) error
 }
 

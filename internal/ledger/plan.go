@@ -59,8 +59,8 @@ func (p *Plan) RequireUnchanged(key []byte) (revision uint64, err error) {
 // Put adds the write of a record.
 func (p *Plan) Put(key []byte, record proto.Message) error { return p.put(key, record, 0) }
 
-// PutExpiring adds the write of a record that counts as absent from the replicated time expiresMs on. With 0, it never
-// expires.
+// PutExpiring adds the write of a record that expires at the replicated time expiresMs. An expired record counts as absent. If
+// expiresMs is 0, the record never expires.
 func (p *Plan) PutExpiring(key []byte, record proto.Message, expiresMs uint64) error {
 	return p.put(key, record, p.View.Calendar.Steady(expiresMs))
 }
@@ -74,9 +74,11 @@ func (p *Plan) put(key []byte, record proto.Message, steadyMs uint64) error {
 	return nil
 }
 
-// Join adds another request to the plan's transaction. The request's guards become preconditions, and a retry with its
-// Idempotency-Key gets the plan's stored response. Join returns false if a guard does not hold, the request already has
-// an idempotency record, or the request was withdrawn. Such a request needs a plan of its own.
+// Join adds another request to the plan's transaction. The request's guards become preconditions, and a retry with the request's
+// Idempotency-Key gets the plan's stored response. Join returns false, and the request needs a plan of its own, in these cases:
+//   - A guard does not hold.
+//   - The request already has an idempotency record.
+//   - The request was withdrawn; see Ledger.Delegate.
 func (p *Plan) Join(ch Change) bool {
 	if checkGuards(p.View, ch) != nil || ch.Receipt.ID != "" && !ch.Receipt.open(p.View) {
 		return false

@@ -13,8 +13,8 @@ import (
 // NowMs returns the replicated time in milliseconds since the Unix epoch.
 func (l *Ledger) NowMs() uint64 { return l.log.Calendar().Time(l.log.SteadyMs()) }
 
-// NowIn returns the current replicated time, computed with a view's calendar. Use it with the gaps of the same view to
-// decide whether a delay is over, because the calendar may change concurrently.
+// NowIn returns the current replicated time, computed with a view's calendar. To decide whether a delay is over, combine the result
+// with v.Calendar.Gaps. Both must come from the same view, because the calendar may change concurrently.
 func (l *Ledger) NowIn(v *state.View) uint64 { return v.Calendar.Time(l.log.SteadyMs()) }
 
 // SteadyMs returns the current steady time, on which the expiry of values is based.
@@ -30,7 +30,7 @@ func (l *Ledger) ClocksMs(nowMs uint64) uint64 { return cmp.Or(l.log.LeapMs(), n
 // futureMargin is how far the clocks of nodes and clients may be ahead of replicated time.
 const futureMargin = time.Minute
 
-// InFuture reports whether ms is so far after nowMs that it must come from a wrong clock.
+// InFuture reports whether ms is later than nowMs by more than futureMargin. Such a time must come from a wrong clock.
 func InFuture(ms, nowMs uint64) bool { return ms > nowMs+uint64(futureMargin.Milliseconds()) }
 
 // RepairTimes works in batches. A batch ends after repairReads records were read or repairWrites writes were planned.

@@ -48,9 +48,8 @@ type Change struct {
 	warehouseID []byte   // distinguishes the warehouse from deleted warehouses of the same name
 }
 
-// On returns a copy of the change that names the entities which it modifies. Changes that share a name are serialized
-// on this node. A name is usually the entity's key. A change that need not wait for the entity's other changes uses a
-// different name.
+// On returns a copy of the change with the names of the entities that the change modifies. Changes that share a name are serialized
+// on this node. A name is usually the entity's key. To avoid waiting for the entity's other changes, use a different name.
 func (ch Change) On(names ...[]byte) Change {
 	ch.names = names
 	return ch
@@ -162,7 +161,7 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldL
 			// includes that log entry. latestOwn waits until the entry is applied.
 			read = local
 			if tries > 2 {
-				// Back off with jitter. So many conflicts happen only if many nodes change one entity at once.
+				// Back off with jitter. A change needs this many tries only if many nodes change one entity at once.
 				backoff.Sleep(ctx, time.Duration(1+rand.IntN(2*tries))*time.Millisecond)
 			}
 		}
@@ -170,9 +169,9 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldL
 	}
 }
 
-// giveUp replaces the attempt function after maxAttempts. Its refusal is stored under the Idempotency-Key like any
-// other. So a duplicate request that still runs on another node can't commit after the refused client has deleted its
-// files.
+// giveUp replaces the attempt function after maxAttempts. Its refusal is stored under the Idempotency-Key like any other refusal.
+// The stored refusal keeps a duplicate request on another node from committing later, when the refused client has already deleted
+// its files.
 func giveUp(context.Context, *Plan) error {
 	return Refuse(KindCommitFailed, "Commit failed: other changes of the same entity came first %d times; refresh and try again", maxAttempts)
 }

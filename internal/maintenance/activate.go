@@ -21,7 +21,8 @@ func (s *Schedule) Activate(ctx context.Context, ch ledger.Change) (uint64, erro
 		if err := ledger.RefuseInDrill(v); err != nil {
 			return err
 		}
-		// Every event that causes holds writes the cluster's record. If this node has missed such an event, the transaction conflicts and is retried.
+		// Every event that puts a hold on deletions also writes the cluster's record. If this node has missed such an event, the
+		// precondition on that record fails, and the transaction is retried.
 		for _, read := range [][]byte{state.ClusterKey(), key, historyKey} {
 			if _, err := p.RequireUnchanged(read); err != nil {
 				return err

@@ -15,12 +15,15 @@ import (
 )
 
 const (
-	// A table is busy if, since its last run began, main has received busyCommits commits, busyDeleteFiles delete files, or deletes for
-	// 1/busyDeletedShare of its rows.
+	// A table is busy if main has received one of the following since the table's last run began:
+	//   - busyCommits commits,
+	//   - busyDeleteFiles delete files,
+	//   - deletes for 1/busyDeletedShare of the rows.
 	busyCommits, busyDeleteFiles, busyDeletedShare = 100, 20, 10
 	// After a run, a busy table waits at least 1/busyShare of the maintenance interval.
 	busyShare = 12
-	// busyLookBack limits the number of snapshots that are read. Maintenance snapshots and snapshots of other branches count too.
+	// busyLookBack limits how many of a table's newest snapshots recentActivity reads. Snapshots from maintenance and from other
+	// branches count toward the limit too.
 	busyLookBack = 256
 )
 
@@ -85,8 +88,9 @@ func isBusy(v *state.View, tableID []byte, sinceMs int64) bool {
 	return false
 }
 
-// hasten returns the due time of a table that is marked as changed.
-// The result can be earlier than dueMs if the table is busy and has compaction enabled, or if it waits for a gap between writers' jobs.
+// hasten returns the due time of a table that is marked as changed. The result can be earlier than dueMs in two cases:
+//   - The table is busy and has compaction enabled.
+//   - The table's run was postponed, and waits for a gap between writers' jobs.
 func (s *scheduler) hasten(p *ledger.Plan, settings *clusterSettings, table *scheduled, name *state.KnownName, dueMs uint64) (uint64, error) {
 	if running, err := table.running(p.View); err != nil || running != nil {
 		return dueMs, err // The end of the run decides.

@@ -19,8 +19,8 @@ const (
 type cadence struct {
 	// pause is the usual time between two jobs. It is 0 if there is no gap to wait for.
 	pause uint64
-	// opens and closes are the start and the end of the gap, the window after the last update in which maintenance may
-	// commit. The gap is early in the pause, because the next job reads for an unknown time before it commits.
+	// opens and closes are the start and the end of the gap. The gap is the window after the last update in which maintenance may
+	// commit. It lies early in the pause, because the next job starts reading at an unknown time before its commit.
 	opens, closes uint64
 	// midJob is true if the last job has made fewer updates than usual, so that no gap follows yet.
 	midJob bool
@@ -50,8 +50,9 @@ func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 		}
 		c.pause = intervalMs // Only one job is known. Assume the period at which the next job would collide with the run.
 	}
-	// Open the gap only after the short pauses between a job's commits have passed. Waiting out a job's longer pauses would use up the gap.
-	// Instead, count the longer pauses of each job, to detect that the last job is not finished.
+	// A job may commit several times. To let the job finish, open the gap only after a wait that outlasts its short pauses. A wait
+	// for its longer pauses would use up the gap. Instead, count the longer pauses of each job: if the last job has had fewer than
+	// usual, it is not finished.
 	wait, steps := c.pause/32, []int{0}
 	for _, pause := range pauses {
 		switch {

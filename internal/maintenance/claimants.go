@@ -19,9 +19,10 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// manyClaimants keeps purges from taking quadratic time if a job has rebuilt its table in one location for months. A claimant is
-// another table with a claim on this table's directories; see package claims. With more claimants than this, a table is assumed to
-// use another's files only if it has a name mapping or was registered.
+// manyClaimants is the number of claimants above which a purge skips some of them. A claimant is another table with a claim on this
+// table's directories; see package claims. Above the limit, a table is assumed to use another table's files only if it has a name
+// mapping or was registered. Without the limit, purges would take quadratic time if a job has rebuilt its table in one location for
+// months.
 const manyClaimants = 50
 
 // claimants protects other tables while one table's files are being deleted. It collects the files in that table's
@@ -30,8 +31,8 @@ type claimants struct {
 	search  *search
 	attempt *tasks.Attempt
 	tableID []byte
-	// tookFiles is true if the table may refer to files that it has not written. A table that has moved to another
-	// catalog may have started to use any of those files since.
+	// tookFiles is true if the table may refer to files that it has not written. A claimant that has moved to another catalog may
+	// have started to use any of those files since it moved.
 	tookFiles bool
 
 	files map[reach.Digest]struct{}
@@ -54,8 +55,8 @@ func (c *claimants) reach(file string) bool {
 	return ok || c.unknown
 }
 
-// refresh reads each table that has a claim on the directories and has changed since the last call. If overrule is set,
-// it ignores earlier owners of a directory, and tables whose files can't be determined.
+// refresh reads each table that has a claim on the directories and has changed since the last call. If overrule is set, it ignores
+// two kinds of tables: earlier owners of a directory, and tables whose files can't be determined.
 func (c *claimants) refresh(ctx context.Context, directories []string, overrule bool) error {
 	var tables []*catalog.Claimant
 	err := readIn(ctx, c.search.ledger, c.search.catalog, ledger.Read{}, c.attempt.Task.Warehouse, func(tx *catalog.Tx) (err error) {
@@ -142,8 +143,9 @@ type otherTable struct {
 	walker           reach.Walker
 }
 
-// openTable reads a table with the snapshots that were added after the revision since. If the state no longer has the
-// table, it reads the whole metadata file. It bypasses the cache, which is for the tables that clients use.
+// openTable reads a table, with the snapshots that were added after the given revision. If the replicated state no longer has the
+// table, openTable reads the whole metadata file instead. It bypasses the metadata cache, which is meant for the tables that
+// clients use.
 func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string, rec *state.Table, since uint64) (*otherTable, error) {
 	t := &otherTable{record: rec, walker: reach.Walker{Folders: []string{rec.Location}}}
 	for _, f := range rec.Folders {

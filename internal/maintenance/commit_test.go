@@ -207,8 +207,8 @@ func TestNodeChecksTheSchemaForAnOlderWorker(t *testing.T) {
 	})
 }
 
-// A branch that equals main moves to the compaction's snapshot, so write-audit-publish can continue on it. An append in
-// flight is rebased onto that snapshot.
+// A branch that points to the same snapshot as main moves with main to the compaction's snapshot, so that write-audit-publish can
+// continue on the branch. An append in flight is rebased onto the compaction's snapshot.
 func TestBranchThatEqualsMainMovesAlong(t *testing.T) {
 	t.Parallel()
 	for _, part := range []worker.Part{worker.Compact, worker.Manifests} {

@@ -36,7 +36,7 @@ func (l *lake) countCompactedFiles() int {
 	return len(slices.DeleteFunc(l.files(), func(f string) bool { return !strings.HasSuffix(f, "-00001.parquet") }))
 }
 
-// A refused attempt must delete its own new files, and not those of the groups beside it.
+// A refused attempt must delete its own new files, but not the new files of the groups that run in parallel.
 func TestParallelCompaction(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -14,12 +14,13 @@ import (
 // callFiles is how many files are deleted by one call to the store.
 const callFiles = 500
 
-// deleter deletes files in batches, as long as the lease of its task lasts.
-// It deletes a file only after all files of a lower height (see reach.File) that were added before it.
+// deleter deletes files in batches, as long as the lease of its task lasts. Before it deletes a file, it deletes all files that
+// were queued earlier and have a lower height (see reach.File).
 type deleter struct {
 	attempt *tasks.Attempt
 	store   Store
-	// spare removes from a batch the files that other tables need. allow then checks the rest with package deletion.
+	// spare is a function that removes from a batch the files that other tables need. The function allow then uses package deletion
+	// to check that the remaining files may be deleted.
 	spare   func(ctx context.Context, height int, files []string) ([]string, error)
 	allow   func(ctx context.Context, files []string) error
 	batch   int

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// Another client has expired the parent of the only snapshot, so Flink's upserts fail, and nothing more expires.
+// Another client has expired the parent of the table's only snapshot, which makes Flink's upserts fail. Expiry must fix this even
+// though no snapshot is left to expire.
 func TestExpiryFixesUpsertsWithoutExpiringMore(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

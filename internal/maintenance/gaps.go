@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// A gap is the window between writers' jobs in which maintenance may commit. It is extended by 1/gapGrowthShare of the
-// time that the table has waited. After maxMissedGaps missed gaps, a run may start at any time.
+// A gap is the window between writers' jobs in which maintenance may commit. The gap grows while a table waits, by 1/gapGrowthShare
+// of the waiting time. After the table has missed maxMissedGaps gaps, a run may start at any time.
 const gapGrowthShare, maxMissedGaps = 20, 12
 
 // movesMain reports whether a part commits snapshots, which would conflict with a writer's update in progress.
@@ -66,8 +66,8 @@ func (g writeGaps) activeUpdates() (sequences []int64) {
 	return sequences
 }
 
-// avoidJobs postpones the parts that commit to main if a scheduled run begins outside of a gap between the writers'
-// jobs.
+// avoidJobs checks whether a scheduled run begins inside a gap between the writers' jobs. If not, it postpones the maintenance
+// parts that commit to main.
 func (r *run) avoidJobs(m *maintained, settings *clusterSettings) {
 	gaps := m.writeGaps(m.tx.View, settings, m.tx.NowMs())
 	r.postponed = !gaps.isOpen() && slices.ContainsFunc(r.parts, movesMain)

@@ -37,7 +37,7 @@ func TestEngineGetsNoTableInDoubt(t *testing.T) {
 	}
 }
 
-// A worker can run out of memory on any table, which is then handed over to an engine. So the worker must run the
+// A worker can run out of memory on any table, and the table is then handed over to an engine. So the worker must run the
 // handover's safety checks even for a table that it intends to compact itself.
 func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 	t.Parallel()

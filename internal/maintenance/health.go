@@ -109,7 +109,8 @@ func checkStuck(v *state.View) ([]health.Problem, error) {
 	})
 }
 
-// describeProblems describes up to maxNamed problems of a kind. If there are more, it appends summary, with the total count before its message.
+// describeProblems describes up to maxNamed problems of a kind. If there are more problems, it appends the argument summary as a
+// last problem, and prefixes its message with the total count.
 func describeProblems(v *state.View, kind state.ProblemKind, summary health.Problem, describe func(table string, p *state.TableProblem) health.Problem) ([]health.Problem, error) {
 	records, err := readProblems(v, kind)
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 // After a review, the leader pauses for the review's duration times this factor.
 const reviewPauseFactor = 4
 
-// KeepReviewing deletes the records of problems that have ended, while this node leads and until the context ends. A repair can
-// be any commit, so the leader checks a damaged table again after each change.
+// KeepReviewing deletes the records of problems that have ended, while this node leads and until the context ends. Any commit could
+// repair a damaged table, so the leader checks the table again after each change.
 func (s *Schedule) KeepReviewing(ctx context.Context, leads func() bool, logger *slog.Logger) {
 	r := &reviewer{Schedule: s, search: newSearch(s.Catalog, s.Ledger), logger: logger}
 	poll := func(ctx context.Context) error { return errors.Join(r.poll(ctx), r.retryHolders(ctx)) }
@@ -37,8 +37,8 @@ type reviewer struct {
 	// index is the log index at the last complete review, and next the earliest time for another one.
 	index uint64
 	next  time.Time
-	// checked maps the key of a damaged table's problem record to the revision that was last checked. That is the table's revision
-	// or the record's revision, whichever was newer.
+	// checked maps the key of a damaged table's problem record to the revision that was last checked. The value is the table's
+	// revision or the record's revision, whichever was newer.
 	checked map[string]uint64
 	// deadlinesMs is the time of the last search for missed deadlines.
 	deadlinesMs uint64

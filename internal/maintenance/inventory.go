@@ -14,8 +14,7 @@ import (
 type Selection struct {
 	Warehouse string
 	Below     catalog.Namespace
-	// May excludes the tables outside of its TopNamespaces. Wanted excludes the tables for which it returns false. Both
-	// are optional.
+	// May, if set, limits the selection to tables within May.TopNamespaces. Wanted, if set, limits it to tables for which Wanted returns true.
 	May    catalog.Permissions
 	Wanted catalog.Prefilter
 }

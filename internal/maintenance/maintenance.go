@@ -1,5 +1,5 @@
-// Package maintenance compacts tables and deletes their unused files, and those of purged tables. It is a layer above the catalog,
-// and reads and changes the catalog through catalog.Tx. DESIGN.md has the rules.
+// Package maintenance compacts tables, deletes their unused files, and deletes the files of purged tables. It is a layer above the
+// catalog, and reads and changes the catalog through catalog.Tx. DESIGN.md has the rules.
 package maintenance
 
 import (

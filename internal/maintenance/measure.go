@@ -32,7 +32,7 @@ func (m Maintain) MeasureKind() tasks.Kind {
 type measurement struct {
 	attempt *tasks.Attempt
 	access  *Access
-	// left has the tables without a result, and total counts all tables. begun is set while a worker measures left[0].
+	// left is the list of tables that have no result yet, and total counts all tables. The field begun is set while a worker measures left[0].
 	left  []measured
 	total int
 	begun time.Time

@@ -46,8 +46,8 @@ func (c *fileCheck) addMisplaced(ctx context.Context, report *FileReport) {
 	report.Warnings = append(report.Warnings, fmt.Sprintf("filters on %s can miss rows that are in the wrong partition, such as in %s", column, found.File))
 }
 
-// duckDBUpdatesSafely is false if an UPDATE of DuckDB 1.5 can leave or bring back old rows: after a change of partitioning,
-// and beside the deletion vectors of other engines.
+// duckDBUpdatesSafely reports whether an UPDATE in DuckDB 1.5 is safe for the table. Such an UPDATE can leave old rows behind or
+// bring them back in two cases: the partitioning has changed, or the table has deletion vectors from other engines.
 func duckDBUpdatesSafely(t *iceberg.Table) bool {
 	id, _ := t.CurrentSnapshotID()
 	mayHaveVectors := t.FormatVersion() >= 3 && t.SnapshotSummary(id)["total-delete-files"] != "0"

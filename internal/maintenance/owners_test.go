@@ -61,8 +61,8 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 
 		l.contains(l.maintain(ignoring(worker.Orphans, "older-than-table")), "orphans skipped", "--ignore most-files-unused")
 
-		// One run that ignores the guards is enough, even if an earlier record of orphans is still waiting.
-		// Later runs that don't ignore the guards don't restart the delay.
+		// The operator needs to ignore the guards in only one run, even if orphans from an earlier run still wait for deletion.
+		// Later runs that respect the guards don't restart the delete delay.
 		l.configure(maintenance.SettingsChange{DeleteDelay: new(7 * day)})
 		l.write(l.location+"/data/second.parquet", nil)
 		l.pass(4 * day)

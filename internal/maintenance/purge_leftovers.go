@@ -107,8 +107,8 @@ func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause fun
 	})
 }
 
-// sweep lists a directory after the purge, and returns how many files of the table may be left there, such as those of
-// failed writes. It deletes those files if the directory is a generated location that no other table has ever used.
+// sweep lists a directory after the purge. It returns how many of the table's files may be left there, such as files from failed
+// writes. It deletes those files only if the directory's name was generated, and no other table has ever used the directory.
 func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ error) {
 	rec := g.tombstone.GetDropped().GetTable()
 	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)
@@ -157,7 +157,7 @@ func (g *purging) droppedAt() time.Time {
 	return state.Time(cmp.Or(g.tombstone.GetDropped().GetDroppedMs(), g.attempt.Task.CreatedMs))
 }
 
-// mayBeItsOwn reports whether a file in a directory that several tables share may have been written for the purged table.
+// mayBeItsOwn reports whether a file may have been written for the purged table. It is for files in a directory that several tables share.
 func (g *purging) mayBeItsOwn(o storage.Object, skew time.Duration) bool {
 	if provenance.IsMetadataFile(o.Location) {
 		return g.own.Wrote(o)

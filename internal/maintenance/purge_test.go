@@ -254,8 +254,8 @@ func TestPurgeOfCutFile(t *testing.T) {
 	}
 }
 
-// A writer that miscounts once passes the error on to all later summaries. Only the manifest list of the first wrong
-// summary needs an operator's attention.
+// Each snapshot summary builds on the previous one, so all later summaries inherit a writer's miscount. Only the first snapshot
+// with a wrong summary has its manifest list reported to the operator.
 func TestPurgeAfterAWrongSummary(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -353,8 +353,8 @@ func TestTableMadeAnewWhilePurging(t *testing.T) {
 	})
 }
 
-// A table's files can't be registered while they are being purged. The end of the purge is recorded, so that a
-// registration that read the files earlier also fails.
+// A table's files can't be registered while they are being purged. The catalog records the end of the purge, so a registration also
+// fails if it read the files before the purge ended.
 func TestRegisterMeetsPurge(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

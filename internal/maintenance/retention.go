@@ -37,8 +37,9 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	if kind := rule.Column.Type.Kind; kind != types.KindTimestamptz && kind != types.KindTimestamptzNs {
 		ageMs += dayMs / 2 // Local time can be 12 hours behind UTC.
 	}
-	// Time that a clock jump has skipped never counts toward a row's age, not even a jump across downtime of the cluster. If the
-	// nodes' clocks are behind the cluster's time, the clocks may be right, so use the earlier cutoff.
+	// If a clock jump has skipped some time, that time never counts toward a row's age. This holds even if the cluster was down
+	// during that time. Also, the nodes' clocks may be right when they are behind the cluster's time, so compute a cutoff from each
+	// and use the earlier one.
 	now, gaps := m.tx.NowMs(), slices.Clone(m.tx.View.Calendar.Gaps)
 	for i := range gaps {
 		gaps[i].Off = false
@@ -62,7 +63,8 @@ func (m *maintained) retentionDue(t *iceberg.Table) uint64 {
 	return m.tx.NowMs()
 }
 
-// requireRule stops the part Retain if the table's rule now uses another column, or an earlier cutoff, than the worker's order.
+// requireRule stops the maintenance part Retain if the table's retention rule no longer matches the worker's order. This is the
+// case if the rule now uses another column, or gives an earlier cutoff.
 func (r *run) requireRule(m *maintained, t *iceberg.Table) error {
 	if len(r.order.Parts) == 0 || r.order.Parts[0] != worker.Retain {
 		return nil

@@ -23,8 +23,8 @@ type Retention struct {
 	NeedsConfirmation bool
 }
 
-// Retention returns the status of a table's row retention, or nil if the table has no rule. It reads no file. proposed optionally
-// has properties to try out on the table. Retention returns an error if these properties don't form a valid rule.
+// Retention returns the status of a table's row retention, or nil if the table has no rule. It reads no file. The argument proposed
+// may hold properties to try out on the table. Retention returns an error if these properties don't form a valid rule.
 func (s *Schedule) Retention(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, proposed map[string]string) (status *Retention, err error) {
 	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
 		m := &maintained{tx: tx}

@@ -137,7 +137,8 @@ func (r *run) withoutResult(parts []worker.Part) []worker.Part {
 }
 
 // work starts workers to execute the parts of the order. A failure ends only the current part, and a later scheduled run retries
-// that part. work returns an error only if the attempt was interrupted, so that this node or another one continues the task.
+// that part. work returns an error only if the attempt was interrupted. The error causes this node or another one to continue the
+// task.
 func (r *run) work(ctx context.Context) error {
 	if len(r.order.Parts) == 0 {
 		return nil
@@ -209,7 +210,8 @@ func (r *run) mayHandOver() bool {
 	return r.order.Engine != "" && r.order.Parts[0] == worker.Compact
 }
 
-// takesOnePart reports whether the next worker gets only one part, so that no worker runs while an engine compacts.
+// takesOnePart reports whether the next worker gets only one part of the order. This is the case if an external engine may take
+// over the compaction, because no worker should run while the engine compacts.
 func (r *run) takesOnePart() bool {
 	return r.order.Engine != "" && slices.Contains(r.order.Parts, worker.Compact)
 }

@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	// A run reads all snapshots of a changed table again once its stored usage is fullRunIntervals maintenance intervals old.
+	// fullRunIntervals is the maximum age of a changed table's stored usage, in maintenance intervals. At this age, a run reads all
+	// snapshots again.
 	fullRunIntervals = 24
-	// A table is measured sooner once it has grown by one part in growthShare, and by minGrowthBytes.
+	// A table is measured sooner if it has grown both by 1/growthShare of its size and by minGrowthBytes.
 	growthShare, minGrowthBytes = 20, 64 << 20
 )
 

@@ -135,8 +135,9 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 	return out, r.closeToUndo(ctx, out.Expired[:out.Due])
 }
 
-// closeToUndo marks the records whose files the worker is about to delete, so that no undo can restore these records' snapshots. The
-// worker loads the table again before it deletes, and so sees each undo that came before the mark.
+// closeToUndo marks the ExpiredFiles records whose files the worker is about to delete. After that, no undo can restore the
+// snapshots in these records. An undo that came before the mark is safe too, because the worker loads the table again before it
+// deletes.
 func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error {
 	expires := !r.input.DryRun && len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Expire
 	if !expires || !slices.ContainsFunc(due, func(e *state.ExpiredFiles) bool { return !e.Deleting }) {
@@ -158,7 +159,7 @@ func (r *run) expire(ctx context.Context) (expired int, err error) {
 	return expired, err
 }
 
-// refreshClaimants finds the files that other tables need now. A dry run relies on the last search.
+// refreshClaimants finds the files that other tables need now. A dry run does not search for new claims, and uses the result of the last search.
 func (r *run) refreshClaimants(ctx context.Context) error {
 	if r.others == nil {
 		r.others = &claimants{search: r.search, attempt: r.attempt, tableID: r.input.TableId}

@@ -33,8 +33,9 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 		mayLackFile := func(result *state.JobResult) bool {
 			return result.Outcome != worker.Done && (codeOf(result) == worker.CodeFile || result.Code == string(deletion.Damaged))
 		}
-		// A lost file raises its own alert, which must end when the table is repaired, although the broken snapshot stays until it expires.
-		// So a result that a lost file explains does not count as unfinished. findsDefect also notices a file that was restored without a commit.
+		// If a lost file explains a result, don't count the part as unfinished. A lost file raises its own alert, which must end
+		// when the table is repaired. An unfinished part would keep an alert active, because the broken snapshot stays until it
+		// expires. findsDefect also notices a file that was restored without a commit.
 		lacksFile := slices.ContainsFunc(results, mayLackFile) && r.findsDefect(ctx, m)
 		err := m.changeUnfinished(func(parts []*state.UnfinishedPart) []*state.UnfinishedPart {
 			for _, result := range results {
@@ -81,7 +82,8 @@ func needsOperator(r partResult) bool {
 	return slices.Contains(worker.AllGuards(), g) && g != worker.GuardBranchAhead && g != worker.GuardFilterChanges
 }
 
-// isUnfinished reports whether a part has failed, or a safety check has stopped it. A part that a setting skips is finished.
+// isUnfinished reports whether a part has failed or was stopped by a safety check. A part that was skipped because of a setting
+// counts as finished.
 func isUnfinished(result *state.JobResult) bool {
 	if result.Outcome == worker.Done {
 		return false

@@ -153,7 +153,8 @@ func (r *run) interruption(m *maintained) (string, error) {
 	return "", nil
 }
 
-// prepare sets the parts and the order of the run. A scheduled run searches for orphan files and expired rows only when that is due.
+// prepare sets the run's parts, and the worker.Order for its workers. A scheduled run searches for orphan files or expired rows
+// only when that search is due.
 func (r *run) prepare(m *maintained) error {
 	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Ignore: r.input.Ignore, Engine: m.tx.Warehouse.MaintenanceEngine}
 	if r.attempt.Task.Scheduled {

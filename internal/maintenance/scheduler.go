@@ -43,8 +43,8 @@ type scheduler struct {
 // A step plans a page of work, and reports whether there may be more.
 type step func(p *ledger.Plan, settings *clusterSettings) (more bool, err error)
 
-// poll runs the scheduler's three stages. It skips them if the state is unchanged and marksMs has not been reached,
-// because even an empty scan must step over the deleted keys that Pebble still stores.
+// poll runs the scheduler's three stages. It skips them if the state is unchanged and the time in marksMs has not come yet.
+// Skipping saves work, because even an empty scan must step over the deleted keys that Pebble still stores.
 func (s *scheduler) poll(ctx context.Context) error {
 	v, err := s.Ledger.Local()
 	if err != nil {

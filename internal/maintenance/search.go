@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	// maxSearchLag is how far the stored revision of the last search may lag. Beyond that, a search stores the current
-	// revision even if it has found no changes, so that later searches decode fewer records.
+	// maxSearchLag limits how far a warehouse's stored search revision may lag behind the current revision. A search that finds no
+	// changes normally stores nothing. Beyond this lag, it stores the current revision anyway, so that later searches decode fewer
+	// records.
 	maxSearchLag = 200
 	// Unreadable tables are read again after retryPauseFactor times the duration of the last attempt, clamped between
 	// minRetryPause and maxRetryPause.
@@ -28,8 +29,9 @@ const (
 	searchWriteTimeout = 15 * time.Second
 )
 
-// search stores a claim for each directory in which a table uses files without owning it, as after add_files. A commit
-// must not read manifests, so the search runs before each deletion instead. It is safe for concurrent use.
+// search finds the directories in which a table uses files that it does not own, as after add_files. It stores a claim for each of
+// these directories. The search runs before each deletion, and not at commit time, because a commit must not read manifests. It is
+// safe for concurrent use.
 type search struct {
 	catalog *catalog.Catalog
 	ledger  *ledger.Ledger
@@ -79,8 +81,9 @@ func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) err
 	return nil
 }
 
-// beforeExpiry searches a table's snapshots for claims before expiry removes them, because an undo can restore them.
-// Missing or damaged snapshots don't block the expiry, because expiring them repairs the table.
+// beforeExpiry searches a table's snapshots for claims before expiry removes the snapshots. The claims are still needed afterwards,
+// because an undo can restore the snapshots. Missing or damaged snapshots don't block the expiry, because expiring them repairs the
+// table.
 func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, tableID []byte) error {
 	holders, err := s.ownWarehouse(ctx, attempt)
 	if err != nil {
@@ -136,14 +139,14 @@ type warehouseSearch struct {
 	name string
 
 	busy chan struct{} // a lock, held during a search
-	// done maps a table's id to the revision at which it was searched, if that is newer than the revision stored for
-	// the warehouse. A restore invalidates the map.
+	// done maps a table's id to the revision at which the table was searched. It has only revisions that are newer than the
+	// revision stored for the warehouse. A restore invalidates the map.
 	done    map[string]uint64
 	restore uint64
 	// nextRetry is the time from which unreadable tables are read again.
 	nextRetry time.Time
-	// covered is the start of the last complete search, and holders its result. Tasks that were already waiting when
-	// that search began reuse its result.
+	// covered is the start time of the last complete search, and holders is the result of that search. Tasks that were already
+	// waiting when the search began reuse its result.
 	covered time.Time
 	holders []holder
 }
@@ -213,8 +216,8 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	if replaced { // The table's tombstone or its successor may need the same files.
 		return w.searchChanged(ctx, logger, false, needsStore)
 	}
-	// Don't advance the stored revision while a table blocks deletions. Nodes of release 0.6 don't know that an unreadable table
-	// blocks deletions. With the old revision, they read the table themselves, and stop if the store fails.
+	// Don't advance the stored revision while a table blocks deletions. This is for nodes of release 0.6, which don't know that an
+	// unreadable table blocks deletions. The old revision makes those nodes read the table themselves, and stop if the store fails.
 	if len(holders) > 0 {
 		return holders, nil
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// errDeletionHeld is returned if an unreadable table blocks a deletion. The error omits that table's name, because the table may be
-// hidden from users who can see the task.
+// errDeletionHeld is returned if an unreadable table blocks a deletion. The error omits the table's name, because some users can
+// see the task but may not see the table.
 var errDeletionHeld = errors.New("the manifests of a table can't be read, and it may use these files after add_files; floeberg cluster status names the table")
 
 // holder is an unreadable table that may refer to files of other tables. It blocks all deletions.
@@ -30,7 +30,7 @@ type holder struct {
 	tombstone *state.Tombstone
 }
 
-// advice says what an operator can do so that the table no longer blocks deletions.
+// advice returns the steps by which an operator can stop the table from blocking deletions.
 func (h holder) advice() string {
 	switch {
 	case h.tombstone == nil:
@@ -83,7 +83,8 @@ func usersOfOtherDirectories(v *state.View) (map[string]bool, error) {
 	})
 }
 
-// whyForeignFiles returns why a table may have files that it has not written, or "". Engines set a name mapping with add_files.
+// whyForeignFiles returns the reason why a table may refer to files that it has not written, or "" if there is none. A name mapping
+// is such a reason, because engines set one when they run add_files.
 func whyForeignFiles(v *state.View, rec *state.Table, tombstone *state.Tombstone) string {
 	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED {
 		return "it was registered, or its origin is unknown"
@@ -156,8 +157,8 @@ func (r *reviewer) retryHolders(ctx context.Context) (failed error) {
 	ctx, cancel := context.WithTimeout(ctx, backgroundCheckTime)
 	defer cancel()
 	for _, h := range slices.CompactFunc(holders, func(a, b holder) bool { return a.warehouse == b.warehouse }) {
-		// Skip a store that is down. Its timeouts would lengthen the search, and the retry pause, which grows with that
-		// duration, would outlast the outage.
+		// Skip a store that is down. Its timeouts would make the search slow. The retry pause grows with the duration of the
+		// search, so the pause would last longer than the outage.
 		if isDown := probeStore(ctx, r.Ledger, r.Catalog, h.warehouse) != nil; isDown {
 			continue
 		}

@@ -81,8 +81,8 @@ func (u *usedFiles) visitor(own []string) func(reach.File) {
 	}
 }
 
-// add records a used directory.
-// While there are more than maxUsedDirectories, it replaces all of them with their parents, because some layouts have a directory for each file.
+// add records a used directory. If there are more than maxUsedDirectories, it replaces all directories with their parents, and
+// repeats that until few enough are left. The limit is needed because some layouts have a directory for each file.
 func (u *usedFiles) add(directory string) {
 	for known, below := range u.directories {
 		if known == directory || (below && strings.HasPrefix(directory, known+"/")) {
@@ -147,8 +147,8 @@ func (u *usedFiles) store(tx *catalog.Tx) error {
 	return s.save(tx.Plan, s.schedule.DueMs)
 }
 
-// storeOutcome records whether the table is unreadable. Each failure on new snapshots writes the key again, so that a concurrent
-// search of an older table version does not delete the key.
+// storeOutcome records in a key of the state whether the table is unreadable. Each failure on new snapshots writes the key again.
+// The key's new revision keeps a concurrent search of an older table version from deleting the key.
 func (u *usedFiles) storeOutcome(tx *catalog.Tx, hasMetadata bool) error {
 	key := state.UnsearchedKey(u.warehouse, u.Record.Id)
 	value, exists, err := tx.View.Get(key)
@@ -174,8 +174,9 @@ func (u *usedFiles) storeOutcome(tx *catalog.Tx, hasMetadata bool) error {
 	return nil
 }
 
-// rewindForOlderNodes resets the warehouse's search if a newly registered table has snapshots that were stored before the last search, as a large
-// table can. A node of release 0.6 would otherwise assume that those snapshots have been searched.
+// rewindForOlderNodes resets the warehouse's search if a newly registered table has snapshots that were stored before the last
+// search. This can happen with a large table. Without the reset, a node of release 0.6 would assume that those snapshots have been
+// searched.
 func (u *usedFiles) rewindForOlderNodes(tx *catalog.Tx) error {
 	id, kind := u.Record.Id, uint8(iceberg.Snapshots)
 	hasOlder := false

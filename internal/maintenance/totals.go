@@ -33,7 +33,8 @@ func (s *Schedule) CompleteTotals(ctx context.Context, read ledger.Read, warehou
 	}
 	storeCtx, cancel := context.WithTimeout(ctx, countTime)
 	defer cancel()
-	// The tables after the deadline still get their cached totals. A failure shows as an unknown size.
+	// Go on after the store's deadline has passed, because the remaining tables may have cached totals. Ignore errors: a failure
+	// shows as an unknown size.
 	_ = parallel.All(ctx, parallel.AtOnce(reach.CountsAtOnce), incomplete, func(ctx context.Context, snapshot SnapshotSummary) error {
 		return readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error { return s.countTotals(storeCtx, tx, snapshot) })
 	})

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// Java's expiry before Iceberg 1.10 treats an ancestor beyond a gap in the history as a snapshot that was rolled back,
-// and deletes the files that it has added.
+// An expired snapshot can cut off older ancestors from main. Before Iceberg 1.10, Java's expiry treats such an ancestor as rolled
+// back, and deletes the files that the ancestor has added.
 func TestUndoLeavesNoAncestorBehindAGap(t *testing.T) {
 	t.Parallel()
 	for name, afterExpiry := range map[string]bool{"to a moment before the expiry": false, "to a moment after it": true} {

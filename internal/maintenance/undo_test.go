@@ -113,7 +113,8 @@ func TestMissingFileAmongManyIsFound(t *testing.T) {
 	})
 }
 
-// The undo is planned while all files exist, and committed at some point of the run that deletes them.
+// The undo is planned while all its files exist. It is committed during the maintenance run that deletes these files, either before
+// or during the deletion.
 func TestUndoBesideTheDeletionOfItsFiles(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -68,9 +68,9 @@ func (tree ownedTree) addAbove(directory string) {
 	}
 }
 
-// unownedPrefix returns the topmost ancestor directory of a location that contains no owned directory. If there is
-// none, it returns the location itself. It never returns a directory directly below the root, because those belong to
-// namespaces. It returns "" for an owned location.
+// unownedPrefix returns the prefix under which an unowned location is reported, or "" if the location is owned. The prefix is the
+// location's topmost ancestor directory that has no owned directory inside. Directories directly below the root don't qualify,
+// because they belong to namespaces. If no ancestor qualifies, the prefix is the location itself.
 func (tree ownedTree) unownedPrefix(root, location string) string {
 	for i, depth := len(root), 0; i < len(location); i++ {
 		if location[i] != '/' {
@@ -207,8 +207,8 @@ func originKind(v *state.View, c claims.Claim) (string, error) {
 	}
 }
 
-// readUnowned reads the stored unowned prefixes. It omits the prefixes in which a table has appeared since the listing began,
-// because users delete the reported prefixes. It also omits the prefixes that a purge has emptied. u must have all tables of the
+// readUnowned reads the stored unowned prefixes. Users delete the reported prefixes, so it omits a prefix in which a table has
+// appeared since the listing began. It also omits the prefixes that a purge has emptied. u.Tables must have all tables of the
 // warehouse.
 func (u *Usage) readUnowned(tx *catalog.Tx) error {
 	rec, err := tx.View.UnownedFiles(tx.Warehouse.Name)

@@ -104,8 +104,8 @@ func (l *claimListing) add(directory string, tableID []byte) bool {
 	return true
 }
 
-// count records a listed file in the former table directories that contain it, and reports whether there are any. owned
-// is true if another table now owns the file's location.
+// count adds a listed file to the tables' former directories that contain the file. It reports whether there is any such directory.
+// The argument owned is true if another table now owns the file's location.
 func (l *claimListing) count(o storage.Object, owned bool) bool {
 	var above []*leftDirectory
 	location, shared := claims.Indexed(o.Location), owned
@@ -137,8 +137,8 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 	}
 	for _, e := range l.tombstones {
 		size, empty, known := l.sizeOf(e.Record)
-		// An external table's directories may be empty because another catalog has moved the table. It then still needs
-		// the files that it uses in other directories, so its tombstone must remain.
+		// An external table's directories may be empty because another catalog has moved the table. The moved table still needs the
+		// files that it uses in other directories, so its tombstone must remain.
 		forget := empty && (!e.Record.External || !l.users[string(e.Record.Dropped.Id)])
 		if known && (forget || size != e.Record.Bytes) {
 			changes = append(changes, func(tx *catalog.Tx) error { return tx.SettleTombstone(e.Record.Dropped.Id, e.Revision, size, forget) })

@@ -21,7 +21,7 @@ type Usage struct {
 	// Reclaimable lists the tables that History.ListReclaimable returns. They carry no statistics. Their files are
 	// already counted in Tables or Unowned.
 	Reclaimable []*TableUsage
-	// Unowned is nil unless Tables has all tables of the warehouse. Origins has the origins of its prefixes, by location.
+	// Unowned is set only if Tables has all tables of the warehouse. Origins maps the location of each unowned prefix to its origin.
 	Unowned *state.UnownedFiles
 	Origins map[string]Origin
 	// Measuring is true while the warehouse has an unfinished measurement.
@@ -53,8 +53,8 @@ type TableUsage struct {
 	skipped bool
 }
 
-// Usage returns the stored statistics of the tables below a namespace. It reads only the state, and no table's
-// metadata. If may is not nil, it leaves out the tables that may.Prefilter rules out.
+// Usage returns the stored statistics of the tables below a namespace. It reads only the state, and no table's metadata. If the
+// permissions in the argument "may" are not nil, Usage leaves out the tables that their Prefilter rules out.
 func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace, may catalog.Permissions) (*Usage, error) {
 	out := &Usage{}
 	return out, readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error {
@@ -104,8 +104,7 @@ func (s *Schedule) addTables(ctx context.Context, v *state.View, only *Selection
 	return err
 }
 
-// setStats sets Stats. It counts the files of a dropped table as waiting for deletion, or as unreferenced if it has no
-// purge.
+// setStats sets Stats. The files of a dropped table count as waiting for deletion if the table is to be purged, and as unreferenced otherwise.
 func (t *TableUsage) setStats(u *state.TableUsage) {
 	t.Stats = u
 	if t.Dropped == nil {

@@ -239,7 +239,7 @@ func TestOneWorkerMeasuresManyTables(t *testing.T) {
 	})
 }
 
-// A worker of an older release runs the maintenance parts in its order, and ignores the order's newer fields.
+// A worker of an older release runs the maintenance parts that its worker.Order lists, and ignores the newer fields of the Order.
 func TestMeasurementBesideAnOlderWorker(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -41,8 +41,8 @@ type FileReport struct {
 	Warnings []string
 }
 
-// VerifyFiles checks that the store has the files of a table, and records for the cluster's status whether it is damaged.
-// compared is the result of Catalog.VerifyTable, or nil.
+// VerifyFiles checks that the store has the files of a table. It records whether the table is damaged, for the cluster's status.
+// The argument compared is the result of Catalog.VerifyTable, or nil.
 func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, compared *metadata.Verification) (*FileReport, error) {
 	report := &FileReport{}
 	warn := func(format string, args ...any) {
@@ -99,7 +99,8 @@ type fileCheck struct {
 	headsDamaged bool
 }
 
-// checkFiles checks the heads of a table's branches and tags, up to a limit of defects, and its current metadata file.
+// checkFiles checks a table's current metadata file, and the heads of its branches and tags. It stops checking the heads once it
+// has found limit defects.
 func checkFiles(ctx context.Context, tx *catalog.Tx, table *catalog.StoredTable, limit int) (*fileCheck, error) {
 	t, err := tx.Metadata(table)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Removed describes where a manifest still contains values from removed files.
+// Removed describes the places in a manifest that still contain values from removed files.
 type Removed struct {
 	// Entries is true if the manifest has entries with the status deleted. They keep their bounds.
 	Entries bool

@@ -15,7 +15,7 @@ import (
 // writtenBlockBytes is the size before compression at which a Writer ends a block.
 const writtenBlockBytes = 64 << 10
 
-// Writer writes one manifest in memory. It decodes each block again and compares it with the records.
+// Writer writes one manifest in memory. To verify each encoded block, it decodes the block and compares the result with the original records.
 type Writer struct {
 	layout *Layout
 	listed Listed
@@ -35,7 +35,8 @@ type partitionRange struct {
 	lower, upper              types.Value
 }
 
-// NewWriter begins a manifest of data files or of delete files, for the snapshot with an id and a sequence number.
+// NewWriter begins a manifest of data files, or of delete files if deletes is set. snapshot and sequence are the id and the
+// sequence number of the snapshot that adds the manifest.
 func (l *Layout) NewWriter(deletes bool, snapshot, sequence int64) *Writer {
 	content := "data"
 	if deletes {
@@ -52,7 +53,7 @@ func (l *Layout) NewWriter(deletes bool, snapshot, sequence int64) *Writer {
 	return w
 }
 
-// Reached reports whether the file has at least this size, and its last record has ended a block.
+// Reached reports whether the file has at least the given size, and no record is pending in an unfinished block.
 func (w *Writer) Reached(size int64) bool { return len(w.pending) == 0 && int64(len(w.file)) >= size }
 
 // Add adds a record, which must not be changed afterwards.

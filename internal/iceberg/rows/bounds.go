@@ -11,7 +11,7 @@ import (
 // summary has the counts and the extremes of some entries of a column.
 type summary struct {
 	entries, nulls, nans int64
-	// lower and upper are encoded as in the type values. They are valid only if bounded is true, and are never NaN.
+	// lower and upper have the same encoding as an element of the Go type "values". They are valid only if bounded is true, and are never NaN.
 	lower, upper []byte
 	bounded      bool
 	// javaLower and javaUpper are the extremes of UUIDs in Java's order.
@@ -77,7 +77,7 @@ func (s *summary) extendJava(lower, upper javaUUID) {
 // truncateBounds shortens the bounds of a string or binary column to a number of characters or
 // bytes. A result is nil if there is no valid bound of that length.
 func (s *summary) truncateBounds(c *column, length int) (lower, upper []byte) {
-	// The page index keeps the results, so copy only as many bytes as a bound can need.
+	// The page index keeps the returned bounds in memory, so copy only as many bytes as a bound can need.
 	head := func(value []byte) []byte {
 		return append([]byte{}, value[:min(len(value), max(c.width, utf8.UTFMax*(min(length, len(value))+1)))]...)
 	}

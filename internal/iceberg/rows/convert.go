@@ -16,8 +16,8 @@ import (
 // It returns false if the value is out of range.
 type conversion func(dst, value []byte) ([]byte, bool)
 
-// newConversion returns the conversion from a leaf to a column, or nil if they have the same form.
-// It refuses all pairs of types whose meaning is not certain.
+// newConversion returns the conversion from a leaf column of the file to a column of the table, or nil if both store values in the
+// same form. It refuses a pair of types unless the meaning of the conversion is certain.
 func (f *file) newConversion(from *format.SchemaElement, c *column) (conversion, error) {
 	physical, kind := from.Type.V, c.field.Type.Kind
 	same := physical == c.element.Type.V && widthOf(from) == c.width

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// KeyCache applies equality deletes to one data file after another. It reads each delete file once, as long as the keys fit its memory.
+// KeyCache applies equality deletes to one data file after another. It reads each delete file once, as long as the deleted keys fit
+// into the cache's memory limit.
 type KeyCache struct {
 	matcher   matcher
 	inspector *Inspector
@@ -23,16 +24,16 @@ func NewKeyCache(store Store, t *iceberg.Table, memoryBytes int64) (*KeyCache, e
 	return &KeyCache{matcher{store: store, table: t, mapping: inspector.mapping, limit: memoryBytes, cached: map[*scan.File]bool{}}, inspector}, nil
 }
 
-// Match returns the rows that deletes remove from a data file, or a refusal if clients disagree on them. All deletes must apply to
-// the file. After an error, the cache must not be used.
+// Match returns the rows of a data file that the given equality deletes remove. It returns a refusal if clients disagree on these
+// rows. The caller must pass only deletes that apply to the file. After an error, the cache must not be used.
 func (c *KeyCache) Match(ctx context.Context, file *scan.File, deletes []Sequenced) (*Positions, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	m, data := &c.matcher, Sequenced{File: file, SequenceNumber: math.MaxInt64}
 	var unread []Sequenced
 	for _, d := range deletes {
-		// All deletes must apply to the data file. So treat the file as older than each delete, and as part of the
-		// delete's partition if there is one.
+		// The caller has passed only deletes that apply to the data file. To make them all match, treat the file as older than each
+		// delete, and as part of the delete's partition if the delete has one.
 		data.SequenceNumber, data.Scope = min(data.SequenceNumber, d.SequenceNumber-1), max(data.Scope, d.Scope)
 		if !m.cached[d.File] {
 			unread = append(unread, d)

@@ -34,8 +34,9 @@ type Match struct {
 	Refused error
 }
 
-// MatchKeys applies equality deletes to the data files of their partition that have a lower sequence number. It reads only
-// key columns. Each time the keys fill memoryBytes, it searches the data files and goes on with the next keys.
+// MatchKeys applies equality deletes to data files. A delete applies to the files that are in its partition and have a lower
+// sequence number. MatchKeys reads only key columns. It loads deleted keys until they fill memoryBytes, searches the data files for
+// these keys, and then goes on with the next keys.
 func MatchKeys(ctx context.Context, store Store, t *iceberg.Table, data, deletes []Sequenced, memoryBytes int64) ([]Match, error) {
 	mapping, err := parseNameMapping(t)
 	if err != nil {

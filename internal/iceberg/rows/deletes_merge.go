@@ -21,9 +21,9 @@ type DeleteOutput struct {
 	ContentOffset, ContentSize int64
 }
 
-// MergeDeletes writes one delete file for each input: position deletes, or a deletion vector from format version 3 on. It
-// leaves out an input that has such a file already. newPath returns the location of the next new file, without its extension.
-// Each new file has been read back and compared.
+// MergeDeletes writes one delete file for each input: position deletes, or a deletion vector from format version 3 on. It skips an
+// input whose deletes are already in a single delete file of its own. newPath returns the location of the next new file, without
+// its extension. Each new file is read back and verified.
 //
 // MergeDeletes deletes nothing: after an error, files may exist at the locations that newPath returned.
 func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, newPath func() string) (files []DeleteOutput, err error) {
@@ -63,8 +63,8 @@ func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []I
 	return files, nil
 }
 
-// isMerged reports whether the data file has exactly one delete file of its own, which holds all its deleted positions.
-// Delete files that it shares with other data files are ignored: they can stay for those files.
+// isMerged reports whether the data file has exactly one delete file of its own, and that delete file holds all the deleted
+// positions. isMerged ignores delete files that are shared with other data files, because they can stay for those other files.
 func isMerged(task *scan.Task, deleted int64) bool {
 	own := slices.DeleteFunc(slices.Clone(task.Deletes), func(d *scan.File) bool { return d.ReferencedFile != task.File.Path })
 	return len(own) == 1 && own[0].Records == deleted

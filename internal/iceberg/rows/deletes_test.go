@@ -120,7 +120,8 @@ func (f *fixture) match(in *rows.Input, deletes ...*scan.File) error {
 	return matches[0].Refused
 }
 
-// Keys have the values that a reader sees: widened, null within a struct, of a dropped column, or a default.
+// Equality deletes compare the values that a reader sees. The cases are a widened column, a null within a struct, a dropped column,
+// and a default value.
 func TestEqualityDeletes(t *testing.T) {
 	t.Parallel()
 	id, name, dropped := optional(1, "id", "int"), optional(3, "name", "string"), optional(4, "dropped", "string")

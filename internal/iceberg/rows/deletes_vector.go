@@ -91,7 +91,8 @@ func readBitmap(data []byte) (*roaring.Bitmap, int64, error) {
 		err = bitmap.Validate()
 	}
 	if err == nil && bitmap.HasRunCompression() {
-		// Validate does not compare the runs with their number of positions in the header, so encode the bitmap again and compare the bytes.
+		// Validate does not check that the runs hold as many positions as the header says. To check that, encode the bitmap again
+		// and compare the bytes.
 		var written []byte
 		if written, err = bitmap.ToBytes(); err == nil && !bytes.Equal(written, data[:size]) {
 			err = errors.New("its header does not match its runs")

@@ -11,7 +11,7 @@ import (
 // fails the same way.
 var ErrRefused = errors.New("can't be rewritten")
 
-// ErrUnsafe marks a refusal that also forbids passing the table to an external engine for the rewrite.
+// ErrUnsafe marks a refusal that applies to external engines too: the table must not be passed to an engine for the rewrite.
 var ErrUnsafe = errors.New("clients could read other rows")
 
 // FileError is an error of Rewrite or Inspect that concerns one data file or delete file.

@@ -29,7 +29,7 @@ type store struct {
 	mu    sync.Mutex
 	files map[string][]byte
 	reads map[string]int
-	// fail runs before each call and may return an error for it. change may alter an upload.
+	// fail is a hook that runs before each call, and may return an error for that call. change is a hook that may alter the body of an upload.
 	fail   func() error
 	change func(body []byte) []byte
 }

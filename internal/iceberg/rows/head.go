@@ -151,9 +151,9 @@ func (r *reader) readFirstPages() error {
 	return nil
 }
 
-// readFirstPage reads the first page of a chunk. It checks the values against the footer's bounds at once, because a
-// Head seldom reaches the check at the end of the chunk. It skips floating-point columns, whose bounds need not hold if
-// a later page contains a NaN.
+// readFirstPage reads the first page of a chunk. It checks the values against the footer's bounds immediately. The usual check runs
+// at the end of the chunk, and a Head seldom reads that far. Floating-point columns are not checked, because their bounds need not
+// hold if a later page contains a NaN.
 func (r *chunkReader) readFirstPage() (err error) {
 	defer recoverDecoder(&err)
 	if _, err := r.advance(); err != nil {

@@ -24,13 +24,13 @@ type leafCursor struct {
 	entry, value int
 }
 
-// continues reports whether the next entry is a further item of a list or map at or below a depth.
+// continues reports whether the next entry continues a list or map that is nested at the given depth or deeper.
 func (c *leafCursor) continues(depth byte) bool {
 	return c.entry < len(c.vector.rep) && c.vector.rep[c.entry] >= depth
 }
 
-// levels holds the repetition and definition levels that the parents of a field have reached for the next entries.
-// depth counts the enclosing lists and maps.
+// levels describes the position of a field while a row is assembled. rep and def are the repetition and definition levels that the
+// field's parents have reached. depth counts the enclosing lists and maps.
 type levels struct{ rep, def, depth byte }
 
 func newAssembler(columns []*column) *assembler {

@@ -22,8 +22,8 @@ func (f *file) checkImported(ctx context.Context, c *column, stats []scan.Stats,
 	return nil
 }
 
-// checkStats compares a column's values with the statistics in the manifest. The two differ if the name mapping
-// now selects another column of the file. Correcting the mapping fixes that, but only until the file is rewritten.
+// checkStats compares a column's values with the statistics in the manifest. They disagree if the name mapping now selects the
+// wrong column of the file. A user can still correct the mapping, but a rewrite would make the wrong values permanent.
 func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) error {
 	contradiction := unsafely("the file has no field ids, and column %s contradicts its statistics; check the table's %s", c.name, mappingProperty)
 	if !f.root.hasPath(c.path) {

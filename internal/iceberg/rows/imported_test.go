@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// imported returns a table with one file, which has the first of two columns and no field ids.
+// imported returns a table with two columns and one data file. The file has only the first column, and no field ids.
 func imported(t *testing.T, typ string, values ...any) *fixture {
 	t.Helper()
 	f := newFixture(t, optional(1, "p", typ), optional(2, "other", typ))
@@ -64,7 +64,7 @@ func TestImportedFileMustMatchItsStatistics(t *testing.T) {
 	}
 }
 
-// If an engine rewrote the file, it would permanently store the values under one of the two ids.
+// The name mapping gives one name two field ids. If an engine rewrote the file, it would permanently store the values under one of them.
 func TestNameWithTwoIDsIsUnsafe(t *testing.T) {
 	t.Parallel()
 	f := imported(t, "string", "a")

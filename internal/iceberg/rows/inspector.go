@@ -57,8 +57,9 @@ func (in *Inspector) StatsFields() (ids []int) {
 	return ids
 }
 
-// Inspect opens a data file, and returns a refusal if the file must stay as it is. If several refusals apply, it prefers one that wraps ErrUnsafe.
-// It reads rows only from a file without field ids. keys has the field ids of the equality deletes that apply to the file.
+// Inspect opens a data file, and returns a refusal if the file must stay as it is. If several refusals apply, it prefers one that
+// wraps ErrUnsafe. It reads rows only if the file has no field ids. keys has the ids of the key columns of the equality deletes
+// that apply to the file.
 func (in *Inspector) Inspect(ctx context.Context, data *scan.File, keys []int64) error {
 	if err := checkFormat(data); err != nil {
 		return err

@@ -7,11 +7,12 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// ErrEqualityKey is wrapped, together with ErrUnsafe, by the refusal of equality deletes that a client applies wrongly.
-// MatchKeys applies the deletes as the specification requires, so that client would see different rows after a rewrite.
+// ErrEqualityKey marks the refusal of equality deletes that some client applies wrongly. The refusal also wraps ErrUnsafe. A
+// rewrite applies the deletes as the specification requires (see MatchKeys), so that client would see different rows afterwards.
 var ErrEqualityKey = errors.New("equality deletes use the column")
 
-// CheckKeys returns ErrEqualityKey if some client applies equality deletes on these key columns wrongly, regardless of the data file.
+// CheckKeys returns ErrEqualityKey if some client mishandles equality deletes that use these key columns. It runs only the checks
+// that don't depend on a data file.
 func (in *Inspector) CheckKeys(keys []int64) error {
 	return in.checkKeys(keys, func([]*types.Field) bool { return true })
 }

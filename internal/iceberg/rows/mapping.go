@@ -39,8 +39,9 @@ func parseNameMapping(t *iceberg.Table) (m nameMapping, err error) {
 	return m, nil
 }
 
-// markReused compares the mapping with the fields of the next older schema. If a column takes over another column's name, clients
-// move the name in the mapping too. Clients then read the values in older files into the wrong column.
+// markReused marks the names in the mapping that belonged to another column in fields, the next older schema. If a column takes
+// over another column's name, clients also move that name in the mapping. From then on, they read the values in older files into
+// the wrong column.
 func (m nameMapping) markReused(fields []types.Field) {
 	ids, inner := map[string]int{}, map[int][]types.Field{}
 	for _, f := range fields {
@@ -60,8 +61,8 @@ func (m nameMapping) markReused(fields []types.Field) {
 	}
 }
 
-// apply sets the ids of the fields within a group. It refuses a column that the mapping lacks, because a rewrite would lose the
-// column's values, which a corrected mapping could still make readable.
+// apply sets the ids of the fields within a group. It refuses a column that the mapping lacks. A corrected mapping could still make
+// that column readable, but a rewrite would lose its values.
 func (m nameMapping) apply(group *node) (err error) {
 	children, roles := group.children, []string(nil)
 	if kind := group.kind(); kind == types.KindList || kind == types.KindMap {

@@ -61,9 +61,10 @@ func parseMetricsMode(text string) (metricsMode, bool) {
 	return metricsMode{counts: true, boundLength: length}, begins && ends && err == nil && length > 0
 }
 
-// hasBounds returns false if even correct bounds would make a client skip matching rows. Engines order NaN above all numbers. Java
-// compares UUIDs as signed numbers, so the range from 00… to ff… is empty for Java. UUID bounds are therefore written only if they
-// are the minimum and maximum in both signed and unsigned order.
+// hasBounds reports whether bounds may be written. In two cases, even correct bounds would make a client skip matching rows:
+//   - The column has a NaN. Engines order NaN above all numbers, but bounds exclude it.
+//   - The column has UUIDs whose minimum or maximum differs between signed and unsigned order. Java compares UUIDs as signed
+//     numbers, so for Java the range from 00… to ff… is empty.
 func (c *column) hasBounds(s *summary) bool {
 	if s.bounded && c.field.Type.Kind == types.KindUUID {
 		return newJavaUUID(s.lower) == s.javaLower && newJavaUUID(s.upper) == s.javaUpper
@@ -79,8 +80,9 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 		return out, c.metrics.counts
 	}
 	out.Values, out.Nulls = s.entries, s.nulls
-	// Spark orders NaN above all numbers. Java's pruning does not: it would skip a file by the bounds of the other values, or if
-	// all values are NaN. Rows that a filter found before the compaction would then be missing.
+	// Spark orders NaN above all numbers, so NaN matches x > 1. Java's pruning does not: it would skip a file based on the bounds
+	// of the other values, or because the NaN count shows that all values are NaN. A filter would then miss rows that it found
+	// before the compaction. So omit the NaN count if all values are NaN; hasBounds handles the bounds.
 	if c.field.Type.IsFloat() && s.nans < s.entries {
 		out.NaNs = s.nans
 	}

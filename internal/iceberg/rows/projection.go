@@ -14,8 +14,9 @@ const noLevel = 255
 // projection describes how to read a column of the table from a leaf column of a Parquet file.
 type projection struct {
 	column *column
-	// leaf is the file's leaf column to read. If the file lacks the table's column, leaf is another leaf of the innermost enclosing
-	// struct that the file has. It is nil if that struct is the row itself.
+	// leaf is the file's leaf column to read. If the file lacks the table's column, leaf is a substitute: another leaf of the
+	// innermost struct that encloses the column and exists in the file. If there is no such struct below the top level, leaf is
+	// nil.
 	leaf *node
 	// levels maps each definition level of the leaf to the definition level of the column.
 	levels []byte

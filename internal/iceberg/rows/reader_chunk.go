@@ -17,7 +17,8 @@ type chunkReader struct {
 	// dictionaryFits is true if all entries of the dictionary are within the footer's bounds.
 	dictionaryFits bool
 
-	// left is the number of unread entries of the page. rep and def have their levels, if the leaf has any.
+	// left is the number of unread entries of the page. rep and def hold the repetition and definition levels of these entries, if
+	// the leaf has levels.
 	left     int
 	rep, def []byte
 	// indexed is true if the page has dictionary indexes instead of values. next is the position of the first unread index or value.

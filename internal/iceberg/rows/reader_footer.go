@@ -8,7 +8,8 @@ import (
 )
 
 // footerCheck compares the decoded entries of a chunk with the chunk's counts and bounds in the footer. The file's writer computed
-// these statistics without our decoder. So they reveal decoder bugs, which reading back the new file would only repeat.
+// these statistics without our decoder, so a mismatch can reveal a bug in the decoder. Reading back the new file can't reveal such
+// a bug, because it uses the same decoder.
 type footerCheck struct {
 	leaf *node
 	meta *format.ColumnMetaData
@@ -28,7 +29,7 @@ func newFooterCheck(leaf *node, meta *format.ColumnMetaData) footerCheck {
 }
 
 // usableBound returns a bound from the footer, or nil if the bound is missing or unreliable. Old writers set only the deprecated
-// field. It is used only for numbers, because those writers compared bytes as signed values.
+// field. The deprecated field is used only for numbers, because those writers compared bytes as signed values.
 func (c *footerCheck) usableBound(bound, deprecated []byte) []byte {
 	if len(bound) == 0 && (c.order == integerOrder || c.order == floatOrder) {
 		bound = deprecated
@@ -76,7 +77,8 @@ func footerMismatch(format string, args ...any) error {
 
 // result returns an error if the decoded entries contradict the footer. Call it after the last page.
 func (c *footerCheck) result() error {
-	// A missing count of nulls reads as 0. Within a struct or a list, writers differ in which nulls of the enclosing fields they count.
+	// A null count of 0 is not checked, because a missing count also reads as 0. Neither is the count of a column in a struct or
+	// list: writers disagree on whether a null in an enclosing field counts.
 	nulls, nested := c.meta.Statistics.NullCount, len(c.meta.PathInSchema) > 1
 	switch {
 	case c.entries != c.meta.NumValues:

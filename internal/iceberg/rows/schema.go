@@ -148,7 +148,7 @@ func repeatedName(t *types.Type) string {
 	return "list"
 }
 
-// storedName returns a name as Java and PyIceberg write it in files: with only the characters that Avro allows.
+// storedName returns a field name in the form that Java and PyIceberg write to files. This form has only the characters that Avro allows.
 func storedName(name string) string {
 	var b strings.Builder
 	for i, r := range name {

@@ -29,8 +29,8 @@ type TempFile interface {
 const (
 	// maxRuns limits the buffers of a merge to 32 MiB.
 	maxRuns = 256
-	// leastTempFiles is the minimum size of a full temporary file, as a multiple of the target size of data files. With less space,
-	// the new files could be small, and would be compacted again and again.
+	// leastTempFiles sets the least space that a sort needs: a full temporary file must be this many times the target size of a
+	// data file. With less space, the new data files could be small, and would be compacted again and again.
 	leastTempFiles = 3
 	// sortedBatchBytes lets a batch of records stay in the CPU's cache while each column is read from it.
 	sortedBatchBytes = 256 << 10

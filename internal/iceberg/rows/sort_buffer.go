@@ -73,7 +73,7 @@ func (b *sortBuffer) record(e sortEntry) record {
 	return data[:recordSize(data)]
 }
 
-// sortByPrefix is a stable radix sort. It skips the bits that all prefixes share, as the high bits of most numbers do.
+// sortByPrefix is a stable radix sort. It skips the bits that are equal in all prefixes, such as the high bits of most numbers.
 func (b *sortBuffer) sortByPrefix() {
 	b.scratch = slices.Grow(b.scratch[:0], len(b.entries))[:len(b.entries)]
 	for word := 1; word >= 0; word-- {

@@ -3,7 +3,7 @@ package rows
 import "math/bits"
 
 // rowDigest is a hash of whole rows that does not depend on their order. It works on vectors and shares no code with the type
-// record, so it detects bugs in that code.
+// "record", so it can detect bugs in the encoding and decoding of records.
 type rowDigest struct {
 	// batch has the hash of each row's columns so far.
 	batch []uint64

@@ -55,7 +55,7 @@ func (f *runFile) add(records iter.Seq2[record, error], maxBytes int64) error {
 	return err
 }
 
-// merged yields the records of all runs in order. A record is valid until the next one.
+// merged yields the records of all runs in order. A record is valid only until the next record is yielded.
 func (f *runFile) merged() iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		var runs runHeap

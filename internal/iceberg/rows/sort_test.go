@@ -36,7 +36,8 @@ func (f *tempFile) ReadAt(p []byte, offset int64) (int, error) {
 	return bytes.NewReader(f.written).ReadAt(p, offset)
 }
 
-// sortIn sets the space for sorting. Each temporary file begins as a copy of model, and must be closed in the end.
+// sortIn sets the memory and the temporary space for sorting. Each temporary file begins as a copy of the argument model. The test
+// fails if a temporary file is still open at the end.
 func (f *fixture) sortIn(memoryBytes, tempBytes int64, model tempFile) *[]*tempFile {
 	var files []*tempFile
 	f.space = rows.SortSpace{MemoryBytes: memoryBytes, CreateTemp: func() (rows.TempFile, int64, error) {
@@ -217,7 +218,8 @@ func TestSortWithoutTemporarySpace(t *testing.T) {
 	}
 }
 
-// A sort that would exceed its temporary file or the memory for a merge is divided. Each file must still be sorted.
+// A sort is split into parts if it would otherwise exceed the size of its temporary file, or the memory for a merge. Each new file
+// must still be sorted.
 func TestSortInParts(t *testing.T) {
 	t.Parallel()
 	for _, space := range [][2]int64{{10_000, 80_000}, {1, 1 << 30}} {

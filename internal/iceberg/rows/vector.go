@@ -178,8 +178,8 @@ func usedEntries(dictionary *values, indexes []int32) *values {
 // maxVectorBytes limits the values of one column in one batch.
 const maxVectorBytes = 256 << 20
 
-// vector holds one leaf column for a batch of whole rows. It has Parquet's repetition and definition level for each entry, and a
-// value for each entry with the column's highest definition level.
+// vector holds one leaf column for a batch of whole rows. Each entry has Parquet's repetition and definition levels. An entry has a
+// value only if its definition level is the column's highest, which means that it is not null.
 type vector struct {
 	rep, def []byte
 	values
@@ -243,8 +243,8 @@ func validLevels(levels []byte, count int, highest byte) bool {
 	return valid == count && len(levels) == count
 }
 
-// appendArray is like append, but may overwrite the spare capacity of dst. It copies a short value together with the bytes
-// after it, because copying a constant number of bytes needs no call.
+// appendArray is like append, but may overwrite the spare capacity of dst. For a short value it always copies 32 bytes, including
+// bytes after the value, because copying a constant number of bytes needs no function call.
 func appendArray(dst, value []byte) []byte {
 	const half, short = 16, 32
 	n := len(dst)

@@ -11,8 +11,8 @@ import (
 
 const (
 	fileMagic = "PAR1"
-	// createdBy must have this form, or Java ignores the statistics of strings. The version belongs to this writer, not
-	// to the binary.
+	// createdBy must have this form, or Java ignores the statistics of strings. The number is the version of this Parquet writer,
+	// not of the floeberg binary.
 	createdBy = "floeberg version 1.0.0"
 	// maxSlots limits the hash tables of all dictionaries to 64 MiB. A hash table can be much larger than its dictionary's entries.
 	maxSlots = 4 << 20

@@ -109,8 +109,8 @@ func appendZeroOrNaN(dst []byte, width int, nan bool) []byte {
 	return binary.LittleEndian.AppendUint64(dst, 0x7FF8000000000000)
 }
 
-// shrinkBloom halves a filter while its share of false positives stays within a limit. The high bits of a hash select its block, so
-// two neighbouring blocks become one.
+// shrinkBloom halves a filter repeatedly, as long as its false positive rate stays within limit. To halve a filter, it merges each
+// pair of neighbouring blocks. This works because the high bits of a hash select the block.
 func shrinkBloom(filter bloom.SplitBlockFilter, limit float64) bloom.SplitBlockFilter {
 	for limit > 0 && len(filter) > 1 {
 		half, positives := make(bloom.SplitBlockFilter, len(filter)/2), 0.0

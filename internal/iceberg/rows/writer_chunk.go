@@ -129,8 +129,8 @@ func (w *chunkWriter) endPage(header *format.PageHeader) ([]byte, error) {
 	return page, err
 }
 
-// addOtherZero adds the other zero to a dictionary that has only 0.0 or -0.0. Java would otherwise skip the row group
-// in a search for the missing zero, though Spark's = selects both.
+// addOtherZero makes a dictionary that has only one of 0.0 and -0.0 contain both. Spark's = treats the two as equal. But in a
+// search for the missing zero, Java would skip the row group based on its dictionary.
 func addOtherZero(entries *values) {
 	var zeros []int
 	for i := range entries.count() {

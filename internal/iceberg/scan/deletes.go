@@ -71,7 +71,8 @@ func (s *Scan) indexAll(d *Deletes, manifests []*manifest.Manifest) error {
 
 func (s *Scan) index(d *Deletes, p *plan, i int) error {
 	m := p.m
-	// Filter delete files only by partition. An engine that rewrites a data file reads all its rows, and needs all its deletes.
+	// Filter delete files only by partition, and not by the scan's other conditions. An engine that rewrites a data file reads all
+	// the file's rows, so it needs all the file's deletes.
 	if possible, err := p.enterPartition(i, true); !possible {
 		return err
 	}

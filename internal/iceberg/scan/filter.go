@@ -32,8 +32,8 @@ func (s *Scan) bindFilters(r *Request, masked map[int]bool) error {
 			return err
 		}
 		for _, c := range comparisons(nil, f) {
-			// The residual is applied to masked values, so it can't contain these comparisons.
-			// Readers apply the whole filter of a policy before they mask.
+			// The client applies the residual filter to values that are already masked, so the residual must omit comparisons with
+			// masked columns. Readers apply the policy's whole filter separately, before they mask.
 			if masked[c.FieldID] {
 				c.JSON = nil
 			}
@@ -87,8 +87,8 @@ func same(a, b *types.Filter) bool {
 		(len(a.Values) == 0 || (a.Column.Kind == types.KindDate) == (b.Column.Kind == types.KindDate))
 }
 
-// leaveToClient marks the comparison c as unknown, so that it rules out no file. columns are the ids of the columns that c may refer to.
-// It reports whether the client is sure to filter the rows itself.
+// leaveToClient marks the comparison c as unknown, so that it rules out no file. The argument columns lists the ids of the columns
+// that c may refer to. It reports whether the client is sure to filter the rows itself.
 func (s *Scan) leaveToClient(c *types.Filter, columns ...int) bool {
 	c.Op = types.OpUnknown
 	return !s.java || !slices.ContainsFunc(columns, s.partitionsBy)

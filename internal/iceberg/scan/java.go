@@ -26,7 +26,7 @@ func findsNaN(c *types.Filter) bool {
 	return c.Type.IsFloat() && (c.Op == types.OpGreater || c.Op == types.OpGreaterOrEqual)
 }
 
-// orNaN extends a comparison to match NaN too, if it would do so when NaN is ordered above all numbers.
+// orNaN extends a comparison to match NaN too, if NaN would satisfy it as the greatest number. For example, x > 1 becomes "x > 1 or x is NaN".
 func orNaN(c *types.Filter) *types.Filter {
 	if !findsNaN(c) {
 		return c
@@ -35,7 +35,8 @@ func orNaN(c *types.Filter) *types.Filter {
 	return &types.Filter{Op: types.OpOr, Operands: []*types.Filter{c, nan}}
 }
 
-// asLibrary replaces a comparison with the constant true if the Java library might not check it against statistics.
+// asLibrary imitates Iceberg's Java library, which may not check some comparisons against statistics. It replaces such a comparison
+// with the constant true.
 func asLibrary(c *types.Filter) *types.Filter {
 	const maxValues = 200
 	if c.Transform != nil || c.Op == types.OpNotIn || len(c.Values) > maxValues {

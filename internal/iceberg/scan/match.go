@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// rows has the known facts about a set of rows. The method test evaluates a comparison:
-// some is false if no row can match, and all is true if every row matches.
+// rows describes the known facts about a set of rows. Its method "test" evaluates a comparison and has two results: "some" is false
+// if no row can match, and "all" is true if every row matches.
 type rows interface {
 	test(f *types.Filter) (some, all bool)
 }
@@ -61,7 +61,8 @@ func residual(f *types.Filter, r rows) *types.Filter {
 	return f
 }
 
-// named implements rows. If it is passed to residual, each comparison that clients can't parse is replaced with the constant true.
+// named is an implementation of the interface rows. Passing it to the function residual replaces each comparison that clients can't
+// parse with the constant true.
 type named struct{}
 
 func (named) test(f *types.Filter) (some, all bool) { return true, f.JSON == nil }
@@ -72,7 +73,8 @@ type column struct {
 	nulls, nans, values bool
 	// Range bounds the other values.
 	types.Range
-	// If bucketed is set, the column's values are in the buckets from first to last. buckets then lists the buckets of the filter's values, sorted.
+	// If bucketed is set, the bucket numbers of the column's values lie between the fields first and last. The field buckets then
+	// lists the bucket numbers of the filter's values, sorted.
 	bucketed    bool
 	first, last int64
 	buckets     []int64
@@ -150,8 +152,8 @@ func (r *fileRows) column(id int, t *types.Type) column {
 	nulls, nans := r.m.Count(stats, manifest.NullCount, r.i), r.m.Count(stats, manifest.NaNCount, r.i)
 	c.nulls, c.nans = nulls != 0, c.nans && nans != 0
 	if all := r.m.Count(stats, manifest.ValueCount, r.i); all > 0 {
-		// Engines that order NaN above all numbers match NaN with x > 0, so a mix of nulls and NaNs counts as other values. Java's
-		// planner does the same.
+		// Rule out other values only if all rows are null or all are NaN. A mix of nulls and NaNs does not rule them out, because
+		// NaN matches x > 0 in engines that order it above all numbers. Java's planner does the same.
 		c.values = nulls != all && nans != all
 	}
 	c.Range = t.ReadRange(r.m.Bounds(stats, r.i))

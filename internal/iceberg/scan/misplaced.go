@@ -8,15 +8,15 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Misplaced collects the data files whose bounds show rows outside of their partition. Filters can miss those rows.
-// Deleted rows count too, until their file is rewritten.
+// Misplaced collects the data files that contain rows of another partition, according to the files' column bounds. Filters can miss
+// those rows. A deleted row counts too, until its file is rewritten.
 type Misplaced struct {
 	Files int
 	// File is the first misplaced file. Column is the source column of its wrong partition value, as a path of names from the top level down.
 	File   string
 	Column []string
-	// HasDays is true if that column is a date or timestamp, and is the misplaced column in all the files.
-	// The rows and partitions of the files are then between FirstDay and LastDay, counted from 1970.
+	// HasDays is true if Column is a date or timestamp, and all the files are misplaced in this same column. The rows and
+	// partitions of the files then lie between FirstDay and LastDay, in days since 1970.
 	HasDays           bool
 	FirstDay, LastDay int64
 

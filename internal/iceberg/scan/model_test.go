@@ -155,8 +155,8 @@ func instantsOf(perDay int64) []any {
 	return []any{-40 * perDay, -perDay, -perDay / 2, int64(-1), int64(0), int64(1), perDay / 24, perDay - 1, perDay, 59 * perDay, 18262*perDay + perDay/3}
 }
 
-// transformed applies a transform. The result kind says how to encode it. Old writers
-// rounded times before 1970 up.
+// transformed applies a transform, and returns the result with the kind that says how to encode it. If oldWriter is set, it rounds
+// times before 1970 up, as old writers did.
 func transformed(transform string, k *kind, v any, oldWriter bool) (any, *kind) {
 	name, rest, _ := strings.Cut(transform, "[")
 	width, _ := strconv.ParseInt(strings.TrimSuffix(rest, "]"), 10, 64)

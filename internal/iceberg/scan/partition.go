@@ -23,8 +23,8 @@ type partitionValue struct {
 	shown, compared types.Value
 }
 
-// read reads the values of a partition of a manifest. A value that can't be decoded with certainty is an error, because
-// readers fill columns from these values, and writers use them to partition their delete files.
+// read decodes the values of one partition in a manifest. It returns an error if a value can't be decoded with certainty. A guess
+// would do harm: readers fill columns from these values, and writers use the values to partition their delete files.
 func (r *partitionRows) read(m *manifest.Manifest, partition int) error {
 	r.values = r.values[:0]
 	for i := range r.spec.fields {
@@ -107,11 +107,11 @@ func (r *partitionRows) json() []byte {
 	return append(dst, ']')
 }
 
-// key returns a string that identifies the partition and its spec, to match delete files with data files. Promoting a
-// column's type does not change the key.
+// key returns a string that identifies the partition and its spec, to match delete files with data files. Promoting a column's type
+// does not change the key.
 //
-// Java writes null for the values of dropped columns, so the key for position deletes omits those values. Such deletes
-// name their data files, so they do no harm in other partitions.
+// Java writes null for the values of dropped columns, so the key for position deletes omits those values. A position delete may
+// then be matched with files of other partitions. This is harmless, because it names the data file to which it applies.
 func (r *partitionRows) key(content Content) string {
 	dst := strconv.AppendInt(nil, int64(r.spec.id), 10)
 	for i := range r.values {

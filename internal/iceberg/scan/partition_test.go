@@ -25,7 +25,7 @@ func partitioned(t *testing.T, transform string, schemas ...string) *iceberg.Tab
 	return parse(t, tableDocument(schemas, byDay[0], fmt.Sprintf(`{"spec-id":1,"fields":[{"source-id":1,"field-id":1000,"name":"p","transform":%q}]}`, transform)))
 }
 
-// plannedPartitions plans a manifest with a file without statistics for each partition value. It
+// plannedPartitions plans a scan of a manifest that has one file for each given partition value. The files have no statistics. It
 // returns the partitions of the tasks, or "refused".
 func plannedPartitions(t *testing.T, table *iceberg.Table, r scan.Request, avro string, values ...any) string {
 	t.Helper()
@@ -118,7 +118,7 @@ func TestPartitionOfNaNDecidesBeforeStatistics(t *testing.T) {
 	}
 }
 
-// Spark finds NaN with c > 1. It must get the files that its own planner would give it.
+// In Spark, NaN matches c > 1. The plan must contain the same files that Spark's own planner would select.
 func TestNaNIsGreatestForJava(t *testing.T) {
 	t.Parallel()
 	table := parse(t, tableDocument([]string{column(1, "c", "double") + "," + column(2, "day", "date")}, byDay...))
@@ -248,7 +248,8 @@ func TestPolicyOnAPromotedColumn(t *testing.T) {
 	}
 }
 
-// A comparison with a masked column rules out no file. Java would not filter the rows by it either, so the scan is refused.
+// A comparison with a masked column rules out no file. If the column is a partition source, Java would not apply the comparison to
+// the rows either, so the scan is refused.
 func TestMaskedPartitionForJava(t *testing.T) {
 	t.Parallel()
 	r := scan.Request{Java: true, Masked: []int{1}, Filter: []byte(`{"type":"is-null","term":"c"}`)}

@@ -35,8 +35,7 @@ type Request struct {
 	// Java is true if the client uses Iceberg's Java library. That library interprets a plan differently from the
 	// specification; see java.go.
 	Java bool
-	// RowFilter is the filter of a policy with field ids instead of names, or nil. See
-	// [types.Predicate.Bind].
+	// RowFilter is a policy's row filter, or nil. It refers to columns by field id, not by name. See [types.Predicate.Bind].
 	RowFilter []byte
 	// Masked has the ids of the fields whose values the client may not see.
 	Masked []int
@@ -59,11 +58,11 @@ type Scan struct {
 	java    bool
 }
 
-// New checks a request. Errors about the request match [formaterr.ErrInvalid].
+// New validates a request and returns its scan. Errors about the request match [formaterr.ErrInvalid].
 //
-// Errors match [formaterr.ErrUnsupported] if a plan could give the client wrong rows. For example, a masked column may
-// be the source of an identity partition: readers take the column's value from the partition, so the response could
-// neither contain nor omit it. Clients must plan such scans themselves.
+// Errors match [formaterr.ErrUnsupported] if a plan could give the client wrong rows. Clients must plan such scans themselves. For
+// example, a masked column may be the source of an identity partition. Readers take the column's value from the partition value, so
+// the response can't omit that value. But including the value would bypass the mask.
 func New(t *iceberg.Table, r Request) (*Scan, error) {
 	s := &Scan{table: t, schemas: []*types.Schema{t.Schema(nil)}, specs: map[int]*spec{}, java: r.Java, byStatistics: always}
 	if err := s.selectSnapshots(&r); err != nil {

@@ -19,8 +19,8 @@ type specField struct {
 	transform *types.Transform
 	// buckets maps each filter to the bucket numbers of its literals. It is used only for bucket transforms.
 	buckets map[*types.Filter][]int64
-	// shown is the type of the value in responses. Clients bind all specs to the current schema, so the type may have
-	// been promoted since the scan's schema. It is nil if it is unknown.
+	// shown is the type that the value has in responses, or nil if that type is unknown. Clients bind all specs to the table's
+	// current schema, so shown may be a promotion of the type in the scan's schema.
 	shown *types.Type
 	// void is true if the value is always null.
 	void bool

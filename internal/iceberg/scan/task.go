@@ -3,8 +3,7 @@ package scan
 // Task is a data file to read.
 type Task struct {
 	File File
-	// Deletes are the delete files that apply to the data file. Tasks with the same
-	// [Deletes] share the pointers.
+	// Deletes are the delete files that apply to the data file. Tasks that were planned with the same [Deletes] index share these pointers.
 	Deletes []*File
 	// Residual is the filter that the reader must apply to the rows, in the JSON form that all clients accept. It is
 	// never nil, because clients disagree about a missing filter: PyIceberg treats it as true, while others apply the

@@ -28,8 +28,8 @@ type EqualityFile struct {
 	Scope string
 }
 
-// UnverifiedDeletes indexes delete files like Deletes, but omits equality deletes and Parquet position deletes from the
-// tasks, and returns them in Unverified. It is for callers that can't trust the manifests, and so read those files
+// UnverifiedDeletes indexes delete files like Deletes, but omits equality deletes and Parquet position deletes from the index. It
+// returns the omitted files in Unverified. It is for callers that can't trust the manifests, and therefore read those delete files
 // themselves.
 func (s *Scan) UnverifiedDeletes(manifests []*manifest.Manifest) (*Deletes, *Unverified, error) {
 	d := &Deletes{unverified: &Unverified{}}

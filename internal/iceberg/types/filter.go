@@ -41,7 +41,8 @@ type Filter struct {
 	Operands []*Filter // of OpAnd and OpOr
 	// The other members are those of a comparison.
 	FieldID int
-	// Column is the type of the column. Type is the type of the compared values. If Transform is not nil, the compared values are its results.
+	// Column is the type of the column. Type is the type of the compared values. If Transform is not nil, the compared values are
+	// the results of the transform.
 	Column, Type *Type
 	Transform    *Transform
 	Values       []Value // sorted
@@ -77,8 +78,8 @@ func (s *Schema) Filter(text []byte, caseSensitive bool) (*Filter, error) {
 	return s.bindFilter(text, filterBinder{caseSensitive: caseSensitive})
 }
 
-// RowFilter parses a filter that [Predicate.Bind] returned. It may refer to columns that only other schemas of the
-// table have. all has the table's schemas, oldest first.
+// RowFilter parses a filter that [Predicate.Bind] returned. The filter may refer to columns that s lacks but other schemas of the
+// table have. The argument all lists the table's schemas, oldest first.
 func (s *Schema) RowFilter(text []byte, current *Schema, all []*Schema) (*Filter, error) {
 	return s.bindFilter(text, filterBinder{policy: true, current: current, all: all})
 }

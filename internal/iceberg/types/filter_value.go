@@ -11,10 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// filterValue converts a literal of a client to a column type. Clients send literals as the user
-// wrote them, before they know the column: numbers as text, dates and timestamps as days and
-// microseconds, decimals with any scale. If exact is false, the type has no such value, and v is
-// the next smaller one.
+// filterValue converts a client's literal to a value of the column type t. Clients don't know the column's type yet when they send
+// a literal, so it arrives as the user wrote it. A number may be text, a date or timestamp may be a count of days or microseconds,
+// and a decimal may have any scale. If exact is false, the type can't represent the literal, and v is the next smaller value.
 func (t *Type) filterValue(l literal) (v Value, exact, ok bool) {
 	text, isText := jsonread.DecodeString(l.raw)
 	if !isText {
@@ -83,15 +82,16 @@ func (t *Type) countedTime(l literal) (v Value, ok bool) {
 	if !t.nanos() {
 		return v, ok
 	}
-	// Java sends nanoseconds as a number too. Such numbers are out of range here, except for a few months around 1970.
+	// Java may send a number that already counts nanoseconds. The multiplication overflows for such a number, so it is rejected,
+	// unless the time is within a few months of 1970.
 	v.high = multiply(v.high, 1000)
 	return v, ok && v.high != math.MaxInt64 && v.high != math.MinInt64
 }
 
 func (t *Type) nanos() bool { return t.perDay() == 24*int64(time.Hour) }
 
-// parseTime parses a date, a time or a timestamp. A timestamp without an offset is in UTC, as
-// PyIceberg sends it. For a date column it stands for its day, as in Iceberg's libraries.
+// parseTime parses a date, a time or a timestamp. A timestamp without an offset is in UTC, as PyIceberg sends it. For a date
+// column, a timestamp is reduced to its day, as in Iceberg's libraries.
 func (t *Type) parseTime(text string) (v Value, exact, ok bool) {
 	date, clock, hasClock := strings.Cut(text, "T")
 	offset := 0

@@ -16,7 +16,7 @@ type Condition struct {
 	Operands []Condition
 	// Path is the chain of nested fields in the current schema, from the top-level column down to the compared field.
 	Path []Field
-	// Values are the canonical JSON single values of the compared field's type, without the quotes and escapes of JSON.
+	// Values are the literals, in the canonical JSON single-value form of the compared field's type, but without JSON's quotes and escapes.
 	Values []string
 }
 

@@ -225,8 +225,8 @@ func (b *SchemaIndex) index(t *Type, prefix string, parent int) error {
 	return nil
 }
 
-// indexShortNames adds names that omit "element" or "value" for the fields of a struct in
-// a list or map, unless another field has that name.
+// indexShortNames adds short names for the fields of a struct in a list or map. A short name omits "element" or "value":
+// a.element.b becomes a.b. A short name is not added if another field has that name.
 func (b *SchemaIndex) indexShortNames(t *Type, prefix string) {
 	for i := range t.Fields {
 		f := &t.Fields[i]

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// FieldType returns the type of a field. If the schema does not have the field, it returns the type in the last of
-// others that does, and false.
+// FieldType returns the type of a field. If s lacks the field, found is false, and the type comes from the last schema in the
+// argument others that has the field.
 func (s *Schema) FieldType(id int, others []*Schema) (typ *Type, found bool, err error) {
 	b, err := s.Index()
 	if err != nil {

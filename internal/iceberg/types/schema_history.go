@@ -14,8 +14,8 @@ type SchemaHistory struct {
 	schemas []*SchemaIndex // oldest first
 	current *SchemaIndex
 	bytes   int
-	// names maps each path, after FoldName, to the ids of all fields that ever had it. A column that was removed from a
-	// view has no ids.
+	// names maps each path, normalized by FoldName, to the ids of all fields that ever had that path. The path of a column that was
+	// removed from a view has no ids.
 	names map[string][]int
 	// dotted is the sorted list of the names that contain a dot. It is computed on first use.
 	dotted     []string
@@ -120,8 +120,8 @@ func (l *SchemaHistory) ColumnByID(id int) (*Column, error) {
 	return out, nil
 }
 
-// Within reports whether the field outer contains the field inner. always is true if this holds in all schemas that
-// have inner, and ever is true if it holds in at least one.
+// Within reports whether the field with the id outer contains the field with the id inner. The first result is true if this holds
+// in all schemas that have the inner field. The second result is true if it holds in at least one schema.
 func (l *SchemaHistory) Within(inner, outer int) (always, ever bool) {
 	always = true
 	for _, b := range l.schemas {

@@ -19,7 +19,8 @@ func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 // dbtCopySuffix is the name suffix of the temporary copy that dbt makes of a column to change the column's type.
 const dbtCopySuffix = "__dbt_alter"
 
-// pathsOf returns the paths by which masks and labels find a field. dbt's copy of a column also has the path of the original.
+// pathsOf returns the paths by which masks and labels find a field. dbt's temporary copy of a column has two paths: its own, and
+// the original column's.
 func pathsOf(path string) []string {
 	before, after, isCopy := strings.Cut(path, dbtCopySuffix)
 	if !isCopy {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// NestedPaths returns the sorted, case-folded paths of all nested fields, in any schema, that end in the given path.
-// List elements, map keys and map values count as unnamed, so "value" does not match every map.
+// NestedPaths searches all schemas for nested fields whose path ends in the given path. It returns their full paths, case-folded
+// and sorted. List elements, map keys and map values count as unnamed, so "value" does not match every map.
 func (l *SchemaHistory) NestedPaths(path string) (out []string) {
 	l.findDotted.Do(func() {
 		for name := range l.names {
@@ -52,8 +52,8 @@ func (l *SchemaHistory) IDsAnywhere(path string) []int {
 	return ids
 }
 
-// Maskable returns the fields that a reader must mask to hide a field: the field itself, or the outermost list or map
-// around it. There are several only if the field was moved.
+// Maskable returns the fields that a reader must mask to hide the field with the given id. This is the outermost list or map around
+// the field, or the field itself if there is none. The result has several ids only if the field was moved between schemas.
 func (l *SchemaHistory) Maskable(id int) (ids []int) {
 	for _, b := range l.schemas {
 		i, ok := b.byID[id]

@@ -15,8 +15,8 @@ type SortKey struct {
 // IsVoid reports whether the field is null for all rows, and so has no effect on their order.
 func (f *SortField) IsVoid() bool { return strings.EqualFold(f.Transform, voidTransform) }
 
-// KeyOf returns the key of a sort field whose column has the type source. It returns false for void and unknown
-// transforms, and for those with several columns.
+// KeyOf returns the SortKey of a sort field. source is the type of the field's column. KeyOf returns false if the transform is
+// void, is unknown, or has several source columns.
 func (f *SortField) KeyOf(source *Type) (SortKey, bool) {
 	transform, ok := newTransform(f.Transform, source)
 	return SortKey{transform, f.Direction == "desc", f.NullOrder == "nulls-last"}, ok && len(f.SourceIDs) == 1

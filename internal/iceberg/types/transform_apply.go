@@ -17,9 +17,8 @@ type Transform struct {
 	source *Type
 }
 
-// TransformOf returns the transform of a partition field. It returns false if the
-// partition value says nothing about the column: for void and unknown transforms, and for
-// those with several columns.
+// TransformOf returns the transform of a partition field. It returns false if the partition value says nothing about the column.
+// This is the case if the transform is void, is unknown, or has several source columns.
 func (f *PartitionField) TransformOf(source *Type) (Transform, bool) {
 	if len(f.SourceIDs) != 1 {
 		return Transform{}, false

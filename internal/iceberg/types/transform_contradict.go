@@ -1,8 +1,8 @@
 package types
 
-// Checkable reports whether the bounds of a file's column can contradict the file's partition value. Only the bounds of integers,
-// dates and timestamps are actual values of rows, because writers shorten the bounds of strings. An identity transform is not
-// checkable, because readers take the column's value from the partition.
+// Checkable reports whether the bounds of a file's column can contradict the file's partition value. The check needs bounds that
+// are actual values of rows, so it is limited to integers, dates and timestamps. Writers shorten the bounds of strings. An identity
+// transform is not checkable, because readers take the column's value from the partition.
 func (t Transform) Checkable() bool {
 	switch {
 	case t.Identity():
@@ -25,6 +25,7 @@ func (t Transform) Contradicts(partition, bound Value) bool {
 	case t.source.HasDate(): // Iceberg 0.10 rounded times before 1970 up, and readers allow for that.
 		return partition.high != expected.high+1
 	}
-	// The truncation of the least integers wraps around, depending on the writer and on the column's type at that time.
+	// Truncating the lowest integers can underflow and give a positive value. Whether it does depends on the writer, and on the
+	// column's type when the file was written. So a positive value is no contradiction.
 	return partition.high <= 0 && expected.high <= 0
 }

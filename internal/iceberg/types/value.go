@@ -13,8 +13,7 @@ import (
 
 // Value is a value of a primitive type. Values of the same type can be compared.
 type Value struct {
-	// high is a number, a date or a time. Floating-point numbers are stored as integers in
-	// the same order, in which -0.0 precedes 0.0.
+	// high is a number, a date or a time. A floating-point number is mapped to an integer that sorts in the same order, with -0.0 before 0.0.
 	high int64
 	low  uint64 // lower half of a decimal
 	text string // strings, UUIDs and bytes

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// InCluster reports whether a setting's value belongs to the cluster settings, and not into a machine's files.
+// InCluster reports whether a setting's value is stored in the cluster settings, and not in a machine's files.
 func (b *Bundle) InCluster(s config.Setting) bool {
 	return s.Cluster && slices.Contains(b.Cluster, s.WireName())
 }
@@ -51,8 +51,9 @@ func ReachesBackups(name string) bool {
 	return name == "backup-store" || slices.Contains([]string{"s3", "gcs", "azure"}, store) && !strings.HasPrefix(name, "s3-sts-")
 }
 
-// OnlyForChecks reports whether the named cluster setting is kept in the recovery file even though a restore reads it from the
-// backup. A drill needs the STS settings to vend credentials. A restore needs the archive interval to detect a live cluster.
+// OnlyForChecks reports whether the recovery file keeps the named cluster setting only for checks. A restore reads such a setting
+// from the backup anyway. But a drill needs the STS settings to vend credentials, and a restore needs the archive interval to
+// detect a live cluster.
 func OnlyForChecks(name string) bool {
 	return strings.HasPrefix(name, "s3-sts-") || name == "log-archive-interval"
 }

@@ -20,8 +20,8 @@ import (
 // HAProxyFile is the configuration file of this machine's HAProxy.
 const HAProxyFile = "/etc/haproxy/haproxy.cfg"
 
-// Certificate checks that the shipped HAProxy would accept the certificate of the HTTP listener. The finding is only a
-// warning unless the settings or haproxyFile show that this HAProxy is in use.
+// Certificate checks that the shipped HAProxy would accept the certificate of the HTTP listener. A finding is an error if the
+// settings or haproxyFile show that this HAProxy is in use, and a warning otherwise.
 func Certificate(cfg *config.Config, haproxyFile string) []Finding {
 	if !cfg.TLS.IsSet() || cfg.ClusterTLS.CA == "" || !hasOtherCA(cfg.TLS, cfg.ClusterTLS.CA) {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// Node checks the ports and the id of a node that may be running. It finds a duplicate id only on the hosts in join,
-// and only if they use the same HTTP port.
+// Node checks that a node's ports are free and that its id is unique. The node itself may be running. The check finds a duplicate
+// id only on the hosts in the join setting, and only if those hosts use the same HTTP port.
 func Node(ctx context.Context, cfg *config.Config) (found []Finding) {
 	ports := Ports(cfg)
 	listening := slices.ContainsFunc(ports, func(f Finding) bool { return f.InUse && f.Subject == cfg.HTTP.Listen })

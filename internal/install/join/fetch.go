@@ -31,7 +31,8 @@ const (
 // finalStatuses lists the statuses, besides 409, after which Fetch tries no other member, because all members would respond the same way.
 var finalStatuses = []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden}
 
-// ConflictError is the refusal of a machine that doesn't fit the cluster, such as one with a member's id or address.
+// ConflictError is returned if the cluster refuses a machine that doesn't fit, for example because a member already has the
+// machine's id or address.
 type ConflictError string
 
 func (e ConflictError) Error() string { return string(e) }

@@ -174,7 +174,8 @@ func (s *Server) bundleFor(v *state.View, q management.AdmissionRequest) ([]byte
 	return b.Encode()
 }
 
-// checkUnique refuses the id or the address of another member. A request with a member's id and address is a repeated join.
+// checkUnique returns an error if a member already has the given id or address. If one member has both, the request is a repeated
+// join and is accepted.
 func (s *Server) checkUnique(members []bundle.Member, id, ip string) error {
 	if slices.ContainsFunc(members, func(m bundle.Member) bool { return m.ID == id && sameIP(m.IP, ip) }) {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// CheckReplacement returns an error if a client that accepts the current certificate on port 443 would refuse the one in next.
-// The nodes don't know the clients' trust stores, so it assumes that clients trust only the CA at the end of the current chain.
+// CheckReplacement returns an error if a client that accepts the current certificate on port 443 would refuse the one in next. The
+// nodes don't know the clients' trust stores, so the check assumes that clients trust only the CA at the end of the current chain.
 func CheckReplacement(running, next *config.Config) error {
 	before := readChain(frontendPair(running).Cert)
 	after := readChain(frontendPair(next).Cert)

@@ -19,7 +19,8 @@ import (
 const (
 	HAProxyFile    = "/etc/haproxy/haproxy.cfg"
 	KeepalivedFile = "/etc/keepalived/keepalived.conf"
-	// pairFile is a verified copy of the certificate and key, so that HAProxy can start while they are half replaced.
+	// pairFile is a verified copy of the certificate and key. With this copy, HAProxy can start even if only one of the two
+	// original files has been replaced so far.
 	pairFile = "/etc/haproxy/floeberg.pem"
 )
 
@@ -115,7 +116,7 @@ func keepalivedText(device string, virtual netip.Addr, self netip.AddrPort, memb
 	).Replace(deploy.Keepalived), unicast)
 }
 
-// generated replaces the first paragraph of a shipped file with a checksum of the rest. That paragraph is only about manual setups.
+// generated replaces the first paragraph of a shipped file with a checksum of the rest. The replaced paragraph is only about manual setups.
 func generated(text string) []byte {
 	_, body, _ := strings.Cut(text, "\n\n")
 	return []byte(checksumLine(body) + "\n" + body)

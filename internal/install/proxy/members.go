@@ -41,8 +41,8 @@ type Notifier struct {
 	notified string // the members and versions of files at the last request
 }
 
-// Notify writes the members file and requests a proxy update. It does so on the first call, and whenever the members or the TLS
-// files have changed. If members is empty, as before a join, the members file stays unchanged.
+// Notify writes the members file and requests a proxy update. After the first call, it acts only if the members or the TLS files
+// have changed. If members is empty, as before a join, the members file stays unchanged.
 func (n *Notifier) Notify(members []netip.Addr) error {
 	list := ""
 	for _, ip := range sorted(members) {

@@ -23,8 +23,8 @@ const (
 	monitorURL = "http://127.0.0.1:8180/"
 )
 
-// vrrpSocket matches a raw socket for IP protocol 112 in /proc/net/raw. That protocol is VRRP, so the socket shows that keepalived
-// runs. The node's user can't see keepalived's process, and can't see its unit without D-Bus.
+// vrrpSocket matches a raw socket for VRRP (IP protocol 112) in /proc/net/raw. Such a socket shows that keepalived runs. A direct
+// check is impossible: the node's user can't see keepalived's process, and can't see its systemd unit without D-Bus.
 var vrrpSocket = regexp.MustCompile(`(?m)^\s*\d+: [0-9A-F]+:0070 `)
 
 // Probe tests the proxies as a client would, and needs no permissions. It returns nil if Update has never run here.

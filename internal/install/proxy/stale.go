@@ -17,8 +17,8 @@ import (
 const (
 	// staleReadsSocket is the address of the frontend stale_reads_switch in haproxy.cfg.
 	staleReadsSocket = "/run/haproxy-floeberg.sock"
-	// virtualIPTimeout is long enough, even on a busy machine, for keepalived's two health checks and its wait for another machine
-	// that holds the virtual IP.
+	// virtualIPTimeout limits the wait for keepalived to claim the virtual IP. keepalived first runs two health checks, and then
+	// waits in case another machine holds the address. The timeout is long enough for both, even on a busy machine.
 	virtualIPTimeout = 30 * time.Second
 )
 

@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
-// serve stands in for HAProxy, with the certificate that it has now and the status of its health check.
+// serve starts a fake HAProxy. The fake serves the certificate that is currently installed, and responds with the HTTP status in
+// the argument health.
 func (h *host) serve(health int) (frontend *httptest.Server) {
 	pair, err := tls.LoadX509KeyPair(h.Root+"/etc/haproxy/floeberg.pem", h.Root+"/etc/haproxy/floeberg.pem")
 	h.check(err)

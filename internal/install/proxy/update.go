@@ -21,19 +21,20 @@ import (
 
 const (
 	pathUnit = "floeberg-proxy.path"
-	// loadedSuffix is the suffix of the file that holds the checksum of everything that a service has loaded. That file is
-	// written last, so that the next update repeats an interrupted one.
+	// loadedSuffix is the suffix of a checksum file. The checksum covers everything that a service has loaded. An update writes
+	// this file last, so if the update is interrupted, the next update repeats the work.
 	loadedSuffix = ".loaded"
 	// failureFile has the error of the last update, for Probe.
 	failureFile = "/run/floeberg-proxy.failure"
-	// handoverPause is how long an update waits before it removes a machine from keepalived's peers. The machine needs this time
-	// to fail its health check. If its peers ignored it any sooner, it would claim the virtual IP.
+	// handoverPause is how long an update waits before it removes a machine from keepalived's peers. The machine needs this time to
+	// fail its health check. If the peers dropped the machine while it still passed the check, the machine would claim the virtual
+	// IP.
 	handoverPause = 10 * time.Second
 )
 
-// Update writes the files for the members in the members file, and enables the proxies and floeberg-proxy.path. It
-// returns the services that it started or reloaded: those that were stopped, or whose files have changed.
-// A refused certificate or an edited file is an error that stops no other part of the update.
+// Update writes the files for the members in the members file, and enables the proxies and floeberg-proxy.path. It returns the
+// services that it started or reloaded: those that were stopped, or whose files have changed. If a certificate is refused or a file
+// was edited by hand, Update returns an error, but still completes the rest of the update.
 func (m Machine) Update(ctx context.Context, cfg *config.Config) (updated []string, err error) {
 	if cfg.Proxy.MembersFile == "" {
 		return nil, errors.New("proxy-members-file is not set, so the members are unknown: see docs/security.md")

@@ -27,8 +27,8 @@ const (
 )
 
 // sparkStatement returns the statement that calls Iceberg's procedure rewrite_data_files. It sets the strategy, because the default
-// strategy would lose a table's sort order. It also sets delete-file-threshold. Otherwise the procedure would rewrite no file just
-// because of equality deletes, or of position deletes that name several files.
+// strategy would lose a table's sort order. It also sets delete-file-threshold. Without that option, two kinds of deletes would
+// never cause a rewrite: equality deletes, and position deletes that name several files.
 func (e *Engine) sparkStatement(t Table) string {
 	var parts []string
 	for _, name := range slices.Concat([]string{e.catalog}, t.Namespace, []string{t.Name}) {
@@ -54,7 +54,7 @@ func field(number protowire.Number, value []byte) []byte {
 	return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), value)
 }
 
-// runOnSpark runs the statement in a session of its own. Releasing the session interrupts what still runs in it.
+// runOnSpark runs the statement in a session of its own. Releasing the session interrupts any statement that still runs in it.
 func (e *Engine) runOnSpark(ctx context.Context, client *http.Client, t Table) error {
 	session := slices.Concat(field(requestSession, []byte(uuid.NewString())), field(requestUser, field(userID, []byte(e.user))))
 	plan := field(requestPlan, field(planRoot, field(relationSQL, field(sqlQuery, []byte(e.sparkStatement(t))))))

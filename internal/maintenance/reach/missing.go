@@ -48,8 +48,9 @@ type Checker struct {
 	listed      map[Digest]int64 // nil until a listing is needed
 }
 
-// NewChecker returns a Checker that reads manifests only in the directories own, and looks for data files only in the directories all.
-// Writers choose the paths in manifests, so a lookup elsewhere would reveal the files of other tables.
+// NewChecker returns a Checker that stays within two lists of directories. It reads manifests only in the list "own", and looks for
+// data files only in the list "all". Writers choose the paths in manifests, so a lookup elsewhere would reveal the files of other
+// tables.
 func NewChecker(store Finder, own, all []string) *Checker {
 	return &Checker{store: store, walker: Walker{Store: store, Folders: own, Known: Known{}}, mayLookUp: func(location string) bool {
 		canonical, err := storepath.CanonicalObject(location)

@@ -6,9 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// OutsideFiles visits the snapshots' files that lie outside of folders, and may visit a file more than once.
-// It reads a manifest list or manifest outside of folders only if follow allows that.
-// unreadable describes the first manifest list or manifest that is missing or damaged.
+// OutsideFiles visits the snapshots' files that lie outside of the given directories, and may visit a file more than once. It reads
+// a manifest list or manifest outside of these directories only if the function follow returns true for it. The result unreadable
+// describes the first manifest list or manifest that is missing or damaged.
 func OutsideFiles(
 	ctx context.Context, store Store, folders []string, snapshots []iceberg.Snapshot, follow func(file string) bool, visit func(file string),
 ) (unreadable string, err error) {

@@ -26,8 +26,8 @@ type File struct {
 	Height int
 	// Size is 0 if the walk does not know it.
 	Size int64
-	// Outside is set if the file is not in the table's folders, and Missing if it is a manifest or a manifest
-	// list that does not exist. The files that it refers to are unknown then, so the walk is incomplete.
+	// Outside is set if the file is not in the table's directories. Missing is set if the file is a manifest or a manifest list
+	// that does not exist. In both cases the walk is incomplete, because the files that this file refers to are unknown.
 	Outside, Missing bool
 	// Damage is set if a manifest or a list can't be read to its end. The walk does not visit the manifest lists that refer to a damaged manifest.
 	Damage *Damage
@@ -71,7 +71,8 @@ type Walker struct {
 	Store Store
 	// Folders are the table's own folders, in canonical form. Files outside of them are not read.
 	Folders []string
-	// Follow reports whether a canonical manifest list or manifest outside of the folders is read all the same. It may be nil.
+	// Follow reports whether to read a manifest list or manifest even though it is outside of Folders. The location is in canonical
+	// form. Follow may be nil.
 	Follow func(location string) bool
 	// SkipData leaves out data and delete files. Manifests are not read then.
 	SkipData bool

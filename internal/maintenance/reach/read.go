@@ -20,7 +20,8 @@ const (
 	usualBytes = 1 << 20
 )
 
-// expectedBytes is the limit for reading a file in parallel with others. A file that exceeds it is read again, alone.
+// expectedBytes returns the size limit that applies when the file is read in parallel with other files. A file that exceeds the
+// limit is read again, alone.
 func (f *index) expectedBytes() int64 { return min(max(f.Size, usualBytes), maxFileBytes) }
 
 // together returns the size of the next batch: how many files from the start of the slice can be read concurrently.

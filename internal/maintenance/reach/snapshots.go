@@ -62,10 +62,12 @@ func ExpiredSnapshots(records []*state.ExpiredFiles) (snapshots []Snapshot) {
 	return snapshots
 }
 
-// Shortfall is the cause of a Damage if a manifest list or manifest has fewer files than its snapshot's summary or its list entry records.
-// Avro does not detect a file that was truncated between two blocks, and the files in the lost blocks would look unused.
+// Shortfall is the cause of a Damage if there are fewer files than recorded. A manifest list is compared with its snapshot's
+// summary, and a manifest with its entry in the manifest list. The comparison is needed because Avro does not detect a file that
+// was truncated between two blocks. The files in the lost blocks would look unused.
 type Shortfall struct {
-	// OfList is false for a manifest. The count for a list is from a summary, which writers can get wrong.
+	// OfList is true for a manifest list and false for a manifest. A manifest list's expected count comes from a snapshot summary,
+	// which writers can get wrong.
 	OfList         bool
 	Files, Counted int64
 }
@@ -214,8 +216,8 @@ func (w *walk) readList(list *index, body []byte) {
 	if lacksCounts {
 		list.files = uncounted
 	}
-	// A summary's totals build on those of its parent, so a miscount is inherited.
-	// Only the list at which a difference first appears can be truncated.
+	// A snapshot's summary builds on the totals of its parent, so it inherits a miscount. If the parent's list lacks the same
+	// number of files, the difference is inherited, and this list was not truncated.
 	if short := list.counted - list.files; short > 0 && list.Damage == nil {
 		if w.short[list.snapshot.ID] = short; w.short[list.snapshot.Parent()] == short {
 			list.counted = list.files

@@ -12,13 +12,13 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// maxSeen bounds the remembered files, at about 50 bytes each. Merged manifests list the
-// same files many times. Files that are not remembered are visited again.
+// maxSeen limits how many visited files a walk remembers, at about 50 bytes each. The walk remembers files to skip duplicates,
+// because merged manifests list the same files many times. Files beyond the limit may be visited again.
 const maxSeen = 1 << 20
 
-// Table visits all files of a table that was read from a metadata file, and those of its expired snapshots. It visits files in the
-// same order as Snapshots does, and the metadata file last. If a file is damaged, it still visits the snapshots' other files, but no
-// statistics or metadata files.
+// Table visits all files of the table t, including the files of its expired snapshots. location is the metadata file from which t
+// was read. Table visits files in the same order as Snapshots does, and the metadata file last. If a file is damaged, Table still
+// visits the snapshots' other files, but no statistics or metadata files.
 func (w Walker) Table(ctx context.Context, location string, t *iceberg.Table, expired []*state.ExpiredFiles, visit func(File) error) error {
 	snapshots, err := AllSnapshots(t)
 	named, errNamed := t.StatisticsFiles()

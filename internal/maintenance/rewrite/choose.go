@@ -49,9 +49,9 @@ func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 	return groups
 }
 
-// worthRewriting filters out the files that are much larger than the others, unless their deletes demand the rewrite. So each
-// rewrite moves a row into a file of at least twice the size, and a stream of small files does not cause constant rewrites of the
-// same rows. It returns nil if too few files are left.
+// worthRewriting filters out the files that are much larger than the others, unless their deletes demand the rewrite. As a result,
+// each rewrite moves a row into a file of at least twice the size. This keeps a stream of small files from causing constant
+// rewrites of the same rows. It returns nil if too few files are left.
 func worthRewriting[F member](files []F, minFiles int) []F {
 	var total int64
 	var optional []*scan.File
@@ -72,9 +72,11 @@ func worthRewriting[F member](files []F, minFiles int) []F {
 	return files
 }
 
-// dwarfingRows returns the row count at or above which a file is excluded from a group. total is the row count of the whole group.
-// A file is excluded if it has more rows than all smaller files together.
-// Up to four files of at least costlyBytes are excluded if each has more than twice the rows of the remaining files.
+// dwarfingRows returns the row count at or above which a file is too large for its group, and is excluded. total is the row count
+// of the whole group. There are two rules:
+//   - A file is excluded if it has more rows than all smaller files together.
+//   - Up to four files of at least costlyBytes are excluded together if each has more than twice as many rows as all remaining
+//     files.
 func dwarfingRows(files []*scan.File, total int64) (limit int64) {
 	slices.SortFunc(files, func(a, b *scan.File) int { return cmp.Compare(b.Records, a.Records) })
 	limit, larger := math.MaxInt64, 0

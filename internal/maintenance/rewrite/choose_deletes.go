@@ -10,8 +10,8 @@ import (
 // The position delete files of a data file are merged if there are at least minDeleteFiles of them.
 const minDeleteFiles = 5
 
-// chooseToKeep returns the data files of a partition whose deletes are rewritten while the files themselves stay.
-// It skips files that are already in a group.
+// chooseToKeep selects the data files of a partition that are kept as they are, and only get their deletes rewritten. It skips
+// files that are already in a group.
 func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
 	files = slices.DeleteFunc(slices.Clone(files), func(f *candidate) bool { return f.grouped })
 	// A shared delete file can be removed only if each of its data files gets a delete file of its own.
@@ -37,9 +37,9 @@ func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
 	return chosen
 }
 
-// puffins finds the Puffin files whose deletion vectors are listed in several manifests, as after a Spark DELETE across two partition specs.
-// Each such vector is moved to a file of its own.
-// DuckDB 1.5 confuses the vectors of one file if it reads them out of order, and new manifests change the order.
+// puffins finds the Puffin files whose deletion vectors are listed in several manifests, as after a Spark DELETE across two
+// partition specs. DuckDB 1.5 confuses the vectors of one Puffin file if it reads them out of order, and new manifests change the
+// order. Each such vector is therefore moved to a file of its own.
 type puffins struct {
 	first     map[string]*manifest.Listed
 	scattered map[string]bool

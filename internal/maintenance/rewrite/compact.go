@@ -54,7 +54,8 @@ type Input struct {
 }
 
 // Without returns a copy of the group without the file that Compact has refused. If that file is a delete file, the inputs to which
-// it applies are removed. It returns false if no single file is the cause, or if the other inputs are not worth rewriting.
+// it applies are removed. Without returns false if the refusal is not about a single file, or if the remaining inputs are not worth
+// rewriting.
 func (g Group) Without(refusal error) (Group, bool) {
 	var cause *rows.FileError
 	if !errors.Is(refusal, ErrRefused) || !errors.As(refusal, &cause) {

@@ -6,9 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// deleteTargets caches the data file paths that position delete files contain. The manifests are not enough: writers
-// record wrong bounds, partitions and references, and DuckDB applies such deletes anyway. The files are immutable, so
-// Replace reuses the deleteTargets of the plan.
+// deleteTargets caches, for each position delete file, the data file paths that the file contains. The manifests can't replace
+// reading the files: writers record wrong bounds, partitions and references there, and DuckDB applies such deletes anyway. Delete
+// files are immutable, so Replace reuses the deleteTargets of the plan.
 type deleteTargets struct {
 	named map[string]namedFiles // keyed by the path of the position delete file
 	seed  maphash.Seed

@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// equalityIndex holds the equality delete files of a snapshot, by scope. Data files get no lists of their own, because that would be
-// quadratic: with a streaming writer, up to n delete files apply to each of n data files. Only the partition and the sequence number
-// decide whether a delete file applies. Statistics are ignored.
+// equalityIndex holds the equality delete files of a snapshot, by scope. It keeps no list of delete files per data file, because
+// such lists would take quadratic space: with a streaming writer, up to n delete files apply to each of n data files. Only the
+// partition and the sequence number decide whether a delete file applies. Statistics are ignored.
 type equalityIndex map[string]*equalityScope
 
 // everywhere is the scope of the deletes that apply to all partitions.
@@ -72,7 +72,7 @@ func (x equalityIndex) applyTo(f *liveFile) bool {
 	return slices.ContainsFunc(x.scopes(f.Scope), func(s *equalityScope) bool { return s.after(f.sequence) < len(s.files) })
 }
 
-// keys returns the sorted ids of the fields by which rows of a data file are deleted.
+// keys returns the sorted ids of the key fields of the equality deletes that apply to a data file.
 func (x equalityIndex) keys(f *liveFile) (ids []int64) {
 	for _, s := range x.scopes(f.Scope) {
 		for id, newest := range s.newest {

@@ -41,8 +41,8 @@ type naming struct {
 type positionIndex struct {
 	*deleteTargets
 	namings []naming // sorted by hash
-	// unread lists the delete files that could not be read. unreadable is the newest of them that is neither ORC nor
-	// Avro. It blocks the rewrite of every data file that is not newer.
+	// unread lists the delete files that could not be read. unreadable is the newest of these files, not counting ORC and Avro
+	// files. A data file can be rewritten only if it is newer than that delete file.
 	unread     []deleteKey
 	unreadable *scan.PositionFile
 }
@@ -127,8 +127,8 @@ func (x *positionIndex) apply(s *source, f *liveFile) {
 		case d.ReferencedFile != "" && d.ReferencedFile != f.File.Path:
 			f.dispute(d, "its referenced data file")
 		case d.SpecID != f.File.SpecID || !bytes.Equal(d.Partition, f.File.Partition) && s.hasLayout(d.SpecID):
-			// Partition values are compared only if the spec has a layout. Otherwise one of its columns may have been
-			// dropped, and Java writes null for such a column.
+			// Partition values are compared only if the spec has a manifest layout (see source.layout). A spec without a layout may
+			// have a dropped column, and Java writes null for such a column.
 			f.dispute(d, "its partition")
 		}
 	}

@@ -19,7 +19,7 @@ type liveDelete struct {
 	manifests []*manifest.Listed // that list it
 	// needed is true if the file can apply to rows that remain.
 	needed bool
-	// mustGo is true for the deletion vector of a data file that is removed or gets another one.
+	// mustGo is true for a deletion vector whose data file is removed, or gets a new deletion vector.
 	mustGo bool
 }
 
@@ -73,8 +73,9 @@ func (u *deleteUses) needEquality(partition string, sequence int64) {
 	}
 }
 
-// unused returns the delete files that can be removed. Call it after the walk of a snapshot.
-// It omits a file if manifests can't be written for its partition spec, unless the file has mustGo set. Keeping such a file is harmless.
+// unused returns the delete files that can be removed. Call it after the walk of a snapshot. If no manifests can be written for a
+// file's partition spec, the file is left out of the result, because keeping it is harmless. Files with mustGo set are returned
+// even then.
 func (u *deleteUses) unused(s *source) map[deleteKey]*liveDelete {
 	for _, key := range s.positions.unread {
 		u.deletes[key].needed = true

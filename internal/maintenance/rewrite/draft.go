@@ -170,8 +170,8 @@ func (d *draft) finish(ctx context.Context, c *Change, operation, work string, c
 			list = append(list, *l)
 		}
 	}
-	// Keep the order of the partition specs in the list.
-	// DuckDB takes the type of a field that has become void from the last spec in the list, and crashes unless that is the oldest spec.
+	// Keep the order of the partition specs in the manifest list. If a partition field has become void, DuckDB takes the field's
+	// type from the last spec in the list. DuckDB crashes unless that last spec is the oldest one.
 	place := map[int]int{}
 	for i, l := range slices.Backward(d.manifests) {
 		place[l.SpecID] = i

@@ -5,10 +5,11 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// checkDropped refuses a spec if clients disagree on its deletes, because the column of a partition field was dropped.
+// checkDropped refuses a spec if the column of a partition field was dropped, and clients therefore disagree on the spec's deletes.
 //
-// Java reads the values of such a field as null unless the transform has a type of its own, so equality deletes reach other
-// partitions. Java can also write null when it copies an entry, so a file and its deletes can get different partitions.
+// Java reads the values of such a field as null, unless the transform's result type is independent of the column. Equality deletes
+// then also apply to other partitions. Java can also write null when it copies a manifest entry, so a data file and its deletes can
+// end up in different partitions.
 func (s *source) checkDropped(spec *types.PartitionSpec) error {
 	for position := range spec.Fields {
 		f := &spec.Fields[position]

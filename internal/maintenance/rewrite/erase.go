@@ -86,8 +86,8 @@ func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) 
 	return cmp.Or(err, MostSevere(refusals...))
 }
 
-// CleanManifests is called after the groups are committed. It returns a snapshot whose manifests have no values of
-// removed files. If it returns neither a change nor an error, main contains no data that was deleted before the plan.
+// CleanManifests returns a snapshot whose manifests have no values of removed files. Call it after the groups are committed. A nil
+// change with a nil error means that the erasure is complete: main contains no data that was deleted before the plan.
 func (e *Erasure) CleanManifests(ctx context.Context, store Store, t *iceberg.Table, folder string) (*Change, error) {
 	s, err := openSource(ctx, store, t)
 	if s == nil || err != nil {

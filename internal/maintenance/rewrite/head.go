@@ -11,8 +11,8 @@ import (
 )
 
 // ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and unlike a
-// compaction, it trusts the manifests to say which deletes apply to a data file. Besides those deletes, it opens only the delete
-// files of other partition specs.
+// compaction, it trusts the manifests to say which deletes apply to a data file. The only other delete files that it opens belong
+// to other partition specs; see checkOtherSpecs.
 func ReadHead(ctx context.Context, store Store, t *iceberg.Table, maxRows, maxBytes int) (*rows.Head, error) {
 	if err := checkTable(t); err != nil {
 		return nil, err

@@ -8,12 +8,14 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// headers finds the manifests whose entries must stay in a manifest with an old schema in its header.
+// headers finds the manifests whose header has an old schema that must be preserved. When their entries are rewritten, the new
+// manifest needs the same schema in its header.
 //
-// If the snapshot that added a file has expired, ClickHouse takes the names of the file's columns from the schema in the manifest's header.
-// With the current schema in the header, it would read a renamed column of a file without field ids as null.
+// The reason is ClickHouse. If the snapshot that added a file has expired, ClickHouse takes the file's column names from the schema
+// in the manifest's header. Suppose that the file has no field ids and a column was renamed since. With the current schema in the
+// header, ClickHouse would read that column as null.
 type headers struct {
-	// old has a layout for each such manifest. Manifests with the same spec and schema share it.
+	// old has a layout for each manifest that must keep its old schema. Manifests with the same spec and schema share one layout.
 	old map[*manifest.Listed]*manifest.Layout
 	// layouts caches the results of oldLayout. The key has a schema's text as found in a header, or its canonical form.
 	layouts map[headerKey]*manifest.Layout

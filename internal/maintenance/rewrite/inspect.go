@@ -12,8 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// inspect returns the files that can be rewritten, together with the most severe reason why one of the other files
-// can't be.
+// inspect returns the files that can be rewritten. If other files can't be rewritten, it also returns the most severe reason as the error.
 func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candidate, err error) {
 	err = parallel.Each(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, _ int, f *candidate) error {
 		if f.inspected {

@@ -6,10 +6,13 @@ import (
 
 // manifestKind says which files can share a manifest.
 //
-// Java treats a null partition value as the lowest value, unless the summaries of its manifest rule the filter out. So "DELETE WHERE
-// p < 2 OR q = 7" also removes the partition (null, 8) if its manifest has p = 1 or q = 7. The files of a null partition must
-// therefore stay in manifests with unchanged summaries. The same holds for partitions of UUIDs and floating-point numbers: Java
-// orders UUIDs as signed numbers and -0.0 below 0.0, while other clients don't, so no range is right for all clients.
+// In Java, the result of a filter can depend on a manifest's partition summaries. Java first uses the summaries to skip whole
+// manifests. Within the other manifests, it treats a null partition value as the lowest value. So "DELETE WHERE p < 2 OR q = 7"
+// also removes the partition (null, 8), but only if the same manifest has p = 1 or q = 7. The files of a null partition must
+// therefore stay in manifests with unchanged summaries.
+//
+// The same holds for partitions of UUIDs and floating-point numbers. Java orders UUIDs as signed numbers and -0.0 below 0.0, while
+// other clients don't, so no range is right for all clients.
 type manifestKind struct {
 	specID  int
 	deletes bool
@@ -54,7 +57,8 @@ func (s *source) destination(kind manifestKind, r *manifest.Record) manifestKind
 	return kind
 }
 
-// anyPartitionField reports whether has is true for the position of a field. It leaves out void fields, which no filter uses.
+// anyPartitionField calls the function has with the position of each field of a spec, and reports whether any call returns true. It
+// skips void fields, which no filter uses.
 func (s *source) anyPartitionField(specID int, has func(position int) bool) bool {
 	if spec := s.spec(specID); spec != nil {
 		for i, f := range spec.Fields {

@@ -15,8 +15,8 @@ const maxKeyBytes = 256 << 20
 // as much.
 func keyBytes() int64 { return min(debug.SetMemoryLimit(-1)/3, maxKeyBytes) }
 
-// matchKeys finds the rows that equality deletes remove from the files of a partition. A file whose deleted rows can't
-// be determined is excluded from all groups, and matchKeys returns the most severe such reason.
+// matchKeys finds the rows that equality deletes remove from the files of a partition. If a file's deleted rows can't be
+// determined, the file is excluded from all groups. matchKeys returns the most severe reason for such an exclusion.
 func (p *planner) matchKeys(ctx context.Context, files []*candidate) error {
 	files = slices.DeleteFunc(slices.Clone(files), func(f *candidate) bool { return !f.hasEquality })
 	if len(files) == 0 {

@@ -62,7 +62,7 @@ func TestManyDeleteFilesAreMerged(t *testing.T) {
 	}
 }
 
-// Shared delete files stay for a data file that can't be read. The next run must not merge them again.
+// Shared delete files stay in the table if one of their data files can't be read. The next run must not merge these delete files again.
 func TestMergedDeletesAreNotMergedAgain(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)

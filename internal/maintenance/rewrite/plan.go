@@ -12,10 +12,11 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// PlanCompaction returns the groups of data files in main that are worth rewriting, followed by the groups in which
-// only the deletes are rewritten. It reads the key columns of all files to which equality deletes apply. It leaves out
-// files that can't be rewritten, and returns the most severe such error together with the groups. anyEqualityKey turns
-// ErrEqualityKey off. observe gets each manifest, and may be nil.
+// PlanCompaction returns the groups of data files in main that are worth rewriting, followed by the groups in which only the
+// deletes are rewritten. It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be
+// rewritten, and returns the most severe reason as an error, together with the groups.
+//
+// If anyEqualityKey is true, no file is refused with ErrEqualityKey. The function observe is called for each manifest, and may be nil.
 func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool, observe func(*manifest.Manifest)) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -207,7 +208,7 @@ func (p *planner) candidatesOf(v *visited) (found []*candidate) {
 	return found
 }
 
-// newGroup builds a group from the files. It lists each delete file once, because many data files share it.
+// newGroup builds a group from the files. It lists each delete file only once, because many data files can share the same delete file.
 func (p *planner) newGroup(files []*candidate, keepsFiles bool) Group {
 	g := Group{SnapshotID: p.snapshot.ID, SequenceNumber: p.snapshot.SequenceNumber, Basis: p.basis, KeepsFiles: keepsFiles, deleteTargets: p.deleteTargets}
 	indexes := map[*scan.File]int{}

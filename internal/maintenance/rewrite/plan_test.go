@@ -133,7 +133,8 @@ func TestPlanLeavesOutFileWithRefusedFooter(t *testing.T) {
 	}
 }
 
-// Scans allow for wrong partitions before 1970 only in files of format version 1, so those must stay as they are.
+// Old writers put times before 1970 into the wrong partition. Scans compensate for this only in files of format version 1, so those
+// files must not be rewritten.
 func TestPlanKeepsOldPartitionsBefore1970(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)

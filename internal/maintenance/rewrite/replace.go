@@ -81,9 +81,9 @@ func (r *replacement) write(ctx context.Context) (*Change, error) {
 	return &r.change, nil
 }
 
-// operation returns the snapshot's operation. It is overwrite if position deletes replace equality deletes, because an
-// engine's compaction that began earlier relies on the equality deletes for its new files and must fail. Java checks
-// for new position deletes only in overwrite and delete snapshots.
+// operation returns the snapshot's operation: "overwrite" if position deletes replace equality deletes, and "replace" otherwise. An
+// engine's compaction that began earlier relies on the equality deletes to apply to its new files, so that compaction must now
+// fail. Java detects the conflict only if the new position deletes are in an "overwrite" or "delete" snapshot.
 func (r *replacement) operation() string {
 	if slices.ContainsFunc(r.done, func(c *Compacted) bool { return len(c.Deletes) > 0 && c.Group.hasMatches() }) {
 		return "overwrite"

@@ -220,8 +220,7 @@ func (l *lake) commitIfAny(c *rewrite.Change) {
 	}
 }
 
-// Random changes and another compaction commit between a compaction's plan and its commit. No compaction may change the
-// table's rows.
+// Between a compaction's plan and its commit, the test commits random changes and another compaction. No compaction may change the table's rows.
 func TestCompactionKeepsRows(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

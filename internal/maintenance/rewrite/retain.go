@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Expired describes the data files of main whose partition values prove that all their rows are before a cutoff. Days count from
-// 1970, and rows include those that delete files hide.
+// Expired describes the data files of main whose partition values prove that all their rows are before a cutoff. Days are counted
+// from 1970. The row counts include rows that delete files have deleted.
 type Expired struct {
 	Count
 	Rows       int64 `json:"Rows"`

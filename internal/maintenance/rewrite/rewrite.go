@@ -75,8 +75,8 @@ func unsafely(format string, args ...any) error {
 // isFailure reports whether an error is not a refusal, so that a retry may succeed.
 func isFailure(err error) bool { return err != nil && !errors.Is(err, ErrRefused) }
 
-// MostSevere returns the first error of the highest severity. A failure ranks highest, then ErrUnsafe, then any other
-// refusal. Only that last kind allows passing the whole table to an engine.
+// MostSevere returns the first error of the highest severity. From highest to lowest, the ranks are: an error that is no refusal,
+// ErrUnsafe, and any other refusal. Only the lowest rank allows passing the whole table to an engine.
 func MostSevere(errs ...error) (mostSevere error) {
 	rank := func(err error) int {
 		switch {

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// ConflictError is the ErrConflict of Replace. The groups that it does not name can be passed to Replace again.
+// ConflictError is the error that Replace returns for a conflict. It matches ErrConflict. The groups that are not listed in Void
+// can be passed to Replace again.
 type ConflictError struct {
 	// Void has the sorted indexes of the groups that can't be committed.
 	Void []int

@@ -28,8 +28,8 @@ type liveFile struct {
 	// kept, if non-nil, says why the file's deleted rows can't be determined. Neither the worker nor an engine may
 	// rewrite such a file.
 	kept error
-	// disputed is non-nil if the manifests hide a delete file that applies. An engine trusts the manifests, so the
-	// table must not be passed to one.
+	// disputed is non-nil if a delete file applies to this file although the manifests say otherwise. Engines trust the manifests,
+	// so the table must not be passed to an engine.
 	disputed error
 }
 

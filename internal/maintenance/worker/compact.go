@@ -112,9 +112,9 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	return err
 }
 
-// compactGroups rewrites and commits the groups. It continues after a group is refused or invalidated, and returns the
-// most severe such reason. The groups with KeepsFiles are committed together at the end, because equality deletes can
-// apply to all of them.
+// compactGroups rewrites and commits the groups. If a group is refused or invalidated, it continues with the other groups, and
+// returns the most severe reason at the end. The groups with KeepsFiles are committed last and together, because the same equality
+// deletes can apply to all of them.
 func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, made *progress) (mostSevere error) {
 	pool := w.newCompactPool(t, groups)
 	defer pool.drain(ctx)

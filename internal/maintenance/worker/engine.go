@@ -24,8 +24,8 @@ func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, er
 	return true, err
 }
 
-// offerToEngine checks whether the current table is safe for an engine. If so, it returns the refusal unchanged. That result asks
-// the node to pass the table to the engine.
+// offerToEngine checks whether the current table is safe for an engine. If so, it returns the refusal unchanged, which makes the
+// node pass the table to the engine.
 func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 	t, err := w.load(ctx, OpLoad)
 	if err == nil {

@@ -44,8 +44,8 @@ func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine b
 	return rewrite.MostSevere(incomplete, w.planAndCompact(ctx, t.meta, fitForEngine, alreadyCounted, result))
 }
 
-// rewriteDeleted rewrites the files of main without their deleted rows and dropped columns, and asks the node to record
-// a round of erasure. A dry run adds the files that it would replace to replaced.
+// rewriteDeleted rewrites the files of main without their deleted rows and dropped columns, and asks the node to record a round of
+// erasure. A dry run only records, in the map "replaced", the files that a real run would replace.
 func (w *worker) rewriteDeleted(ctx context.Context, t *table, replaced map[string]bool, result *state.JobResult) error {
 	plan, err := rewrite.PlanErasure(ctx, w.inputs(), t.meta, w.ignores(GuardEqualityDeletes))
 	var made progress
@@ -108,8 +108,9 @@ func BoundOf(t *iceberg.Table) (*state.SnapshotBound, error) {
 	return bound, nil
 }
 
-// verifyErasure lists the table's files to check which rounds of erasure have no old files left, and reports the newest
-// such round to the node. It returns no error: after a failure, the verified erasure time just does not advance.
+// verifyErasure lists the table's files to find the rounds of erasure that are complete, meaning that no old files are left. It
+// reports the newest complete round to the node. It returns no error: after a failure, the verified erasure time just does not
+// advance.
 func (w *worker) verifyErasure(ctx context.Context) {
 	if !w.Erases || w.DryRun {
 		return
@@ -247,8 +248,8 @@ func mayHaveValues(o storage.Object) bool {
 	return o.Size > 0 && !strings.HasSuffix(o.Location, ".crc") && path.Base(o.Location) != "version-hint.text"
 }
 
-// isOld reports whether o was written by the time that the round's stale snapshots expired. Until then, a job could
-// have copied deleted data from those snapshots into the file.
+// isOld reports whether the file o was written no later than the expiry of the round's stale snapshots. Until that expiry, a job
+// could have copied deleted data from those snapshots into the file.
 func (l *leftovers) isOld(o storage.Object, round *state.ErasureRound) bool {
 	return !o.Modified.After(state.Time(round.ExpiredMs).Add(l.ahead))
 }
@@ -263,8 +264,8 @@ func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
 	if l.orphan != nil && isOld(*l.orphan) {
 		return fmt.Errorf("the orphan file %s may have deleted values; wait for orphan removal, or delete it if no job needs it", l.orphan.Location)
 	}
-	// Also check the manifest lists by age, because two undos between two runs can move a stale snapshot to a later
-	// record of expired files. Stores round times down to seconds.
+	// Also check the manifest lists by their age. The records of expired files are not enough: if two undos happen between two
+	// runs, a stale snapshot can move to a later record. Stores round times down to seconds.
 	own, _ := storepath.CanonicalObject(round.ManifestList)
 	before := time.UnixMilli(round.Stale.GetTimestampMs()).Add(l.ahead).Truncate(time.Second)
 	for _, o := range l.lists {

@@ -8,8 +8,8 @@ import (
 // ErrDied is returned if a worker ends before its run does.
 var ErrDied = errors.New("the worker ended early")
 
-// ErrOutOfMemory is returned if a worker has exceeded its memory limit.
-// Its text is a part of the protocol: released workers report it only as the start of their exit message.
+// ErrOutOfMemory is returned if a worker has exceeded its memory limit. Its text is part of the protocol: workers of existing
+// releases signal this error only by starting their exit message with the text.
 var ErrOutOfMemory = errors.New("the table needs more memory")
 
 // ExitError is the error with which a worker process has ended, on this machine or on another.
