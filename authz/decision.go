@@ -16,16 +16,17 @@ type Decision struct {
 	// Missing is the resource to report as "not found" when access is denied; nil if the
 	// principal may know that the resource exists.
 	Missing *Resource
-	// Restrictions are the rows and columns of a table or view that an allowed principal must not read. They must be sent with
-	// the table's metadata, and readers that can't enforce them must be denied access to its files. A decision does not read
-	// schemas, so the set may include restrictions on columns that the table lacks; restriction.Set.Split removes those.
+	// Restrictions are the rows and columns of a table or view that an allowed principal must not read. The restrictions must be
+	// sent with the table's metadata. A reader that can't enforce them must be denied access to the table's files. A decision does
+	// not read schemas, so the set may include restrictions on columns that the table lacks; restriction.Set.Split removes such
+	// restrictions.
 	Restrictions restriction.Set
 	// Policies lists the policies that determined the decision, each with its scope and name. For a denial these are
 	// the forbid policies. The list is empty if the request was denied only because no policy permits it.
 	Policies []string
 	// Failures are the policies that could not be evaluated, with the reason.
 	Failures []string
-	// Versions are the versions of the policy sets that decided, by scope: the name of a
+	// Versions has the version of each policy set that was used for the decision. The map's key is the set's scope: the name of a
 	// warehouse, or "" for the cluster. The built-in set has version 0.
 	Versions map[string]uint64
 	// Contextual is true if the decision could be different with another request context.

@@ -22,7 +22,8 @@ func Levels() []Level { return []Level{LevelRead, LevelWrite, LevelOwn} }
 // Rank returns the position of the level in Levels, or -1 if it is unknown.
 func (l Level) Rank() int { return slices.Index(Levels(), l) }
 
-// The prefixes of holders. The grants of an API key use HolderUser and the id of the key's principal.
+// Each holder starts with one of these prefixes. An API key has no prefix of its own: its holder is HolderUser, followed by the id
+// of the key's principal.
 const (
 	HolderGroup = "group:"
 	HolderUser  = "user:"

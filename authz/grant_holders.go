@@ -10,8 +10,8 @@ import (
 // maxCachedGrants limits how many grant records of a holder are scanned to refill the cache after grants have changed.
 const maxCachedGrants = 256
 
-// holdersAround returns the principal's holders. It omits a holder if the cache shows that the holder has no grant above, in or
-// below r's namespace.
+// holdersAround returns those holders of the principal whose grants may affect r. It omits a holder if the cache shows that the
+// holder has no grant above, in or below r's namespace.
 func (g *GrantReader) holdersAround(p *Principal, r Resource) []string {
 	cache := g.View.Caches.Grants
 	if cache == nil {

@@ -57,8 +57,8 @@ func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 	}
 }
 
-// InChildren returns p's grants on or below the child namespaces of place. For each child and holder, it stops at the
-// first record that applies to p.
+// InChildren returns p's grants on or below the child namespaces of place. The result is not complete: for each pair of child
+// namespace and holder, only the first grant record that applies to p is included.
 func (g *GrantReader) InChildren(p *Principal, place Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		more := true

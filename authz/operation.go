@@ -51,18 +51,18 @@ const (
 	onObject rule = iota
 	// onParent requires the permission on the parent of the object's new name.
 	onParent
-	// onParentUnlessOwner requires the permission on the parent of the new name. The owner of the new name is exempt,
-	// unless a policy forbids the action.
+	// onParentUnlessOwner requires the permission on the parent of the new name. A principal that owns the new name does not need
+	// this permission, unless a policy forbids the action.
 	onParentUnlessOwner
-	// onName requires the permission on the new name, because a name conflict would reveal an existing object.
+	// onName requires the permission on the new name. Otherwise a conflict error would reveal that a hidden object has that name.
 	onName
-	// unrestricted denies a principal that is subject to a row filter or a mask on the object, unless the principal may drop
-	// all these restrictions (see Binding). Restrictions are attached to names, so the same files would be unrestricted under
-	// another name.
+	// unrestricted requires that no row filter or mask restricts the principal on the object. Restrictions that the principal may
+	// drop don't count; see Binding. The rule exists because restrictions are attached to names: under another name, the same files
+	// would be unrestricted.
 	unrestricted
-	// ifNewOwner requires the permission on the object, but only if a move to another namespace would make the principal
-	// its owner through grants. The principal could then purge the object. A rename within a namespace is exempt, because
-	// dbt replaces tables in this way.
+	// ifNewOwner requires the permission on the object in one case only: the object moves to another namespace, and the grants
+	// there would make the principal its owner. As the owner, the principal could purge the object. A rename within a namespace is
+	// exempt, because dbt replaces tables by renaming them.
 	ifNewOwner
 )
 
@@ -133,14 +133,14 @@ type Checker interface {
 	Decide(action Action, on Resource) (Decision, error)
 	// Require returns an error unless the action is allowed. If hide is false, the error must not say "not found".
 	Require(action Action, on Resource, hide bool) (Decision, error)
-	// RequireUnrestricted returns an error if a row filter or a mask restricts the principal on a table or view.
-	// Implementations whose operations return no rows consider only the restrictions that [Binding] returns.
+	// RequireUnrestricted returns an error if a row filter or a mask restricts the principal on a table or view. If the checked
+	// operations return no rows, an implementation considers only the restrictions that [Binding] returns.
 	RequireUnrestricted(table Resource) error
 }
 
-// Binding returns the restrictions in set that the principal has no permission to drop. Only these restrictions block the
-// principal's operations on the object. The result includes every restriction from a policy, and every mask or filter on a
-// resource that the principal does not own, such as a parent namespace.
+// Binding filters a set down to the restrictions that the principal may not drop. Only these restrictions block the principal's
+// operations on the object. A restriction from a policy is always in the result. A mask or filter is in the result unless the
+// principal owns the resource that it is attached to, which may be a parent namespace.
 func Binding(c Checker, object Resource, set restriction.Set) (binding restriction.Set, _ error) {
 	for _, r := range set {
 		var drops Decision
@@ -213,8 +213,8 @@ func (ch Change) Check(c Checker) error {
 	return nil
 }
 
-// holder returns ch.To with its kind set to match the load action. Tables and views share their names, so either kind
-// of object could already hold the new name.
+// holder returns ch.To as a table or as a view, depending on which of the two the given action loads. Tables and views share their
+// names, so either kind of object could already have the new name.
 func (ch Change) holder(load Action) Resource {
 	for _, kind := range []Kind{KindTable, KindView} {
 		if load == kind.LoadAction() {

@@ -27,8 +27,8 @@ func (l lacking) Require(action authz.Action, on authz.Resource, _ bool) (authz.
 
 func (lacking) RequireUnrestricted(authz.Resource) error { return nil }
 
-// The tests in api/admin can't check these entries of the table of permissions: the route, or the search in the
-// history, refuses the request first.
+// This test checks the entries of the permissions table that the tests in api/admin can't reach. In those tests, the route or the
+// search in the history refuses the request before the table is consulted.
 func TestTableDoesNotRelyOnEarlierChecks(t *testing.T) {
 	t.Parallel()
 	named := func(kind authz.Kind, name string) authz.Resource {

@@ -2,7 +2,8 @@ package authz
 
 import "strings"
 
-// The prefixes of the two ids of a person at an identity provider. The issuer, "#" and the subject or the name follow.
+// A person at an identity provider has two ids, one for each of these prefixes. An id consists of the prefix, the issuer, "#", and
+// then the subject or the name.
 const (
 	// SubjectPrefix starts the id of a principal.
 	SubjectPrefix = "oidc:"

@@ -8,7 +8,8 @@ type Principal struct {
 	ID string
 	// Name is for display.
 	Name string
-	// VerifiedName is the name that the issuer in ID vouches for, after FoldName, or "". Grants can name it.
+	// VerifiedName is the user's name as verified by the identity provider in ID, or "". It is normalized with FoldName. A grant
+	// can identify its holder by this name.
 	VerifiedName string
 	// Email is the address in a provider's token, after FoldName. It may be unverified, so it must never give access.
 	Email string
@@ -20,7 +21,7 @@ type Principal struct {
 	AuthMethod AuthMethod
 	// Type distinguishes users from services.
 	Type PrincipalType
-	// BreakGlass gives the permission to read and change policies, regardless of what the policies permit. It gives no other permission.
+	// BreakGlass gives the permission to read and change policies, even if the policies deny it. It gives no other permission.
 	BreakGlass bool
 	// KeyID is the id of the API key that the principal authenticated with, or "".
 	KeyID string
@@ -30,8 +31,8 @@ type Principal struct {
 	ReadSet []KeyRevision
 }
 
-// Knows reports whether the principal may know about something that belongs to a tenant. A
-// principal without a tenant may know about all tenants, any other only about its own.
+// Knows reports whether the principal may know about something that belongs to a tenant. A principal without a tenant may know
+// about all tenants. A principal with a tenant may know only about that tenant.
 func (p Principal) Knows(tenant string) bool { return p.Tenant == "" || p.Tenant == tenant }
 
 // AuthMethod is a method of authentication. Its values appear in policies, so they must not change.
@@ -53,7 +54,7 @@ const (
 	AuthTrino AuthMethod = "trino"
 )
 
-// TrinoPrefix starts the ids of the users of Trino, unless they are principals of an identity provider.
+// TrinoPrefix starts the principal id of a Trino user, unless that user is treated as a principal of an identity provider.
 const TrinoPrefix = "trino:"
 
 // PrincipalType distinguishes users from services. Its values appear in policies, so they must not change.

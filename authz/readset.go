@@ -12,7 +12,7 @@ type KeyRevision struct {
 	PermissionsVersion uint64
 }
 
-// NewKeyRevision returns the read set element for a record that was read from a state at a revision.
+// NewKeyRevision returns the read set element for a record. The record was read from the given view, and had the given revision.
 func NewKeyRevision(in *state.View, key []byte, revision uint64) KeyRevision {
 	e := KeyRevision{Key: key, Revision: revision}
 	if state.AffectsPermissions(key) {

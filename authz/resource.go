@@ -35,8 +35,8 @@ func (k Kind) LoadAction() Action {
 	return ActionGetConfig
 }
 
-// Resource is the object of an action. The levels of a namespace are never joined, because a
-// level named "a.b" differs from the levels "a" and "b".
+// Resource is the object of an action. The levels of its namespace are never joined into one string, because the single level "a.b"
+// must stay distinct from the two levels "a" and "b".
 type Resource struct {
 	Kind      Kind
 	Warehouse string

@@ -15,7 +15,7 @@ type Rule struct {
 	*state.Rule
 	// On is a warehouse, a namespace or a table. KindTable also stands for a view.
 	On Resource
-	// Original is the stored rule if this is its copy for a renamed column, and otherwise nil.
+	// Original is set if this Rule is a copy that was made for a renamed column. It then points to the stored rule.
 	Original *state.Rule
 }
 
@@ -138,9 +138,9 @@ func (r Rule) Reaches(p *Principal) bool {
 	return !slices.ContainsFunc(r.GetExcept(), exempts) && (len(r.GetFor()) == 0 || slices.ContainsFunc(r.GetFor(), names))
 }
 
-// mayHaveName reports whether a holder that is a verified name might refer to the principal. This is the case if the
-// issuer matches and the principal's token has no verified name to compare. It is also the case for a Trino user with
-// the same name, regardless of the issuer.
+// mayHaveName reports whether a holder, given as a verified name, might refer to the principal. There are two such cases:
+//   - The principal has the holder's issuer, but its token has no verified name to compare.
+//   - The principal is a Trino user with the holder's name, regardless of the issuer.
 func (p *Principal) mayHaveName(holder string) bool {
 	if _, name, ok := SplitID(holder, HolderUser+NamePrefix); ok && p.AuthMethod == AuthTrino && name == FoldName(p.Name) {
 		return true

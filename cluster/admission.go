@@ -33,21 +33,23 @@ type admission struct {
 	admitted atomic.Bool
 	// oldCopy is set while this node has forgotten entries or votes, and may still be counted as a voter.
 	oldCopy atomic.Bool
-	// readmitted is set once a leader has made this process a nonvoter. Forgotten entries and votes no longer matter then.
+	// readmitted is set once a leader has made this node a nonvoter, during the life of this process. A nonvoter counts toward no
+	// quorum, so its forgotten entries and votes no longer matter.
 	readmitted   atomic.Bool
 	changing     sync.Mutex // guards changes of oldCopy and readmitted
 	minVoteIndex minVoteIndex
 }
 
-// markOldCopy stops this node from taking part in Raft until readmit is called, and reports whether it has set oldCopy.
-// It does nothing after readmit, or if the node was never admitted: such a node already waits for a leader to add it.
+// markOldCopy sets oldCopy, which stops this node from taking part in Raft until readmit is called. It reports whether the flag has
+// changed. It does nothing once readmit has been called. It also does nothing if the node was never admitted, because such a node
+// already waits for a leader to add it.
 func (a *admission) markOldCopy() bool {
 	a.changing.Lock()
 	defer a.changing.Unlock()
 	return a.admitted.Load() && !a.readmitted.Load() && !a.oldCopy.Swap(true)
 }
 
-// readmit lets this node take part after a leader has made it a nonvoter. commitIndex is that leader's commit index.
+// readmit lets this node take part in Raft again, after a leader has made the node a nonvoter. Pass the commit index of that leader.
 func (a *admission) readmit(commitIndex uint64, clusterID string) error {
 	if err := a.minVoteIndex.set(commitIndex, clusterID); err != nil {
 		return err

@@ -25,7 +25,7 @@ func (m laggingMachine) ApplyBatch(logs []*raft.Log) []any {
 	return m.Machine.ApplyBatch(logs)
 }
 
-// The age of a replica's state is small while it follows the leader, and never smaller than its real age.
+// While a replica follows the leader, it reports a small age for its state. The reported age is never smaller than the real age.
 func TestAgeOfAReplica(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

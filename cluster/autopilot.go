@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// autopilot changes the membership without an operator while this node leads: it promotes nonvoters that have been
-// healthy for a while and, if RemoveDeadAfter is set, removes voters that have been down for long.
+// autopilot changes the membership without an operator while this node leads. It promotes nonvoters that have been healthy for a
+// while. If RemoveDeadAfter is set, it also removes voters that have been down for that long.
 type autopilot struct {
 	// These are StatusInterval, StabilizeAfter, RemoveDeadAfter and ProposeTimeout of Options.
 	interval, stabilizeAfter, removeDeadAfter, timeout time.Duration

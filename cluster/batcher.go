@@ -48,8 +48,9 @@ func newProposal(tx *command.Transaction, requestID string) *proposal {
 
 func resultWith(f ProposalResult_Status) *ProposalResult { return &ProposalResult{Status: f} }
 
-// batcher queues proposals and delivers them in batches. It has a limited number of slots for batches in progress, and
-// no timer: if a slot is free, it delivers at once. If not, the proposals that arrive meanwhile become the next batch.
+// batcher queues proposals and delivers them in batches. Each batch in progress occupies one of a limited number of slots. There is
+// no timer: if a slot is free, a proposal is delivered at once. Otherwise proposals accumulate until a slot is free, and then form
+// the next batch.
 type batcher struct {
 	deliver             func([]*proposal)
 	maxLength, maxBytes int

@@ -26,8 +26,8 @@ const (
 	bootstrapLogInterval = 10 * time.Second
 )
 
-// joining makes a new node a member: it bootstraps a cluster together with other new
-// nodes, or asks the cluster that it finds to add it.
+// joining makes a new node a member. It either bootstraps a cluster together with other new nodes, or finds an existing cluster and
+// asks to be added.
 type joining struct {
 	self string
 	// advertise and gossipAdvertise are where others reach this node's cluster port and its gossip.
@@ -52,7 +52,8 @@ type joining struct {
 	clusterID   func() string
 	// adoptRecovered sets this node's cluster id to the id of a recovered cluster.
 	adoptRecovered func(id string)
-	// recoveredAt returns this node's last log index at the time when the cluster was recovered from this node's data, if that happened.
+	// recoveredAt applies if the cluster was recovered from this node's data. It returns this node's last log index at the time of
+	// the recovery.
 	recoveredAt func() (uint64, error)
 	logger      *slog.Logger
 
@@ -185,7 +186,8 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		if f.GetId() == j.self {
 			continue
 		}
-		// Ask each other founder to agree to the bootstrap. A founder that agrees may vote from then on.
+		// Ask the other founders (the new nodes that bootstrap the cluster) to agree to the bootstrap. A founder that agrees may
+		// vote from then on.
 		other, err := j.helloClient.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
 		switch {
 		case err != nil:

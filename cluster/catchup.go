@@ -79,13 +79,17 @@ func behindText(delay time.Duration) string {
 const (
 	// catchUpPoll is how often the node checks how far behind it is.
 	catchUpPoll = 50 * time.Millisecond
-	// steadyAfter applies to a node that is at most ReadyLag entries behind. If its lag has not shrunk for this long, it counts as caught up.
+	// steadyAfter is how long a node's lag must have stopped shrinking before the node counts as caught up. This applies only if
+	// the node is at most ReadyLag entries behind.
 	steadyAfter = time.Second
 )
 
-// run returns when this node has caught up. The node must have applied everything that the leader had committed when run began,
-// and must be so close to the leader that a read waits only briefly. run asks the leader repeatedly, because the leader's log
-// grows meanwhile. It can't use the node's own commit index, which advances only in steps after the node was down.
+// run returns when this node has caught up. Two conditions must hold:
+//   - The node has applied everything that the leader had committed when run began.
+//   - The node is so close to the leader that a read waits only briefly.
+//
+// run asks the leader for its commit index repeatedly, because the leader's log keeps growing. The node's own commit index is no
+// substitute: after the node was down, that index advances only in steps.
 func (c *catchUp) run(ctx context.Context, readIndex func(context.Context) (uint64, error), isRemoved func() bool, readyLag uint64) {
 	var first uint64
 	least, received := uint64(math.MaxUint64), int64(0)

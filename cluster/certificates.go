@@ -5,9 +5,9 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-// TLSFiles are PEM files for mutual TLS between nodes. CA must sign the certificates of all nodes and nothing else:
-// every holder of such a certificate is accepted as a node. CA may be a bundle of the old and the new CA during a
-// change.
+// TLSFiles are PEM files for mutual TLS between nodes. The CA must sign the certificates of all nodes and no other certificates,
+// because anyone with a certificate from this CA is accepted as a node. While the CA is being replaced, the CA file may contain
+// both the old and the new CA.
 type TLSFiles = tlsfiles.Files
 
 // Certificate describes a certificate that this node needs for connections between nodes.

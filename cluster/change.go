@@ -83,8 +83,8 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 	if !c.consensus.awaitOpen(ctx) {
 		return notLeader("this node does not lead")
 	}
-	// This configuration is the newest. The leader has applied an entry of its own term, so it has also applied every
-	// configuration that earlier leaders committed.
+	// The committed configuration is up to date: after awaitOpen, this leader has applied an entry of its own term, so it has also
+	// applied every configuration that earlier leaders committed.
 	index, servers := c.configuration.committed()
 	b := &basis{term: c.consensus.openedTerm(), index: index, servers: servers}
 	var err error
@@ -107,8 +107,8 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 		err = refuse("this node's version is too old to support this change")
 	}
 	if errors.Is(err, ErrRefused) && !c.stillLeads(b) {
-		// The refusal may only mean that this node was partitioned and could not reach the members. This node has lost
-		// leadership since, so let the next leader decide.
+		// The refusal may only mean that this node was partitioned and could not reach the members. This node is no longer the
+		// leader, so let the next leader decide.
 		err = fmt.Errorf("%w any more, when it found: %s", errNotLeader, err.Error())
 	}
 	if err != nil {
@@ -184,7 +184,8 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 		return err
 	}
 	if known && string(was.Address) != address {
-		// Refuse a duplicate node id. If the node at the old address advertises the new address, it is the same node.
+		// Refuse a second node with the same id. A response from the member's old address indicates such a duplicate, unless the
+		// responding node advertises the new address. In that case both addresses lead to the same node.
 		there, err := c.statusPoller.status(ctx, id, string(was.Address))
 		if err == nil && there.GetClusterAddress() != address {
 			return refuse("%s is a member already, at %s, and responds there: each node needs an id of its own", id, was.Address)
@@ -209,8 +210,8 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 	return c.commit(ctx, b, "add", id, c.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(address), b.index, c.enqueueTimeout))
 }
 
-// vacate frees an address that is still configured for another member, because Raft refuses duplicate addresses. That
-// member reports its new address itself; see memberCheck.
+// vacate frees an address that is still configured for another member, because Raft refuses duplicate addresses. The other member
+// gets a placeholder address until it reports its new address; see memberCheck.
 func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
 	for _, s := range b.servers {
 		if string(s.Address) == address {
@@ -334,8 +335,8 @@ func (c *changer) transfer(ctx context.Context, b *basis, id string) error {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil, errors.Is(err, raft.ErrLeadershipTransferInProgress), id == "" && !c.stillLeads(b):
-		// The transfer may still complete, or another node may have been elected. The caller checks which node leads,
-		// and must not ask the next leader to hand over as well.
+		// The transfer may still complete, or another node may have been elected. So the caller must check which node leads. It
+		// must not repeat the request on a new leader, which would transfer leadership a second time.
 		return fmt.Errorf("handing over: %w", err)
 	}
 	return refuse("leadership stays with %s: %v", c.self, err)

@@ -29,11 +29,11 @@ type clock struct {
 	last  uint64 // the highest estimate returned since found was set
 	// offsetMs is the calendar's offset at the last estimate.
 	offsetMs int64
-	// lower is the latest time that a majority of the voters' clocks has reached. upper is the earliest time that a
-	// majority has not passed. The two differ if not all voters respond. Only the leader knows upper.
+	// lower and upper are bounds for the median of the voters' clocks. A majority of the clocks shows lower or a later time, and a
+	// majority shows upper or an earlier time. The two bounds can differ if not all voters respond. Only the leader knows upper.
 	lower, upper reading
-	// leaped is set if the voters' clocks have jumped away from replicated time. It holds lower or upper, whichever is closer
-	// to replicated time.
+	// leaped is set if the voters' clocks have jumped away from replicated time. It is then a copy of the field lower or upper,
+	// whichever is closer to replicated time.
 	leaped reading
 	// measured is true while there is a comparison that has not been announced yet. compare sets it, and announce clears it.
 	measured bool
@@ -56,8 +56,8 @@ func (r reading) now() uint64 {
 	return r.ms + uint64(max(time.Since(r.at), 0).Milliseconds())
 }
 
-// slowdown makes steady time run slower by 1/slowdown while it is ahead of the voters' clocks. Leases and deadlines
-// last correspondingly longer.
+// slowdown controls how steady time is corrected while it is ahead of the voters' clocks: steady time then runs slower by the
+// fraction 1/slowdown. Leases and deadlines last correspondingly longer.
 const slowdown = 8
 
 func (c *clock) calendar() calendar.Calendar { return c.machine.Calendar() }
@@ -68,8 +68,9 @@ func (c *clock) estimate() uint64 {
 	ms, at := c.machine.SteadyMs()
 	applied := reading{ms, at}
 	if dates.OffsetMs != c.offsetMs && max(c.last, c.leader.now()) > applied.now()+calendar.MaxStepMs {
-		// This node was out of contact with the leader, and added the elapsed time to steady time. The leader added the same
-		// time to the calendar's offset. Discard the local estimate, so that the time is not counted twice.
+		// While this node was out of contact with the leader, it added the elapsed time to its estimate of steady time. The leader
+		// added the same period to the calendar's offset instead. Discard the local estimate, so that the period is not counted
+		// twice.
 		c.leader, c.last = applied, 0
 	}
 	c.offsetMs = dates.OffsetMs
@@ -87,9 +88,9 @@ func (c *clock) estimate() uint64 {
 	return max(c.last, best)
 }
 
-// now returns steady time, or this machine's wall clock if there is no steady time yet. The result is monotonic once
-// c.found is set. Before that it can step back: it includes the time since this node's start, which the first leader
-// may have added to the calendar's offset instead.
+// now returns steady time, or this machine's wall clock if there is no steady time yet. The result is monotonic once c.found is
+// set. Until then, the result is a local estimate that includes the time since this node's start. The first leader may add that
+// period to the calendar's offset instead, and the result then steps back.
 func (c *clock) now() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -196,9 +197,9 @@ func (c *clock) stepWarnings() []string {
 // read returns the time of this machine's clock.
 func (c *clock) read() uint64 { return uint64(max(c.wall().UnixMilli(), 1)) }
 
-// announce returns the time that a majority of the voters' clocks has reached. It returns each comparison's result only
-// once, and 0 afterwards. A process pause can distort a comparison, and members that received the same wrong result
-// repeatedly would warn that their own clocks are wrong.
+// announce returns the time that a majority of the voters' clocks has reached. It returns the result of each comparison only once,
+// and 0 afterwards, because a process pause can distort a comparison. If members received a distorted result repeatedly, they would
+// warn that their own clocks are wrong.
 func (c *clock) announce() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -59,8 +59,8 @@ func awaitWarning(t *testing.T, c *clustertest.Cluster, texts ...string) {
 	})
 }
 
-// A node with a wrong clock leads from the start, after a transfer and after a restart of all
-// nodes, and its clock jumps while it leads. Replicated time stays right.
+// Replicated time stays correct while the leader has a wrong clock. The node with that clock leads at the start, after a leadership
+// transfer, and after a restart of all nodes. Its clock also jumps while it leads.
 func TestWrongClock(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

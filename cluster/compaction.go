@@ -77,9 +77,9 @@ func (c *compaction) limitLog(ctx context.Context) {
 	}
 }
 
-// replaceOldSnapshot takes a snapshot after a start if at least threshold entries were applied since the last one. Raft
-// checks the threshold only once per interval. A node that restarts more often than that would read a longer log at each
-// start.
+// replaceOldSnapshot runs after a start. It takes a snapshot if at least c.threshold entries were applied since the last snapshot.
+// Raft checks this threshold too, but only periodically. A node that always restarts before raft's check would read a longer log at
+// each start.
 func (c *compaction) replaceOldSnapshot() error {
 	snapshots, err := c.store.Snapshots().List()
 	if err != nil {
@@ -100,9 +100,9 @@ func (c *compaction) replaceOldSnapshot() error {
 	return nil
 }
 
-// snapshotBySize takes a snapshot if the entries since the last one are too large, because a node reads all these entries at
-// startup. Raft limits only the number of entries, and under load each entry has many transactions. The entries must also be
-// larger than the last snapshot, so that a large state is not written too often.
+// snapshotBySize takes a snapshot if the total size of the entries since the last snapshot is too large, because a node reads all
+// these entries at startup. Raft limits only the number of entries, but under load each entry holds many transactions. To avoid
+// writing a large state too often, snapshotBySize also waits until the entries are larger than the last snapshot.
 func (c *compaction) snapshotBySize() error {
 	snapshots, err := c.store.Snapshots().List()
 	if err != nil || c.progress.redelivers() {
@@ -132,8 +132,8 @@ func (c *compaction) cover(index uint64) (bool, error) {
 	return err == nil, err
 }
 
-// replaceDamaged takes a new snapshot whenever a damaged snapshot was moved aside. A leader needs a snapshot for followers that
-// lack entries which are no longer in its log.
+// replaceDamaged takes a new snapshot whenever a damaged snapshot was moved aside. A leader needs a snapshot to catch up a follower
+// whose missing entries were already compacted away.
 func (c *compaction) replaceDamaged(ctx context.Context) {
 	for {
 		select {

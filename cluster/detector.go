@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// fallbackFactor multiplies Options.HeartbeatTimeout to give raft's own timeouts and leader lease. Those are only a
-// fallback for the case that the failure detector's takeover does not succeed.
+// fallbackFactor times Options.HeartbeatTimeout gives raft's own timeouts and its leader lease. Raft's timeouts are only a
+// fallback: they matter if the failure detector does not manage to replace the leader first.
 const fallbackFactor = 2
 
 // The reasons for which a follower considers its leader lost.
@@ -23,8 +23,8 @@ var (
 	errLeaderSilent      = errors.New("it did not respond within the heartbeat timeout")
 )
 
-// failureDetector finds out that this follower has lost its leader, before the timers of raft do.
-// The section "Failover" of DESIGN.md has the reasons.
+// failureDetector detects that this follower has lost its leader, earlier than raft's own timers would. The section "Failover" of
+// DESIGN.md has the reasons.
 type failureDetector struct {
 	// timeout is Options.HeartbeatTimeout.
 	timeout time.Duration

@@ -35,8 +35,9 @@ const (
 	// An access counts as hung after hangHeartbeats heartbeat timeouts, but not before minHang.
 	hangHeartbeats = 6
 	minHang        = 2 * time.Second
-	// fasterBy is the factor by which the disks of a quorum must be faster before this node withdraws in their favor.
-	// It is large because an election needs eight sequential syncs, which takes long on slow disks.
+	// fasterBy is how many times faster than this node's disk the disks of a quorum must be. Only then does this node withdraw and
+	// leave the work to that quorum. The factor is large because an election needs eight sequential syncs, which take long on slow
+	// disks.
 	fasterBy = 16
 	// unknownSyncTime is the sync time assumed for a node with an older binary, which does not measure its disk.
 	unknownSyncTime = time.Second
@@ -85,8 +86,8 @@ func (h hang) String() string {
 	return fmt.Sprintf("disk hangs: an access to the %s has taken %s", h.part, h.took.Round(time.Second))
 }
 
-// runProbes writes to the disk periodically, so that even an idle node knows whether its disk works. This matters when
-// the leader's disk hangs, because all its followers are idle then.
+// runProbes writes to the disk periodically, so that even an idle node knows whether its disk works. This matters when the leader's
+// disk hangs: the followers then receive no entries, and would not use their disks at all.
 func (g *diskGuard) runProbes(ctx context.Context) {
 	probe := &disk.Probe{Folder: g.dir}
 	defer probe.Close()
@@ -212,8 +213,9 @@ func (g *diskGuard) check(ctx context.Context) {
 	}
 }
 
-// isHopeless reports whether the hang has lasted too long to be explained by a slow disk, given the duration of the
-// last probe. It ignores the audit log: all nodes may share that log's disk, and they can serve reads without it.
+// isHopeless reports whether the hang has lasted too long to be explained by a slow disk. The limit grows with the duration of the
+// last probe. A hang of the audit log is ignored, because all nodes may share the audit log's disk, and they can serve reads
+// without the audit log.
 func (g *diskGuard) isHopeless() bool {
 	limit := max(hopelessAfter, g.hangAfter, fasterBy*time.Duration(g.probed.Load()))
 	for part, took := range g.watch.Overdue() {
@@ -239,8 +241,8 @@ func (g *diskGuard) askVoters(ctx context.Context) (voters int, others []memberS
 	})
 }
 
-// countFaster returns how many of the members could lead and sync fasterBy times faster than this node. own is this
-// node's sync time.
+// countFaster counts the members that are able to lead and whose disks sync more than fasterBy times as fast as this node's disk.
+// The argument own is this node's sync time.
 func countFaster(members []memberStatus, own time.Duration) (n int) {
 	for _, m := range members {
 		takes := cmp.Or(time.Duration(m.status.GetDiskSyncMs())*time.Millisecond, unknownSyncTime)

@@ -24,7 +24,7 @@ func awaitWithdrawn(c *clustertest.Cluster, i int) {
 	})
 }
 
-// checkDiskNamed checks that the overview of a node shows another one as unhealthy because of its disk.
+// checkDiskNamed checks that a node's overview shows the member id as unhealthy because that member's disk hangs.
 func checkDiskNamed(t *testing.T, asked *cluster.Node, id string) {
 	t.Helper()
 	o, err := asked.Overview(within(t, 5*time.Second))

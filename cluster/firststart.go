@@ -13,9 +13,9 @@ import (
 // updated at each start until the node joins a cluster.
 const gossipKeyNote = "configured-gossip-key"
 
-// followGossipKey deletes the keyring file if this node is in no cluster yet and its configured key has changed since
-// the last start. Comparing the key with the keyring would be wrong: after a reset, the keyring may hold rotated keys
-// that the node still needs.
+// followGossipKey deletes the keyring file if this node is in no cluster yet and its configured key has changed since the last
+// start. It detects the change through gossipKeyNote, and not by looking for the configured key in the keyring. After a reset, the
+// keyring may lack the configured key because the keys were rotated, and the node still needs the rotated keys.
 func (n *Node) followGossipKey() error {
 	if len(n.opts.GossipKey) == 0 || n.consensus.inCluster() {
 		return nil

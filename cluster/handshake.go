@@ -70,7 +70,7 @@ func (h *handshakes) newHandshake(to string) *Handshake {
 		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.divergence.markOf(to), Readmitted: h.admission.readmitted.Load(),
 	}
 	if own.GetHasLog() {
-		// Read the term after the spans. Then every entry in the spans was committed in the term that is read, or earlier.
+		// Read the term after the spans. This order guarantees that no entry in the spans was committed in a later term than the reported one.
 		own.Own = &LogMark{Index: applied, Term: r.CurrentTerm()}
 	}
 	return own
@@ -118,8 +118,7 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Handshake) (*Hands
 	return own, nil // the caller finds a conflict by itself
 }
 
-// compare checks the other node's committed entries against this node's. It also checks that this node's term and last index
-// are not lower than the values that the other node has seen before.
+// compare checks the other node's committed entries against this node's. It also checks whether this node is an old copy; see checkOwnMark.
 func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	if predates(own, peer) || predates(peer, own) {
 		return 0, port.ErrOtherCluster
@@ -146,16 +145,16 @@ func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	return 0, nil
 }
 
-// predates reports whether other belongs to a recovered cluster while node still has a log from before the recovery. If node
-// has a log but no cluster id, its log must be that old, because a recovered cluster begins with a snapshot that contains
-// its id.
+// predates reports whether the first node still has a log from before a recovery, while the other node belongs to the recovered
+// cluster. A log without a cluster id must be from before the recovery, because a recovered cluster begins with a snapshot that
+// contains its id.
 func predates(node, other *Handshake) bool {
 	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
 }
 
-// missingInLog checks this leader's log against the entries that a peer has committed. It skips the indexes up to the argument
-// known. It returns the index of a missing or different entry; 0 if there is none or this node does not lead. Raft requires a
-// leader to have all entries that were committed in its term or before.
+// missingInLog checks this leader's log against the entries that a peer has committed. Raft requires a leader to have all entries
+// that were committed in its term or before. Only indexes greater than the argument known are checked. The result is the index of a
+// missing or different entry. It is 0 if there is no such entry, or if this node does not lead.
 func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) {
 	term := h.leadingTerm()
 	if term == 0 || term < peer.GetOwn().GetTerm() {
@@ -180,7 +179,8 @@ func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) 
 	return lacks
 }
 
-// checkOwnMark marks this node as an old copy if its term or last index is lower than a peer has seen before.
+// checkOwnMark marks this node as an old copy if its term or last index has gone back. The peer remembers both values from earlier
+// handshakes with this node.
 func (h *handshakes) checkOwnMark(peer *Handshake) {
 	r, was := h.raft.Load(), peer.GetRemembered()
 	applied, _ := h.termHistory.machine.Applied() // a snapshot updates this index before it updates raft's LastIndex
@@ -191,8 +191,8 @@ func (h *handshakes) checkOwnMark(peer *Handshake) {
 	}
 }
 
-// run performs a handshake with each member periodically. If this node leads and lacks an entry that a member has
-// committed, it verifies its leadership with confirm, and then orders that member to stop.
+// run performs a handshake with each member periodically. A handshake may show that this node, as the leader, lacks an entry that
+// the member has committed. In that case run calls confirm to verify the leadership, and then orders the member to stop.
 func (h *handshakes) run(ctx context.Context, members func() ([]raft.Server, error), confirm func(context.Context) (uint64, error)) {
 	due := tick.After(handshakeInterval)
 	for {

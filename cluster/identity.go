@@ -91,9 +91,11 @@ func (i *identity) inState() (string, error) {
 	return rec.GetId(), nil
 }
 
-// committedID returns the cluster's id if the log shows that the entry with the id was committed, and "" otherwise. An
-// uncommitted entry could still be replaced by another leader. A leader has at most entriesInFlight uncommitted entries
-// with transactions. So if a term has more entries with transactions than that, the first of them was committed.
+// committedID returns the cluster's id if the log shows that the entry with the id was committed, and "" otherwise. An uncommitted
+// entry does not count, because another leader could still replace it.
+//
+// committedID infers the commit by counting the entries that contain transactions. A leader has at most entriesInFlight such
+// entries uncommitted. So if one term has more than entriesInFlight such entries, the first of them was committed.
 func committedID(log *raftstore.Log) (string, error) {
 	first, last, err := log.Bounds()
 	if err != nil || first != firstIndex {
@@ -139,7 +141,8 @@ func (i *identity) adopt(id string) {
 		return
 	}
 	if err := i.notes.SetNote(clusterNote, []byte(id)); err != nil {
-		// Use the id anyway: a node without one would accept other clusters, and the log or a snapshot also has the id.
+		// Use the id anyway, because a node without an id would accept nodes of other clusters. The id can't get lost, because it
+		// is also in the log or in a snapshot.
 		i.logger.Warn("writing the cluster's id failed; the next start retries", "error", err)
 	}
 	i.use(id)
@@ -181,8 +184,8 @@ func (i *identity) watch(ctx context.Context, learned func()) {
 	}
 }
 
-// create proposes an id for a new cluster. The transaction's precondition lets only one id be stored, however many
-// leaders try. No node is ready without the id, so a leader retries until it succeeds.
+// create proposes an id for a new cluster. Even if several leaders propose an id, the transaction's precondition ensures that only
+// one is stored. No node is ready without the id, so a leader retries until it succeeds.
 func (i *identity) create(ctx context.Context, leads func() bool, nowMs func() uint64, propose proposeFunc) {
 	pauses := backoff.Pauses{First: 100 * time.Millisecond, Longest: 5 * time.Second}
 	for i.clusterID() == "" && leads() {

@@ -50,8 +50,8 @@ func flipByte(t *testing.T, path, mark string) {
 	}
 }
 
-// inDatabase returns nil if a log's database has an entry with the mark. Searching the file is not enough: the bytes
-// appear there before the transaction commits, while the node still reads the entry from its journal.
+// inDatabase returns nil if the log's database has an entry that contains the mark. Searching the file's bytes is not enough: the
+// mark appears in the file before the transaction commits, and until the commit the node still reads the entry from its journal.
 func inDatabase(t *testing.T, file []byte, mark string) error {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "copy")
@@ -214,7 +214,7 @@ func TestDamagedSnapshotIsReplaced(t *testing.T) {
 	})
 }
 
-// A node without its state and with a damaged newest snapshot restores the previous snapshot and applies the log.
+// A node has lost its state, and its newest snapshot is damaged. The node restores the previous snapshot and applies the log.
 func TestOlderSnapshotIsUsed(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

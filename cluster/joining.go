@@ -21,9 +21,9 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	var ids []string
 	for _, s := range seen {
 		if s.hello.GetOnlyFounded() {
-			// The cluster never had a leader, so this node can't have forgotten any of its votes or entries. If the
-			// cluster was recovered, adopt its id now. Nodes of the old cluster then can neither mark this node as an
-			// old copy nor win its vote.
+			// The cluster never had a leader, so this node can't have forgotten any of its votes or entries. If the cluster was
+			// recovered from an older cluster, adopt the new id now. With that id, this node refuses the old cluster's nodes, so
+			// they can neither mark it as an old copy nor win its vote.
 			if id := s.hello.GetClusterId(); id != "" && j.clusterID() == "" {
 				j.adoptRecovered(id)
 				j.gossip.Refresh()

@@ -31,8 +31,8 @@ func leaderlessAdvice(members []memberStatus) string {
 	if len(withData) == 0 {
 		return ""
 	}
-	// Nodes with conflicting committed entries vote for each other, but refuse each other's entries. Don't recommend a
-	// recovery from the newest log, because that log may be the one that has lost changes.
+	// Nodes with conflicting committed entries vote for each other, but refuse each other's entries. So they may never get a
+	// working leader. Don't recommend a recovery from the newest log, because the newest log may be the one that has lost changes.
 	if slices.ContainsFunc(members, func(m memberStatus) bool { return m.status.GetLacksCommitted() }) {
 		return "a leader needs a quorum with the same history, and the nodes have different ones: start all nodes; if that gives no leader, " +
 			raftstore.LostChangesPage

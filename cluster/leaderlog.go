@@ -47,8 +47,8 @@ type leaderLog struct {
 // reopenPause is the pause before a leader retries to open its term.
 const reopenPause = 20 * time.Millisecond
 
-// openTerms opens each term that this node leads: it determines the cluster time, writes an entry of its own, and gives
-// a new cluster its id.
+// openTerms opens each term in which this node leads. To open a term, the leader determines the cluster time and writes a first
+// entry. If the cluster is new, the leader then creates the cluster's id.
 func (l *leaderLog) openTerms(ctx context.Context, findTime func(context.Context, []raft.Server) error, createID func(context.Context)) {
 	var creating sync.WaitGroup
 	defer creating.Wait()

@@ -18,9 +18,9 @@ type memberVersion struct {
 	manual, down bool
 }
 
-// advertisedVersions returns the command versions that this node publishes in its status and in gossip. A node with
-// ManualUpgrade offers only command.FirstVersion, which blocks the upgrade even if the leader runs an older release.
-// held is then the newest version that the node really supports.
+// advertisedVersions returns the command versions that this node publishes in its status and in gossip. A node with ManualUpgrade
+// offers only command.FirstVersion. This blocks the upgrade even if the leader runs an older release. For such a node, the second
+// result is the newest version that the node really supports.
 func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 	if manual {
 		return command.FirstVersion, newestCommand(machine)
@@ -92,8 +92,8 @@ func automaticVersion(versions []memberVersion, inUse uint32) (uint32, error) {
 		"until then the nodes can go back to the older version", strings.Join(manual, ", "))
 }
 
-// finalVersion is the versionRule for FinishUpgrade. It chooses the newest version that any member supports, and
-// refuses to raise the version unless all members respond and support it.
+// finalVersion is the versionRule for FinishUpgrade. It chooses the newest version that at least one member supports. It refuses to
+// raise the cluster to that version if a member does not respond or does not support the version.
 func finalVersion(versions []memberVersion, inUse uint32) (uint32, error) {
 	to := inUse
 	for _, p := range versions {

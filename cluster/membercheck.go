@@ -101,8 +101,8 @@ func (m *memberCheck) maybeRemoved() bool {
 }
 
 // askLeader asks other nodes whether this node is a member, until a confirmed leader responds. It returns nil if no such leader
-// responds. A node that does not know its cluster's id asks nobody, because it could get a response from the leader of another
-// cluster.
+// responds. If this node does not know its cluster's id, askLeader asks nobody, because the response could come from the leader of
+// another cluster.
 func (m *memberCheck) askLeader(ctx context.Context) *MemberCheckResponse {
 	if m.clusterID() == "" {
 		return nil
@@ -183,8 +183,8 @@ func (m *memberCheck) handleMember(ctx context.Context, req *MemberCheckRequest)
 	if _, in := find(servers, req.GetId()); in {
 		return &MemberCheckResponse{Certain: true, Member: true}, nil
 	}
-	// Check the nonmember for lost entries here, because handshakes cover only members. This leader has applied every entry
-	// that was committed before the request, so the other node must not be ahead of this leader.
+	// The other node is not a member, so handshakes don't cover it. Check here whether it has committed entries that this leader
+	// lacks. This leader has applied every entry that was committed before the request, so the other node must not be ahead.
 	ours := m.spans()
 	lacks := contradiction(ours, req.GetSpans())
 	if last := lastOf(req.GetSpans()); lacks == 0 && last > lastOf(ours) {

@@ -10,12 +10,12 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// Membership changes the cluster's members and voters. Its methods can be called on any node: the leader makes the
-// change.
-//
-// They return ErrNoSuchNode if the node was never a member, a *Refusal (ErrRefused)
-// if the change would cost the quorum, ErrUnavailable if nothing was changed, and
-// ErrUnknown if the outcome is unknown. Each call can be repeated.
+// Membership changes the cluster's members and voters. Its methods can be called on any node: the leader makes the change. Each
+// call can be repeated. The methods return these errors:
+//   - ErrNoSuchNode if the node was never a member.
+//   - A *Refusal (ErrRefused) if the cluster would lose its quorum through the change.
+//   - ErrUnavailable if nothing was changed.
+//   - ErrUnknown if the outcome is unknown.
 type Membership struct {
 	clusterIdentity
 	self      string
@@ -90,8 +90,8 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 	defer cancel()
 	pauses := leaderPauses()
 	maybeMade := false
-	// formerLeader is the node that was asked to transfer leadership to any other voter. Once a different node leads,
-	// for any reason, the request is done. A retry on the new leader might transfer leadership back.
+	// formerLeader is the node that was asked to transfer leadership to any other voter. Once a different node leads, for any
+	// reason, the request counts as done. It must not be retried, because the new leader might transfer leadership back.
 	formerLeader := ""
 	toAnyNode := req.GetKind() == MembershipRequest_KIND_TRANSFER && req.GetId() == ""
 	for {
@@ -144,8 +144,8 @@ func (m *Membership) requestOnce(ctx context.Context, req *MembershipRequest) (a
 	return id, resp, m.caller.Call(ctx, address, pathMembership, req, resp)
 }
 
-// handleMembership makes a change that another node requests. A follower forwards a request to join, at most once,
-// because the joining node does not know the leader yet. Other requests are not forwarded: their senders find the
+// handleMembership makes a change that another node requests. A follower forwards a join request to the leader, because the joining
+// node does not know the leader yet. A request is forwarded at most once. Other requests are not forwarded: their senders find the
 // leader themselves.
 func (m *Membership) handleMembership(ctx context.Context, req *MembershipRequest) (*MembershipResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())

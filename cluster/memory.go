@@ -11,14 +11,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// These are the names under which the type memory stores its data in the Raft log's database; see notes.
+// The type memory stores its data under these names, as notes in the Raft log's database; see notes.
 const (
 	termHistoryNote = "lineage"
 	divergenceNote  = "witness"
 )
 
-// memory persists the results of handshakes in the background. Commits don't wait for these writes, because a lost result can't
-// make a healthy node look like an old copy or a diverged node.
+// memory persists the results of handshakes in the background. Commits don't wait for these writes. Losing a result can't cause a
+// false alarm: a healthy node is never mistaken for an old copy or a diverged node because of it.
 type memory struct {
 	notes       notes
 	termHistory *termHistory

@@ -10,9 +10,10 @@ const minVoteIndexNote = "floor"
 
 var errBelowMinVoteIndex = errors.New("this node has not caught up since a leader let it in, and the caller has not applied that change")
 
-// minVoteIndex protects against votes from a node that may have forgotten entries. Such a node must not vote for a peer whose
-// outdated configuration still lists the node as a voter. minVoteIndex holds the leader's commit index at the time when the
-// node was admitted as a nonvoter. The section "Nodes without their data" of DESIGN.md has the reasons.
+// minVoteIndex prevents unsafe votes by a node that may have forgotten entries. Such a node is admitted again as a nonvoter, but a
+// peer with an outdated configuration may still count it as a voter and ask for its vote. minVoteIndex holds the leader's commit
+// index at the time of the admission. Until the node's log reaches that index, the node refuses peers that are also below the
+// index. The section "Nodes without their data" of DESIGN.md has the reasons.
 type minVoteIndex struct {
 	notes notes
 	mark  atomic.Pointer[minVotePosition]

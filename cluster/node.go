@@ -184,8 +184,8 @@ func (n *Node) stopForLoss(reason error) {
 	wake.One(n.lost)
 }
 
-// endAfterLoss waits for stopForLoss and then shuts raft down. stopForLoss can't do this itself, because it may run on
-// raft's own goroutine.
+// endAfterLoss waits until stopForLoss has been called, and then shuts raft down. stopForLoss can't shut raft down directly,
+// because it may run on raft's own goroutine.
 func (n *Node) endAfterLoss(ctx context.Context) {
 	select {
 	case <-n.lost:

@@ -61,8 +61,8 @@ func warningsOf(t *testing.T, n *cluster.Node) string {
 	return strings.Join(o.Warnings, "\n")
 }
 
-// One node restarts from an old copy. A second node lacks the last changes, but remembers that the first was further
-// ahead. The two elect no leader, even after restarts, so nothing is lost when the node with the changes returns.
+// Node A restarts from an old copy. Node B lacks the last changes, but remembers that A was further ahead. A and B elect no leader,
+// even after restarts. So nothing is lost when node C, which has the changes, returns.
 func TestOldCopyAbstains(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -111,7 +111,7 @@ func TestOldCopyAbstains(t *testing.T) {
 	})
 }
 
-// A node is not mistaken for an old copy after a crash, or after a replacement that a peer has missed.
+// A node is not mistaken for an old copy after a crash. Nor is a replaced node, even by a peer that has missed the replacement.
 func TestNoFalseOldCopy(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -146,8 +146,8 @@ func TestNoFalseOldCopy(t *testing.T) {
 	})
 }
 
-// An old copy and a node that can't detect it form a quorum that lacks acknowledged changes. The node with those
-// changes stops when it returns, regardless of how Raft would treat it, and the changes can be recovered from its
+// Node A restarts from an old copy, and node B can't detect this. Together they form a quorum that lacks acknowledged changes. Node
+// C has those changes. When C returns, it stops, regardless of how Raft would treat it. The changes can then be recovered from C's
 // directory.
 func TestNodeWithLostChangesStops(t *testing.T) {
 	long.UnderRace(t)
@@ -258,8 +258,9 @@ func TestAdviceForTwoHistories(t *testing.T) {
 	})
 }
 
-// The only voter restarts from a copy of its directory that predates the join of a second node. The second node must stop,
-// because its membership was lost with the newer entries, and not ended by a removal.
+// The only voter restarts from a copy of its directory that was taken before a second node joined. The voter thus no longer lists
+// the second node as a member. The second node must not mistake this for a removal: it must stop, because the voter has lost
+// entries.
 func TestForgottenNodeStops(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ elections, later int }{

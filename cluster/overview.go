@@ -84,7 +84,7 @@ func (n *Node) bestOverview(ctx context.Context) (Overview, error) {
 		return o, nil
 	}
 	o, members := n.overview(ctx)
-	// If the leader can't connect to this node, this node knows no leader. Calls in the other direction may still work,
+	// This node may know no leader only because the leader can't connect to it. Calls from this node to the leader may still work,
 	// so try each member that claims to lead.
 	for _, m := range members {
 		if o.Leader == "" && m.status.GetState() == raft.Leader.String() {

@@ -40,16 +40,18 @@ type proposals struct {
 	forwarder *batcher // on followers: batches proposals into calls to the leader
 }
 
-// Propose submits a transaction to the replicated state machine and returns the outcome. It can be called on any node.
-// If the transaction has no id, Propose generates one. If it has no deadline, Propose derives one, in steady time, from
-// the context.
+// Propose submits a transaction to the replicated state machine and returns the outcome. It can be called on any node. If the
+// transaction has no id, Propose generates one. If the transaction has no deadline, Propose derives one, in steady time, from the
+// context.
 //
-// It retries under the same id, through elections and broken connections, until the
-// context ends or this node can't learn of a leader. Without an error, the result is definite. ErrUnavailable and ErrBusy
-// mean that the transaction was not applied and never will be. ErrUnknown means that
-// it was proposed and that the outcome is unknown. Propose does not wait until this
-// node has applied the result; WaitApplied does. The caller must not change the
-// transaction afterwards: a late copy may still be on its way.
+// Propose retries under the same id after elections and broken connections. It gives up when the context ends, or when this node
+// can't learn of a leader. The error shows the outcome:
+//   - nil: the result is definite.
+//   - ErrUnavailable or ErrBusy: the transaction was not applied and never will be.
+//   - ErrUnknown: the transaction was proposed, and its outcome is unknown.
+//
+// Propose does not wait until this node has applied the result; use WaitApplied for that. The caller must not change the
+// transaction afterwards, because a delayed attempt may still be sending it.
 func (n *Node) Propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {
 	return n.proposals.propose(ctx, tx)
 }
@@ -186,9 +188,9 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 	return command.Result{}, false, nil
 }
 
-// renewDeadline recomputes the transaction's deadline from the context, and reports whether it did. This is safe only
-// if the transaction was never appended to a log. A deadline can pass early, because steady time can jump slightly to
-// follow the clocks of most nodes.
+// renewDeadline recomputes the transaction's deadline from the context, and reports whether it did. This is safe only if the
+// transaction was never appended to a log. A renewal is needed because the transaction's deadline can pass before the context ends:
+// steady time can jump slightly to follow the clocks of most nodes.
 func (t *attempts) renewDeadline(ctx context.Context) bool {
 	if !t.ownDeadline || t.maybeLogged || ctx.Err() != nil {
 		return false

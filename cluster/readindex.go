@@ -117,8 +117,9 @@ func (r *readIndexes) handleReadIndex(ctx context.Context, _ *ReadIndexRequest) 
 	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil
 }
 
-// leaderIndex returns a read index if this node leads. askers are nodes known to have been in the given term after the
-// read began. If this node leads in that term and forms a quorum with the askers, it need not contact other voters.
+// leaderIndex returns a read index if this node leads. The askers are the nodes that have requested the index. Each of them was
+// still in the given term after the read began. If this node leads in that term and forms a quorum with the askers, the leadership
+// is confirmed without contacting other voters.
 func (r *readIndexes) leaderIndex(ctx context.Context, term uint64, askers ...string) (uint64, error) {
 	index, err := r.confirmedIndex(term, func(servers []raft.Server) error {
 		if missing(servers, append(askers, r.self)...) > 0 {

@@ -30,10 +30,10 @@ const (
 
 // reads gives a node's state to readers. There are two kinds of state:
 //
-//   - The state that this node has applied (Machine.View). It needs no other node and may be
-//     old: use it if the result is checked again before it counts.
-//   - The state that the leader has confirmed to be current (View, or MonotonicView if it need
-//     not be newer than earlier reads on this node).
+//   - The state that this node has applied (Machine.View). Reading it needs no other node, but the state may be old. Use it only if
+//     the result is validated again before it has any effect.
+//   - The state that the leader has confirmed to be current (View). If the state only has to be as new as earlier reads on this
+//     node, use MonotonicView.
 type reads struct {
 	life    *lifetime
 	machine interface {
@@ -99,9 +99,9 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	return r.machine.View()
 }
 
-// MonotonicView returns a state that is at least as new as every earlier read on this node. A restart can lose state
-// that was already served, so a member fetches a read index once after each start. From then on it uses its local
-// state. The caller closes the view.
+// MonotonicView returns a state that is at least as new as every earlier read on this node. A restart can lose state that was
+// already served, so a member fetches a read index once after each start. All later calls use the local state. The caller closes
+// the view.
 func (n *Node) MonotonicView(ctx context.Context) (*state.View, error) {
 	return n.reads.monotonicView(ctx)
 }
@@ -149,9 +149,9 @@ func (r *reads) catchUp(ctx context.Context) error {
 	return err
 }
 
-// WaitApplied waits until this node has applied the entry. It returns ErrUnavailable if the context ends or the node is
-// removed. If the node's disk fails or is too slow to follow the leader, it does not wait for longer than ReadyDelay. If the
-// node is only partitioned, WaitApplied keeps waiting, because the node catches up as soon as it reconnects.
+// WaitApplied waits until this node has applied the entry. It returns ErrUnavailable if the context ends or the node is removed. If
+// the node's disk fails or is too slow to follow the leader, WaitApplied gives up after ReadyDelay. If the node is only
+// partitioned, WaitApplied keeps waiting, because the node catches up as soon as it reconnects.
 func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
 	return n.reads.waitApplied(ctx, index)
 }
@@ -219,8 +219,9 @@ func (r *reads) lastReadIndex() *readIndex {
 	return nil
 }
 
-// learn stores a read index as pending until this node has applied it. It does not replace an earlier pending index:
-// otherwise a node that always lags slightly would never confirm any index.
+// learn stores a read index as pending until this node has applied the log up to that index. If an earlier index is still pending,
+// learn keeps the earlier one. Otherwise a node that always lags slightly would never reach its pending index, and so would never
+// confirm one.
 func (r *reads) learn(p readIndex) {
 	r.progress.learn(p.index)
 	r.lastReadIndex()

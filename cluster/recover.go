@@ -245,9 +245,9 @@ func (r *RaftFiles) Replay(ctx context.Context, machine *fsm.Machine) error {
 
 // newIdentity applies one extra entry that stores a new cluster id, and returns the index of that entry.
 //
-// The old cluster's majority may be alive, or come back: both clusters would continue the same log in different ways.
-// Nodes of clusters with different ids ignore each other, so neither can overwrite the other's changes. Clients may
-// have seen both, so the revisions must differ too.
+// A quorum of the old cluster may still be alive, or may come back. The two clusters would then continue the same log in different
+// ways. Nodes with different cluster ids ignore each other, so neither cluster can overwrite the other's changes. Clients may have
+// seen changes of both clusters, so newIdentity also skips revisions, to keep the two clusters from using the same ones.
 func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 	view, err := machine.View()
 	if err != nil {

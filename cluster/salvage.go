@@ -11,9 +11,9 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// SalvageRaftFiles is like OpenRaftFiles, but also opens a directory with which a node refuses to start. That happens if the
-// files have lost data, or if the node was stopped permanently. lost is then the reason for the refusal, and the result has all
-// entries that are left in the log, the journal, the snapshot and the state.
+// SalvageRaftFiles is like OpenRaftFiles, but also opens a directory that a node would refuse to start with. A node refuses if the
+// files have lost data, or if the node was stopped permanently. In that case the result lost is the reason for the refusal. The
+// returned files have all entries that are left in the log, the journal, the snapshot and the state.
 func SalvageRaftFiles(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *RaftFiles, lost, err error) {
 	r, lost := OpenRaftFiles(dir, logger)
 	if lost == nil {

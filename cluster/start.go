@@ -248,8 +248,8 @@ func (n *Node) raftConfig(logger *logging.Raft) *raft.Config {
 	return conf
 }
 
-// committedIn returns the commit index; ok is false if r does not lead in the term. The term must be read after the index, to
-// show that the index was read in that term.
+// committedIn returns the commit index; ok is false if r does not lead in the term. The current term must be read after the index.
+// Terms only grow, so a matching term shows that the index is not from a later term.
 func committedIn(r *raft.Raft, term uint64) (index uint64, ok bool) {
 	if r == nil {
 		return 0, false

@@ -185,8 +185,8 @@ type Stats struct {
 	// to the leader.
 	WaitingLocal, WaitingForward int
 	LogFirst, LogLast            uint64
-	// Different is how many members had a diverging state in this leader's last comparison. It also covers members
-	// whose committed entries this node lacks. VerifiedIndex is the log index of that comparison; 0 if there was none.
+	// Different is how many members had a diverging state in this leader's last comparison. A member also counts if it has
+	// committed entries that this node lacks. VerifiedIndex is the log index of the last comparison; 0 if there was none.
 	Different     int
 	VerifiedIndex uint64
 	// ClockDifference is how far this machine's clock is ahead of those of most nodes.

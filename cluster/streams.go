@@ -68,8 +68,8 @@ func (s *raftStreams) open(ctx context.Context, header []byte, node, address str
 		return nil, errors.Join(err, conn.Close())
 	}
 	return &checkedConn{Conn: conn, check: func() error {
-		// A stream outlives terms. Repeat the handshake in each new term that this node leads, to verify that this node has all
-		// entries that the peer has committed.
+		// A stream can stay open for several terms. So repeat the handshake whenever this node leads in a new term. The handshake
+		// verifies that this node has all of the peer's committed entries.
 		if term := s.leadingTerm(); term > checked {
 			if err := s.handshake(context.Background(), node, address); err != nil {
 				return err

@@ -74,8 +74,8 @@ func (s *succession) callers() []string {
 	return slices.Sorted(maps.Keys(s.predecessors))
 }
 
-// meet records a successor: a cluster that names this one as its predecessor. address is that of the node that
-// responded, or empty if the successor was found in the backup store.
+// meet records a successor: a cluster that names this one as its predecessor. The address belongs to the successor's node that has
+// responded. It is empty if the successor was found in the backup store.
 func (s *succession) meet(clusterID, address string) {
 	if s.met.Load().GetId() == clusterID || slices.Contains(s.record().GetDismissedSuccessors(), clusterID) {
 		return
@@ -87,8 +87,9 @@ func (s *succession) meet(clusterID, address string) {
 	wake.One(s.recordSoon)
 }
 
-// successorIn returns the successor in the cluster record. If the record has none, it returns the successor that this process
-// has found, unless an operator has dismissed that successor with Keep. The result may be nil.
+// successorIn returns the successor that is stored in the cluster record. If the record has none, successorIn falls back to the
+// successor that this process has found. It returns nil if there is no such successor either, or if an operator has dismissed that
+// successor with Keep.
 func (s *succession) successorIn(rec *state.Cluster) *state.Successor {
 	if met := s.met.Load(); rec.GetSuccessor() == nil && !slices.Contains(rec.GetDismissedSuccessors(), met.GetId()) {
 		return met

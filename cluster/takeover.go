@@ -61,7 +61,8 @@ func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint6
 		t.lostTerm.Store(0)
 		return
 	}
-	// Leave lostTerm set, so that no other voter starts an election while this node writes its new term.
+	// Leave lostTerm set, so that this node keeps offering to take over. Then no other voter starts an election while this node
+	// writes its new term.
 	t.logger.Warn("a quorum has lost the leader; starting an election", "leader", leader, "term", term)
 	t.transport.Campaign()
 }
@@ -109,9 +110,9 @@ func (t *takeover) poll(ctx context.Context, voters []raft.Server) (statuses []*
 	return statuses
 }
 
-// mayBeRival reports whether a voter could start an election at the same time as the successor. That is possible if the voter
-// still knows a leader, and so has not offered to take over yet. It is also possible if raft's timeout has made the voter a
-// candidate.
+// mayBeRival reports whether a voter could start an election at the same time as the successor. There are two such cases:
+//   - The voter still knows a leader, and so has not offered to take over yet.
+//   - Raft's timeout has made the voter a candidate.
 func mayBeRival(s *StatusResponse) bool {
 	return s.GetLeaderId() != "" || s.GetState() == raft.Candidate.String()
 }

@@ -29,8 +29,8 @@ type termHistory struct {
 // openingOf hashes the first command of a term, to distinguish two leaders that had the same term. The result is never 0.
 func openingOf(entry *raft.Log) uint64 { return xxh3.Hash(entry.Data) | 1 }
 
-// observe records each change of term in entries, which were just passed to the state machine. index and term identify
-// the last entry that was applied before them.
+// observe records each change of term in the given entries, which were just passed to the state machine. The arguments index
+// and term identify the last entry that was applied before these entries.
 func (h *termHistory) observe(index, term uint64, entries []*raft.Log) {
 	applied, _ := h.machine.Applied()
 	for _, e := range entries {

@@ -34,8 +34,8 @@ type timekeeper struct {
 	term uint64
 }
 
-// takeBackAfter applies when the clocks jump back and so undo an earlier leap. It is how long the clocks must stay at the
-// earlier time before replicated time follows them. It is short, because commits to some tables fail meanwhile.
+// takeBackAfter applies when the clocks jump back and so undo an earlier leap. It is how long the clocks must stay at the earlier
+// time before replicated time follows them. The wait is short, because commits to some tables fail during the wait.
 const takeBackAfter = 10 * time.Second
 
 // begin determines the cluster time before a new leader writes its first entry. If this node has not learned the time
@@ -86,9 +86,9 @@ func (k *timekeeper) observe(term uint64, members []memberStatus) {
 	}
 }
 
-// timeout returns how long a leap must persist before replicated time follows it, or 0 if an operator must decide. A backward
-// leap is followed automatically only if it undoes a recent forward leap. Setting the time back triggers a repair of the
-// tables, and that repair would destroy the tables' snapshot timestamps if the clocks were wrong.
+// timeout returns how long a leap must persist before replicated time follows it, or 0 if an operator must decide. A backward leap
+// is followed automatically only if it undoes a recent forward leap. Any other backward leap needs an operator, because setting the
+// time back triggers a repair of the tables. If the clocks were wrong, the repair would destroy the tables' snapshot timestamps.
 func (k *timekeeper) timeout(clocksMs uint64) time.Duration {
 	dates := k.clock.calendar()
 	switch now := dates.Time(k.clock.now()); {

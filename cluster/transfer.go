@@ -41,10 +41,11 @@ func (h *handover) handOver(ctx context.Context, id string) (err error) {
 	return err
 }
 
-// handOverOnce makes one attempt to transfer leadership, and must be called on the leader. It first asks the successor for its
-// status, because raft refuses all writes during a transfer, and a transfer to a node that is down takes long. handOverOnce
-// does not let raft choose the successor, because raft chooses by the entries that it last sent to each node. These don't show
-// whether a node is up.
+// handOverOnce makes one attempt to transfer leadership, and must be called on the leader.
+//
+// It first asks the successor for its status. A transfer to a node that is down takes long, and raft refuses all writes during a
+// transfer. handOverOnce does not let raft choose the successor, because raft could choose a node that is down: raft only considers
+// which entries it last sent to each node.
 func (h *handover) handOverOnce(ctx context.Context, id string) error {
 	to, err := h.successor(ctx, id)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// unreachedPauses returns the backoff between attempts to transfer leadership. An unreachable leader may be the only node that
-// can connect to the others. That leader is then reelected, so each attempt costs an election and gains nothing.
+// unreachedPauses returns the backoff between attempts to transfer leadership. An unreachable leader may be the only node that can
+// connect to the others. In that case the same leader is reelected, so each attempt costs an election and gains nothing.
 func unreachedPauses() backoff.Pauses {
 	return backoff.Pauses{First: 10 * time.Second, Longest: 10 * time.Minute}
 }

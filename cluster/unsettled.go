@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// unsettled tracks the entries at the end of the log that this node may have applied before a crash. Only a leader
-// knows whether they are committed. Until a leader has settled them, a read could return older data than a read before
-// the crash.
+// unsettled tracks the entries at the end of the log that this node may have applied before a crash. Only a leader knows whether
+// these entries are committed. Until a leader has settled them, by committing or replacing them, a read could return older data
+// than a read before the crash.
 type unsettled struct {
 	machine interface {
 		applier
@@ -25,8 +25,8 @@ type unsettled struct {
 	index, term uint64
 	// permissionKeys are the keys in these entries that affect permissions. The ranges may include other keys too.
 	permissionKeys []state.KeyRange
-	// blank is set if the node started without a log. The node may have served any entry before losing its data, so the node
-	// remains unsettled until it has caught up.
+	// blank is set if the node started without a log. Such a node can't know which entries it served before it lost its data. So
+	// the node remains unsettled until it has caught up.
 	blank    bool
 	progress *catchUp
 }
@@ -71,8 +71,9 @@ func onlyKey(key []byte) state.KeyRange {
 	return state.KeyRange{Start: key, End: append(slices.Clip(key), 0)}
 }
 
-// check returns an error while entries are still unsettled. They are settled once the state has applied the last of
-// them. Applying an entry of a later term also settles them, because committed entries are ordered by term.
+// check returns an error while entries are still unsettled. The entries are settled once the state machine has reached the last
+// unsettled index. They are also settled once it has applied an entry of a later term, because no entry of an earlier term can
+// follow that entry.
 func (u *unsettled) check() error {
 	index, term := u.machine.Applied()
 	if (index >= u.index || term > u.term) && (!u.blank || u.progress.done.Load()) {
@@ -81,9 +82,9 @@ func (u *unsettled) check() error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, ErrUnsettled)
 }
 
-// PermissionsView returns this node's state for authentication and authorization. It asks no other node. After a crash,
-// reading a record fails if an unsettled log entry changes that record. So a revoked API key is still refused, while
-// other keys work. The caller closes the view.
+// PermissionsView returns this node's state for authentication and authorization. It asks no other node. After a crash, reading a
+// record fails if an unsettled log entry changes that record. So an API key whose revocation is unsettled is refused, while other
+// keys work. The caller closes the view.
 func (n *Node) PermissionsView() (*state.View, error) {
 	refusal := n.unsettled.check() // check first, so that the view is at least as new as the check
 	view, err := n.machine.View()

@@ -134,9 +134,9 @@ func (u *upgrades) decide(ctx context.Context, rule versionRule) (inUse, to uint
 	return inUse, to, err
 }
 
-// FinishUpgrade raises the command version to that of the members' binaries, even if some have ManualUpgrade, and
-// returns the version in use. It is not an error if there is nothing to raise. The errors are those of Membership; a
-// refusal names the members that are too old or don't respond.
+// FinishUpgrade raises the command version to the newest one that the members' binaries support, even if some members have
+// ManualUpgrade. It returns the version that is then in use. It succeeds if there is nothing to raise. It returns the same errors
+// as the methods of Membership. A refusal names the members that are too old or don't respond.
 func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 	if err := n.CatchUp(ctx); err != nil {
 		return 0, err

@@ -70,8 +70,8 @@ func awaitVersion(c *clustertest.Cluster, version uint32) {
 	})
 }
 
-// While one member runs the older binary, even a stopped one, the command version does not change and each node can be
-// downgraded. After the last upgrade the version is raised.
+// The command version does not change while any member has the older binary, even if that member is stopped. During this time each
+// node can be downgraded. The version is raised after the last node is upgraded.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestRollingUpgrade(t *testing.T) {
 	})
 }
 
-// The leader does not raise the command version while a member is down that it has never seen, because that member's version is unknown.
+// A member is down, and the leader has never seen it. The leader does not raise the command version, because that member's version is unknown.
 func TestUpgradeWithAStoppedNode(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

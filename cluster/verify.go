@@ -326,8 +326,8 @@ func (v *Verifier) run(ctx context.Context) {
 	}
 }
 
-// stopDifferent logs which nodes differ, and stops them if more than half of the voters
-// agree on another state. Otherwise it is unknown which state is right.
+// stopDifferent logs the nodes whose state differs. It stops these nodes only if more than half of the voters agree on one state.
+// Without such a quorum, it is unknown which state is right.
 func (v *Verifier) stopDifferent(ctx context.Context, result *Verification) {
 	different := result.Different()
 	if len(different) == 0 {

@@ -30,8 +30,8 @@ func (d *Result) Restricted() restriction.Set {
 	return out
 }
 
-// addRestriction adds a policy's restriction to d, even if other policies permit unrestricted access. It is also called
-// for policies that failed to evaluate, because they might have applied.
+// addRestriction adds a policy's restriction to d, even if other policies permit unrestricted access. Callers also pass a policy
+// whose evaluation has failed, because that policy might have applied.
 func (d *Result) addRestriction(p *policy, labels *state.Labels) {
 	if p.restriction != nil {
 		d.Restrictions = append(d.Restrictions, Restricting{p.Ref, p.restriction.Resolve(labels)})
@@ -124,7 +124,7 @@ func (s *Set) Restricting() []Ref {
 	return out
 }
 
-// Restrict adds the masks and filters that are stored in v to a decision that allows loading a table or view. It returns the
+// Restrict adds the masks and filters that are stored in v to the decision d, if d allows loading a table or view. It returns the
 // read set of these masks and filters.
 func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRevision, error) {
 	if loads := r.Action == authz.ActionLoadTable || r.Action == authz.ActionLoadView; !loads || !d.Allowed {
@@ -150,8 +150,8 @@ func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRe
 	return read, err
 }
 
-// restrictLike adds to d the restrictions that policies would put on a hypothetical table. That table has the name and labels
-// of the argument like. If the request loads a view, a restriction applies only if the view has the restricted columns.
+// restrictLike adds to d the restrictions that policies would put on a hypothetical table. The argument like provides the name and
+// the labels of that table. If the request loads a view, a restriction applies only if the view has the restricted columns.
 func (s Sets) restrictLike(d *Result, r authz.Request, like authz.Resource) {
 	isView, ownLabels := r.Action == authz.ActionLoadView, r.Resource.Labels
 	like.Kind = authz.KindTable

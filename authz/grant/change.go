@@ -128,8 +128,8 @@ func noSuchPlace(r authz.Resource) error {
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(strings.Join(path, ".")))
 }
 
-// others describes the holder's other grants that give access to q.On or a part of it. For grants below q.On it gives
-// only their number, because policies may hide those objects' names from the caller.
+// others describes the holder's other grants that give access to q.On or a part of it. Grants below q.On are only counted, because
+// policies may hide the names of the objects below q.On from the caller.
 func (r *record) others(ctx context.Context, v *state.View, q Change) ([]string, error) {
 	var named []string
 	reader := authz.GrantReader{View: v}
@@ -156,8 +156,8 @@ func SomeOf(texts []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(texts[:maxNamed], ", "), len(texts)-maxNamed)
 }
 
-// change runs a transaction that reads the grant records for q, passes them to edit, and writes the changed ones. The
-// first record belongs to the holder, and the others to its aliases.
+// change runs a transaction that reads the grant records for q, passes them to the edit callback, and writes the changed records.
+// The first record belongs to the holder in q. The others belong to aliases, which are other ids of the same user.
 func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit func(*ledger.Plan, []*record, *Result) error) (*Result, error) {
 	warehouse, out := q.On.Warehouse, &Result{}
 	res, err := g.Ledger.Transact(ctx, ch.In(warehouse).On(state.GrantCountKey(warehouse)), func(_ context.Context, p *ledger.Plan) error {
@@ -203,7 +203,7 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 	return out, nil
 }
 
-// readRecord reads a holder's grants on a name, and makes the plan require that they stay unchanged.
+// readRecord reads the record of a holder's grants on a resource. It adds a precondition to the plan that the record is unchanged.
 func readRecord(p *ledger.Plan, h Holder, on authz.Resource) (*record, error) {
 	name := on.GrantName(h.Stored())
 	grants, revision, err := p.View.Grants(name)

@@ -30,7 +30,7 @@ type Grant struct {
 	Level  authz.Level
 	Holder Holder
 	On     Place
-	// Tenant limits a grant to a group to the members in that tenant; "" is no limit.
+	// Tenant is set if a group's grant applies only to the members in that tenant. It is "" if there is no such limit.
 	Tenant string
 	// Ended is true if the holder is an API key that is no longer valid. Only List sets it.
 	Ended bool
@@ -41,7 +41,7 @@ type Grant struct {
 
 // Place is a warehouse, namespace, table or view name to which grants can be attached.
 type Place struct {
-	// Resource has the kind of the object with that name. A missing table or view counts as a table.
+	// Resource is the name of the place. Its Kind is taken from the object that has this name. A missing table or view counts as a table.
 	authz.Resource
 	Exists bool
 	// key is the key of the object's record.
@@ -81,8 +81,8 @@ type Reading struct {
 	Held bool
 }
 
-// Readings returns the interpretations of a path in a warehouse. The first is the namespace, or the warehouse if the path is empty. If
-// the holder can't be found, Held is false in all of them.
+// Readings returns the interpretations of a path in a warehouse. The first one treats the path as a namespace, or as the warehouse
+// if the path is empty. If the holder can't be found, Held is false in every interpretation.
 func (g *Grants) Readings(ctx context.Context, read ledger.Read, by authz.Principal, warehouse string, path []string, holder string) ([]Reading, error) {
 	v, err := g.Ledger.View(ctx, read)
 	if err != nil {

@@ -106,8 +106,8 @@ func TestOwnerUndropsItsOwnName(t *testing.T) {
 	m.Want(204, "ann", "POST", admintest.WarehousesPath+"/default/undrop", client.Object{"kind": "namespace", "path": []string{"hr"}})
 }
 
-// A policy that was written before grants existed must not let its principals create grants. Otherwise they could give
-// themselves access to rows.
+// A policy that was written before grants existed must not let anyone create grants. Otherwise the principals of such a policy
+// could give themselves access to rows.
 func TestManagersDontGrant(t *testing.T) {
 	t.Parallel()
 	m := newFixture(t)

@@ -48,8 +48,8 @@ func (h Holder) Stored() string {
 	return authz.HolderUser + h.ID
 }
 
-// HolderOf converts a holder from its stored form (see Holder.Stored) for display. keyName is the API key's name,
-// which records store next to the holder.
+// HolderOf converts a holder from its stored form (see Holder.Stored) for display. If the holder is an API key, keyName is the
+// key's name from the grant record.
 func (g *Grants) HolderOf(v *state.View, stored, keyName string) Holder {
 	return g.Named(v, holderOf(stored, keyName))
 }
@@ -156,8 +156,8 @@ func (g *Grants) checkNewHolder(v *state.View, by authz.Principal, h Holder) err
 	return err
 }
 
-// checkGroup returns a warning if a group has no known member, or "". Other groups are
-// suggested only to a principal that may list keys.
+// checkGroup returns a warning if a group has no known member, and otherwise "". The warning suggests a similar group name only if
+// the caller may list API keys.
 func (g *Grants) checkGroup(v *state.View, by authz.Principal, name string, listsKeys bool) (string, error) {
 	users, err := people(v, by, "")
 	if err != nil {

@@ -17,11 +17,12 @@ type Query struct {
 	// Holder is group:NAME, key:NAME or user:NAME; "" selects all.
 	Holder string
 	By     authz.Principal
-	// Around optionally narrows the scan. If it is set, every wanted grant must be on, above or below the top-level namespace of this path.
+	// Around optionally narrows the scan to the top-level namespace of this path. Set it only if every wanted grant is on that
+	// namespace, below it, or on the warehouse.
 	Around []string
 	// Wanted reports whether the grants of a stored holder on a name belong to the listing.
 	Wanted func(holder string, on authz.Resource) bool
-	// Visible is a second filter, which is called after Wanted. Its argument on also tells the kind of the named object.
+	// Visible is a second filter, which is called after Wanted. Unlike Wanted, it also receives the kind of the object that the grant is on.
 	Visible func(holder string, on Place) bool
 }
 

@@ -42,8 +42,8 @@ func people(v *state.View, by authz.Principal, id string) (out []*state.Person, 
 	return out, nil
 }
 
-// personID resolves a plain name or subject to a full id at the only identity provider. While nodes of release 0.4 may
-// run, the text is always treated as a subject, because that release does not support names.
+// personID resolves a plain name or subject to a full id. There must be exactly one identity provider. Release 0.4 does not support
+// names, so the text is always treated as a subject while nodes of that release may run.
 func (g *Grants) personID(v *state.View, by authz.Principal, text string) (string, error) {
 	subject, name := authz.SubjectPrefix+g.Issuers[0]+"#"+text, authz.NameID(g.Issuers[0], text)
 	if !authz.IsPersonName(text, g.NameClaim) || v.CommandVersion < command.HoldsVersion {
@@ -63,8 +63,8 @@ func (g *Grants) personID(v *state.View, by authz.Principal, text string) (strin
 	return subject, err
 }
 
-// Named fills in the Name of a holder that is a user. If the holder is identified by its subject and the user belongs
-// to a tenant, the name is not revealed.
+// Named fills in h.Name if the holder is a user. It does not reveal the name of a user who belongs to a tenant, unless h.ID already
+// contains that name.
 func (g *Grants) Named(v *state.View, h Holder) Holder {
 	issuer, name, ok := h.atProvider()
 	if !ok || !slices.Equal(g.Issuers, []string{issuer}) {
@@ -106,8 +106,8 @@ func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]
 	}
 	var ids []string
 	if authz.IsPersonName(name, g.NameClaim) {
-		// Also try the name as a subject, both case-folded and as typed. A Trino user's subject is the user's name, and
-		// releases before 0.5 stored every name as a subject without folding its case.
+		// Also try the name as a subject, both case-folded and as typed. A subject can be a name for two reasons: Trino users have
+		// their name as their subject, and releases before 0.5 stored every name as a subject, without folding its case.
 		subject := authz.SubjectPrefix + issuer + "#"
 		ids = []string{authz.NameID(issuer, name), subject + name, subject + text[len(text)-len(name):]}
 	}
@@ -128,7 +128,8 @@ func (g *Grants) addUsers(v *state.View, list []Holder, ids ...string) []Holder 
 	return list
 }
 
-// addAllNames adds the holders for a person's current and earlier names, unless another user of any tenant has the name now.
+// addAllNames adds to aliases the holders for a person's current and earlier names. It skips a name that now belongs to another
+// user, in any tenant.
 func (g *Grants) addAllNames(v *state.View, aliases []Holder, p *state.Person) ([]Holder, error) {
 	all, err := people(v, authz.Principal{}, "")
 	issuer, _, _ := authz.SplitID(p.GetId(), authz.SubjectPrefix)
@@ -144,8 +145,9 @@ func (g *Grants) addAllNames(v *state.View, aliases []Holder, p *state.Person) (
 	return aliases, err
 }
 
-// claimsAddress reports whether p is a user at the holder's issuer whose email address, verified or not, equals the
-// holder's name. It also compares the display name, because some providers send the address only there.
+// claimsAddress reports whether the holder's name is the email address of the user p, even if the address is unverified. Both must
+// have the same issuer. If p has no verified name, the display name counts too, because some providers send the address only as the
+// display name.
 func claimsAddress(p *state.Person, h Holder) bool {
 	issuer, name, _ := h.atProvider()
 	name = authz.FoldName(name)

@@ -64,8 +64,8 @@ func (g *Grants) accessTo(v *state.View, on authz.Resource) (access, error) {
 	return a, err
 }
 
-// beyond describes the grantees that have a higher level in a than in other. It lists them if named is true, and otherwise gives only
-// their number. It returns "" if there are none.
+// beyond describes the grantees whose level in the receiver is higher than their level in the argument other. If named is true, the
+// text lists these grantees. Otherwise it gives only their number. The text is "" if there are no such grantees.
 func (a access) beyond(other access, named bool) string {
 	var texts []string
 	for to, level := range a {

@@ -70,8 +70,8 @@ func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, ware
 	return out, nil
 }
 
-// usersMeant returns the known users that a holder may refer to. It also matches unverified email addresses. That is safe, because the
-// result is used only to revoke access.
+// usersMeant returns the known users that a holder may refer to. It also matches unverified email addresses. A wrong match can't
+// give anyone access, because the result is used only for revocations.
 func (g *Grants) usersMeant(v *state.View, by authz.Principal, h Holder) (meant []*state.Person, warnings []string, err error) {
 	if h.Kind != KindUser {
 		return nil, nil, nil

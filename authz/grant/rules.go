@@ -14,8 +14,8 @@ import (
 // Locate looks up the object that has the name of a mask or filter.
 func Locate(v *state.View, r authz.Resource) (Place, error) { return locate(v, r) }
 
-// holderList detects a list of holders that was given where a single name is expected. It does not match a comma alone, because
-// names may contain commas, as in LDAP.
+// holderList matches a list of several holders, which a user may have typed in place of a single name. A comma alone does not
+// indicate a list, because names may contain commas, as in LDAP.
 var holderList = regexp.MustCompile(`[,; ](group|key|user):`)
 
 // CheckHolder returns an error if h can never match a principal. Otherwise it returns a warning about h, or "".
@@ -33,7 +33,7 @@ func (g *Grants) CheckHolder(v *state.View, by authz.Principal, h Holder, listsK
 	return strings.Join(warnings, "; "), cmp.Or(g.checkNewHolder(v, by, h), err)
 }
 
-// trinoUser returns the holder that identifies a Trino user when --trino-issuer is set, in the form that users type.
+// trinoUser returns the holder for a Trino user, in the form that is typed on the command line. It applies when --trino-issuer is set.
 func (g *Grants) trinoUser(name string) string {
 	switch {
 	case len(g.Issuers) == 1:

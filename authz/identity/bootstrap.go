@@ -19,8 +19,8 @@ func BootstrapKey(secret string, nowMs uint64) ([]*command.Write, error) {
 	return key.writes(calendar.Calendar{}) // the key has no end
 }
 
-// MissingNames returns a transaction for each API key that lacks the index entry from its id to its record. The transaction
-// creates that entry.
+// MissingNames finds the API keys that lack an index entry, which maps a key's id to its record. For each such key it returns a
+// transaction that creates the entry.
 func MissingNames(v *state.View) ([]*command.Transaction, error) {
 	var missing []*command.Transaction
 	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {

@@ -27,8 +27,8 @@ type NewKey struct {
 
 // Create creates a key with a new principal.
 //
-// The secret is not stored. So a repeat with the same Idempotency-Key creates no second
-// key, and is refused with the id of the first one.
+// A retry with the same Idempotency-Key creates no second key. The retry is refused, because the secret is not stored and can't be
+// returned again. The error contains the id of the key that was created.
 func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal, q NewKey) (*Minted, error) {
 	groups, warnings, err := checkNew(q)
 	if err != nil {
@@ -72,8 +72,8 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 	return made, nil
 }
 
-// nameWarnings returns a warning if another principal's key has the name of a new key. A grant to that name looks as if
-// it applied to both keys, but belongs to only one.
+// nameWarnings returns a warning if the new key rec has the same name as a key of another principal. Users might expect a grant to
+// that name to apply to both keys, but the grant belongs to only one of them.
 func nameWarnings(v *state.View, by authz.Principal, rec *state.APIKey, nowMs uint64) ([]string, error) {
 	all, err := VisibleKeys(v, by)
 	others := matching(all, nowMs, func(k *state.APIKey) bool { return k.Name == rec.Name && k.PrincipalID() != rec.PrincipalID() })
@@ -151,8 +151,8 @@ func checkNew(q NewKey) (groups, warnings []string, err error) {
 	return checkGroups(q.Groups, nil, q.Force)
 }
 
-// checkGroups validates the groups for a key, and returns them without duplicates. It does not check for typos in the
-// groups that the key already has (old).
+// checkGroups validates the groups for a key, and returns them without duplicates. The argument old lists the groups that the key
+// already has. These groups are not checked for typos.
 func checkGroups(given, old []string, force bool) (groups, warnings []string, err error) {
 	for _, group := range given {
 		if slices.Contains(groups, group) {

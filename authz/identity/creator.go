@@ -19,7 +19,8 @@ func creatorRecord(by authz.Principal) *state.KeyCreator {
 	return &state.KeyCreator{Principal: by.ID, Name: by.Name, Tenant: by.Tenant, KeyId: by.KeyID}
 }
 
-// visibleCreator returns the creator of a key, or nil if it is not recorded or belongs to a tenant that by may not know about.
+// visibleCreator returns the creator of a key. It returns nil if no creator is recorded, or if the caller may not know about the
+// creator's tenant.
 func visibleCreator(rec *state.APIKey, by authz.Principal) *state.KeyCreator {
 	if !by.Knows(rec.Creator.GetTenant()) {
 		return nil
@@ -27,8 +28,9 @@ func visibleCreator(rec *state.APIKey, by authz.Principal) *state.KeyCreator {
 	return rec.Creator
 }
 
-// CreatedBy returns the keys that a creator has created, and recursively the keys that were created with those keys. creator is a key
-// id, a principal id or a principal name. untraced is the number of valid keys without a recorded creator.
+// CreatedBy returns the keys that a creator has created, and recursively the keys that were created with those keys. The argument
+// creator is a key id, a principal id or a principal name. The result untraced is the number of valid keys without a recorded
+// creator.
 func (k *Keys) CreatedBy(ctx context.Context, read ledger.Read, by authz.Principal, creator string, page ledger.Page) (list *List, untraced int, err error) {
 	v, err := k.ledger.View(ctx, read)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 )
 
-// These errors tell why no token was issued. They are returned together with the exact cause, which is for metrics only.
+// These errors report why no token was issued. The returned error also wraps the exact cause, which is for metrics only.
 var (
 	// ErrInvalidClient is returned when the client's credentials are not valid.
 	ErrInvalidClient = errors.New("identity: invalid client")
@@ -116,8 +116,8 @@ func (g *Grants) issue(ctx context.Context, p authn.Session, refusal error) (*au
 	return t, nil
 }
 
-// refusedAs wraps err in the sentinel error kind if err is an authentication failure. It returns other errors
-// unchanged, since a retry may succeed.
+// refusedAs wraps an authentication failure in kind, a sentinel error such as ErrInvalidClient. It returns any other err unchanged,
+// since a retry may succeed.
 func refusedAs(kind, err error) error {
 	if errors.Is(err, authn.ErrUnauthenticated) {
 		return fmt.Errorf("%w: %w", kind, err)

@@ -1,5 +1,5 @@
-// Package identity creates, lists, updates, rotates and revokes API keys. They are part of the
-// replicated state, so a change is effective on every node from one log index on.
+// Package identity creates, lists, updates, rotates and revokes API keys. The keys are part of the replicated state, so a change
+// takes effect at the same log index on every node.
 package identity
 
 import (
@@ -40,7 +40,7 @@ type Key struct {
 	Tenant    string
 	Status    Status
 	Created   time.Time
-	// Creator is nil if it is not recorded, or if the caller's tenant is not the creator's.
+	// Creator is nil if no creator is recorded, or if the caller may not know about the creator's tenant.
 	Creator *Creator
 	// Expires is zero if the key never expires.
 	Expires time.Time

@@ -20,8 +20,8 @@ const maxUnstored = 256
 // maxFormerNames bounds the record of a person.
 const maxFormerNames = 20
 
-// People records the users of identity providers who sign in. It retries nothing, because a token in use is verified again
-// every few minutes.
+// People records the users who sign in through an identity provider. It does not retry a failed write: a token in use is verified
+// again every few minutes, and each verification records the user again.
 type People struct {
 	ledger   *ledger.Ledger
 	logger   *slog.Logger
@@ -77,8 +77,8 @@ func (d *People) store(ctx context.Context, rec *state.Person) error {
 	return err
 }
 
-// updated merges the data from a token (seen) into a person's stored record (old). It keeps the stored name and email address if the
-// token has none, because access tokens often lack these claims of the ID token.
+// updated merges the data from a token (seen) into a person's stored record (old). It keeps the stored name and email address if
+// the token has none, because providers often put these claims only into the ID token, and not into access tokens.
 func updated(old, seen *state.Person) *state.Person {
 	next := proto.CloneOf(seen)
 	next.FormerNames = formerNames(old, seen.GetVerifiedName())

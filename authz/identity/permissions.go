@@ -26,8 +26,8 @@ func checkPermissions(by authz.Principal, groups []string, tenant string) error 
 	return nil
 }
 
-// checkTakeover refuses to change a key that may have more permissions than the caller. Comparing their groups is enough,
-// unless the key has permissions that don't come from a group, such as grants.
+// checkTakeover refuses to change a key that may have more permissions than the caller. Usually it is enough to compare the groups
+// of the key and of the caller. But a key can also have permissions that don't come from a group, such as grants.
 func checkTakeover(p *ledger.Plan, by authz.Principal, rec *state.APIKey) error {
 	if err := checkPermissions(by, rec.Groups, rec.Tenant); err != nil {
 		return err
@@ -61,8 +61,8 @@ func checkNoGrants(p *ledger.Plan, rec *state.APIKey) error {
 	return nil
 }
 
-// checkGroupless refuses a key without a group while nodes of an older release may run. Those nodes lack checkTakeover, which
-// protects such a key.
+// checkGroupless refuses an API key that has no group, as long as nodes of an older release may run. Those nodes lack
+// checkTakeover, so they would let a non-admin take over the key.
 func checkGroupless(v *state.View, groups []string) error {
 	if len(groups) > 0 || v.CommandVersion >= command.GrantsVersion {
 		return nil

@@ -16,12 +16,12 @@ import (
 // maxNamed is the number of keys that the refusal of an ambiguous name lists.
 const maxNamed = 10
 
-// FindKey resolves nameOrID, which is a key id, a principal id or a key name. For a principal id or a name, it returns
-// the principal's current key. The key may be expired or revoked: see IsValid.
+// FindKey resolves nameOrID, which is a key id, a principal id or a key name. For a principal id or a name, it returns the
+// principal's current key. The key may be expired or revoked: see IsValid.
 //
-// A name matches expired and revoked keys only if no valid key has it. FindKey fails with KindKeyRefused if the
-// matching keys belong to several principals, and with KindNoSuchKey if the caller can see no matching key. A
-// transaction that depends on the result must require that state.KeysChangedKey is unchanged.
+// A name matches expired and revoked keys only if no valid key has that name. FindKey fails with KindKeyRefused if the matching
+// keys belong to several principals. It fails with KindNoSuchKey if the caller can see no matching key. A transaction that depends
+// on the result must require that state.KeysChangedKey is unchanged.
 func FindKey(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (*state.APIKey, error) {
 	if key, err := find(v, by, nameOrID); err == nil {
 		return key.APIKey, nil
@@ -32,7 +32,8 @@ func FindKey(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (
 	if err != nil {
 		return nil, err
 	}
-	// Also search by principal id. That id equals the id of the principal's first key, but that key is deleted some time after its rotation.
+	// Also search by principal id. A principal has the id of its first key, so the lookup above usually finds it. But the first key
+	// is deleted some time after its rotation.
 	keys := matching(all, nowMs, func(rec *state.APIKey) bool { return rec.Principal == nameOrID && nameOrID != "" })
 	if len(keys) == 0 {
 		if keys, err = named(all, nameOrID, nowMs); err != nil {
@@ -73,9 +74,9 @@ func (k *Keys) Principal(ctx context.Context, read ledger.Read, by authz.Princip
 	return FindPrincipal(v, by, nameOrID, k.now(v))
 }
 
-// findToChange returns the key with the given id, or the keys with the given name. Unlike FindKey, it does not resolve
-// principal ids. A principal's id equals the id of its first key. After that key is deleted, a delayed request for it must not
-// change the key's successor.
+// findToChange returns the key with the given id, or the keys with the given name. Unlike FindKey, it does not resolve principal
+// ids, because a principal has the same id as its first key. Otherwise a delayed request for the first key could change the key's
+// successor, once the first key has been deleted.
 func findToChange(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) ([]*stored, error) {
 	if key, err := find(p.View, by, nameOrID); err == nil {
 		return []*stored{key}, nil

@@ -12,9 +12,10 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Revoke revokes a key. After it returns, no node accepts the key. Revoking an expired key prevents its rotation.
-// Unless force is set, Revoke fails if the cluster would run out of valid admin keys sooner. It also fails if several
-// valid keys have the given name, because during a rotation the caller may mean either key.
+// Revoke revokes a key. After Revoke returns, no node accepts the key. An expired key can be revoked too, which prevents its rotation.
+//
+// Unless force is set, Revoke refuses to revoke the admin key that would stay valid longest; see keepAdmin. Revoke also fails if
+// several valid keys have the given name: during a rotation, the caller may mean the old key or the new one.
 func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, force bool) (*Key, error) {
 	var after Key
 	res, err := k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
@@ -68,8 +69,8 @@ func keyToRevoke(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint
 	return key, checkTakeover(p, by, key.APIKey)
 }
 
-// keepAdmin refuses to remove or replace admin keys if the last admin key would then expire earlier. It makes the plan
-// require that no key changes in the meantime.
+// keepAdmin refuses to remove or replace the given keys if the cluster would then run out of valid admin keys earlier than before.
+// It adds a precondition to the plan that no API key changes in the meantime.
 func keepAdmin(p *ledger.Plan, nowMs uint64, replacement *state.APIKey, keys ...*stored) error {
 	ending := slices.MaxFunc(keys, func(a, b *stored) int { return cmp.Compare(end(a.APIKey), end(b.APIKey)) }).APIKey
 	if !slices.Contains(ending.Groups, authz.GroupAdmin) {

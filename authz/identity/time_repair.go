@@ -24,7 +24,8 @@ func repairKey(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
 		return nil
 	}
 	if rec.ExpiresMs > setMs && setMs > now {
-		// The record's own expiry is stored in steady time (see Calendar.Steady), so it shows how far the time was set back.
+		// The record's own expiry (e.ExpiresMs) is stored in steady time, so it has moved back with the time; see Calendar.Steady.
+		// The times inside the record have not moved. The difference shows how far the time was set back.
 		kept := rec.KeptUntilMs()
 		back := max(setMs-now, kept-min(p.View.Calendar.Time(e.ExpiresMs), kept))
 		rec.ExpiresMs -= min(back, rec.ExpiresMs-1)
@@ -35,7 +36,8 @@ func repairKey(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
 	return err
 }
 
-// repairSigningKey makes a signing key from the future expire after one more token lifetime. The key's node has already switched to a new key.
+// repairSigningKey repairs a signing key whose creation time is in the future: the key now expires after one more token lifetime.
+// The node that owns the key has already switched to a new key.
 func repairSigningKey(p *ledger.Plan, e state.Entry[*state.SigningKey], now uint64) error {
 	rec := e.Record
 	if !ledger.InFuture(rec.CreatedMs, now) {

@@ -29,8 +29,8 @@ type Updated struct {
 	Warnings []string
 }
 
-// Update changes the groups of a key and of its principal's other valid keys, which exist during a rotation. Tokens use
-// the current groups of their key, so after Update returns, no node grants the permissions of the old groups.
+// Update changes the groups of a key. During a rotation the principal has further valid keys, and Update changes their groups too.
+// A token always has the current groups of its key. So after Update returns, no node grants the permissions of the old groups.
 func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Update) (*Updated, error) {
 	if err := q.check(); err != nil {
 		return nil, err

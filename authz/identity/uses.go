@@ -126,8 +126,8 @@ func planUses(p *ledger.Plan, uses []use) error {
 		if key == nil {
 			continue
 		}
-		// Require that the key's index entry is unchanged. The record of the last use must expire together with the key, and a
-		// revocation or rotation changes both the key's expiry and that entry.
+		// The record of the last use must expire together with the key, so the key's expiry must not change meanwhile. A revocation
+		// or rotation changes the expiry, but also rewrites the key's index entry. So require that the index entry is unchanged.
 		p.Require(command.KeyUnchanged(state.KeyIDKey(u.id), key.entry))
 		if _, err := p.RequireUnchanged(state.KeyUseKey(u.id)); err != nil {
 			return err

@@ -51,8 +51,8 @@ func noSuchCode() error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "The login code is wrong, expired or already used: run floeberg login again")
 }
 
-// Start begins a login. source is the client's IP address, and network is the network whose login limit applies. The
-// terminal keeps the device code secret and shows the user code.
+// Start begins a login. The argument source is the client's IP address. The login counts toward the limit for the given network.
+// The terminal keeps the device code secret and shows the user code.
 func (l *Logins) Start(ctx context.Context, source, network string) (deviceCode, userCode string, err error) {
 	if err := l.requireSingleSignOn(); err != nil {
 		return "", "", err

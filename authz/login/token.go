@@ -1,5 +1,5 @@
-// Package login issues and revokes the tokens of people who signed in at an identity provider.
-// A terminal gets one through a code that the person confirms in the console, as in RFC 8628.
+// Package login issues and revokes the tokens of people who signed in at an identity provider. To get a token, a terminal shows a
+// code, and the person confirms that code in the web console, as in RFC 8628.
 package login
 
 import (
@@ -58,8 +58,8 @@ func (l *Logins) requirePerson(by authz.Principal) error {
 	return l.requireSingleSignOn()
 }
 
-// requireSignIn prevents a login token from being renewed indefinitely. A new token is issued only to a user who has
-// just signed in at the identity provider.
+// requireSignIn prevents a login token from being renewed indefinitely. The user gets a new token only shortly after signing in at
+// the identity provider.
 func (l *Logins) requireSignIn(v *state.View, by authz.Principal) error {
 	if by.LoginHash == nil {
 		return nil
@@ -81,7 +81,8 @@ func personOf(p authz.Principal) *state.LoginPerson {
 	return &state.LoginPerson{Id: p.ID, Name: p.Name, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: p.Groups}
 }
 
-// Create issues a token to the caller. A token from a console sign-in can be used to get further tokens during CodeLifetime.
+// Create issues a token to the caller. If the caller has just signed in to the console, the new token can itself request further
+// tokens, but only for CodeLifetime.
 func (l *Logins) Create(ctx context.Context, ch ledger.Change, by authz.Principal) (token *Token, err error) {
 	if err := l.requirePerson(by); err != nil {
 		return nil, err
@@ -152,8 +153,9 @@ func (l *Logins) Logout(ctx context.Context, ch ledger.Change, by authz.Principa
 	return res.Index, err
 }
 
-// EndTokens plans the revocation of a person's login tokens, confirmed codes, and provider tokens issued until now. Each of ids is a
-// principal id or an authz.NameID. EndTokens returns the number of revoked login tokens. The caller checks the permission.
+// EndTokens adds writes to the plan that revoke a person's login tokens and confirmed login codes. The writes also revoke all
+// tokens that the identity provider has issued to the person so far. Each of ids is a principal id or an authz.NameID. EndTokens
+// returns the number of revoked login tokens. The caller checks the permission.
 func EndTokens(l *ledger.Ledger, p *ledger.Plan, ids ...string) (int, error) {
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" })
 	tokens, err := tokensOf(p.View, ids...)
@@ -163,8 +165,8 @@ func EndTokens(l *ledger.Ledger, p *ledger.Plan, ids ...string) (int, error) {
 	for _, e := range tokens {
 		p.Write(command.DeleteKey(e.Key))
 	}
-	// Also store a cutoff time, which revokes the tokens that are not in p.View. The cutoff is in wall-clock time, as the
-	// provider's tokens are.
+	// Also store a cutoff time. The cutoff revokes the tokens that are not stored in p.View, such as the identity provider's
+	// tokens. It is in wall-clock time, because the times in the provider's tokens are too.
 	now := l.NowIn(p.View)
 	for _, id := range ids {
 		if err := p.PutExpiring(state.LoginCutoffKey(id), &state.LoginCutoff{TimeMs: l.ClocksMs(now)}, now+uint64(cutoffLifetime.Milliseconds())); err != nil {

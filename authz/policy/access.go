@@ -30,7 +30,7 @@ type AccessQuery struct {
 	// SeesGrantsOf reports whether the caller may see a holder's grants for a tenant. The tenant is "" for grants that are not
 	// limited to a tenant.
 	SeesGrantsOf func(holder, tenant string) bool
-	// SeesKeys includes API keys and their groups in the result. SeesPolicies evaluates policies in addition to grants.
+	// If SeesKeys is set, the result includes API keys and their groups. If SeesPolicies is set, policies are evaluated in addition to grants.
 	SeesKeys, SeesPolicies bool
 	// Applies reports whether a mask or filter on or above the resource affects the resource. If it is nil, masks and
 	// filters are ignored.
@@ -100,8 +100,8 @@ func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, 
 			continue
 		}
 		one, listed := s.accessOf(c)
-		// Omit a holder that appears only in policies and has the same access as everyone. Otherwise a permit for everyone
-		// would reveal the holders named in unrelated policies.
+		// Omit a holder that appears only in policies and has the same access as everyone. Otherwise a policy that permits everyone
+		// would put all such holders on the list, and so reveal the names in unrelated policies.
 		asEveryone := out.Everyone != nil && one.Level == out.Everyone.Level && slices.Equal(one.Policies, out.Everyone.Policies)
 		if !listed || (c.onlyInPolicies && asEveryone) {
 			continue

@@ -31,8 +31,8 @@ type Access struct {
 	Grants []grant.Grant
 	// Groups is set for an API key. It lists the key's groups that have permissions or grants on the resource.
 	Groups []string
-	// Policies lists the policies that permit the access, and the policies that forbid an action which Level or a grant
-	// would include.
+	// Policies lists the policies that permit the access. It also lists a forbid policy if the forbidden action belongs to Level or
+	// to one of the holder's grants.
 	Policies []cedar.Ref
 }
 
@@ -43,9 +43,9 @@ type test struct {
 	on     authz.Resource
 }
 
-// testsOn returns the sample requests that determine the access level on a resource, lowest level first. For a
-// warehouse or a namespace, they refer to a hypothetical table in it. The permission to load a namespace is not
-// tested, because every grant below the namespace gives it.
+// testsOn returns the sample requests that determine the access level on a resource, lowest level first. For a warehouse or a
+// namespace, the requests refer to a hypothetical table inside. No request loads a namespace, because any grant below a namespace
+// already allows that.
 func testsOn(r authz.Resource) []test {
 	const anyName = "*"
 	load, write := authz.ActionLoadTable, []authz.Action{authz.ActionCommitTable, authz.ActionRenameTable, authz.ActionDropTable}
@@ -108,7 +108,8 @@ func (p *Policies) newAccessScan(v *state.View, q AccessQuery) (s *accessScan, e
 
 // accessOf returns the permissions of a holder, and reports whether it belongs in the list.
 func (s *accessScan) accessOf(c *candidate) (Access, bool) {
-	// A missing key shows that the key is no longer valid only if the caller sees all keys. A caller with a tenant does not.
+	// If no valid key was found, the key has ended or is hidden from the caller. So report it as ended only if the caller sees all
+	// keys. A caller with a tenant sees only that tenant's keys.
 	if c.ended || c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
 		return Access{Holder: c.Holder, Ended: true, Grants: s.grants[c.stored]}, len(s.grants[c.stored]) > 0
 	}
@@ -186,8 +187,8 @@ func (s *accessScan) decide(p authz.Principal) (a Access, listed bool) {
 	return a, highest >= 0
 }
 
-// possibleExemption returns a suffix such as " (unless in group:hr)" if the rule exempts groups and p is a user, whose
-// groups are unknown here. Otherwise it returns "".
+// possibleExemption returns a suffix such as " (unless in group:hr)" if p is a user and the rule exempts some groups. A user's
+// groups are unknown here, so the user might be exempt. In all other cases it returns "".
 func possibleExemption(rule authz.Rule, p *authz.Principal) string {
 	groups := slices.DeleteFunc(slices.Clone(rule.GetExcept()), func(holder string) bool { return !strings.HasPrefix(holder, authz.HolderGroup) })
 	if len(groups) == 0 || p.ID == "" || p.AuthMethod == authz.AuthKey {

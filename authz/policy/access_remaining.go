@@ -12,9 +12,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Remaining returns warnings about the access that a holder would still have without its own grants. That access comes
-// from its groups, or from policies on or below the resource. The warnings name neither those groups nor other
-// resources. If the holder is a known user, person is the principal from the last sign-in, and otherwise nil.
+// Remaining returns warnings about the access that a holder would still have without its own grants. Such access comes from the
+// holder's groups, or from policies on or below the resource. The warnings name neither those groups nor other resources. If the
+// holder is a known user, pass the principal from the user's last sign-in as person. Otherwise pass nil.
 func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.Holder, person *authz.Principal) (warnings []string, _ error) {
 	v, err := p.ledger.View(ctx, ledger.Read{})
 	if err != nil {

@@ -26,8 +26,8 @@ type Explanation struct {
 	Index  uint64
 }
 
-// HideUnrelated removes the policies that neither apply to the request nor decide it, and clears the failure messages. Use it
-// for a caller who may not read policies, because the removed parts may contain the names of other teams.
+// HideUnrelated keeps only the policies that apply to the request or that determine the decision. It also clears the failure
+// messages. Use it for a caller that may not read policies, because the removed parts may contain the names of other teams.
 func (e *Explanation) HideUnrelated() {
 	e.Considered = slices.DeleteFunc(e.Considered, func(c cedar.Considered) bool {
 		return c.Outcome != cedar.OutcomeApplies && !slices.Contains(e.Policies, c.Ref)

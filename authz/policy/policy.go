@@ -26,13 +26,14 @@ type Policies struct {
 
 // Options configure Policies.
 type Options struct {
-	// ReadRestrictions allows policies with row filters and column masks. Without it they are
-	// refused, since this node would not send the restrictions to clients.
+	// ReadRestrictions allows policies with row filters and column masks. If it is false, such policies are refused, because this
+	// node would not send their restrictions to clients.
 	ReadRestrictions bool
 	// Trino is true if there are principals with authz.TrinoPrefix.
 	Trino bool
 	// Issuers are the identity providers whose tokens this node accepts. Certificates is true if client certificates identify
-	// principals. The checks that produce warnings can't look up principals from these sources, or their groups.
+	// principals. Both fields affect the warnings about a policy text, because the principals and groups from these two sources
+	// can't be looked up.
 	Issuers      []string
 	Certificates bool
 }

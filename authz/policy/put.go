@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The oldest versions are deleted if there are more than maxVersions or their texts have
-// more than maxKeptBytes. The current version and the one before are always kept.
+// The oldest versions of a set are deleted if the set has more than maxVersions versions, or if all texts together exceed
+// maxKeptBytes. The current version and the previous one are always kept.
 const (
 	maxVersions  = 1000
 	maxKeptBytes = 32 << 20
@@ -45,9 +45,9 @@ type Terms struct {
 // policies don't lock the author out.
 type By = authz.Request
 
-// Put replaces a set with a new version. It changes nothing if the text is the current one.
-// It refuses texts that do not match the schema and, unless forced, policies that forbid the
-// author to change them again.
+// Put replaces a policy set with a new version. It changes nothing if the text equals the current text. It refuses a text that does
+// not match the schema. Unless the change is forced, it also refuses a text that would deny its author the permission to change
+// policies.
 func (p *Policies) Put(ctx context.Context, ch ledger.Change, by By, q Put) (*Version, error) {
 	if err := q.check(); err != nil {
 		return nil, err

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/authz/cedar"
 )
 
-// These constants limit the search for holders that can't navigate to their permitted resource. The search gives no warning
-// that would need more work.
+// These constants limit the work of reach, which looks for holders that can't navigate to a resource that they may use. Once a
+// limit is hit, some warnings may be missing.
 const (
 	// maxEvaluations is the maximum number of policies that are evaluated.
 	maxEvaluations = 150_000
@@ -143,9 +143,9 @@ func (r *reach) warehousesOf(permit cedar.Permit) []string {
 	return r.visible
 }
 
-// probes returns the principals with which to test a holder's access. These are the holder's API keys, which may have
-// further permissions from other groups. If it has no keys, the result is a synthetic principal with only the holder's
-// id, group or tenant.
+// probes returns the principals with which to test a holder's access. Normally these are the holder's API keys, because a key may
+// have further permissions from its other groups. If the holder has no keys, the result is a synthetic principal with only the
+// holder's id, group or tenant.
 func (r *reach) probes(holder entity) []*cedar.Probe {
 	if keys := r.keyIndex().members[holder]; len(keys) > 0 {
 		return keys
@@ -185,8 +185,8 @@ func wayTo(target authz.Resource) (steps []step) {
 	return steps
 }
 
-// may reports whether a step can be permitted by the policies under validation, by a grant, or by the other active policy set (the
-// cluster's or the warehouse's).
+// may reports whether the probe could be permitted to take a step. The permission can come from the policies under validation, from
+// a grant, or from the other active policy set (the cluster's or the warehouse's).
 func (r *reach) may(probe *cedar.Probe, s step) bool {
 	key := stepOf{probe, s.action, cedar.ID(s.on)}
 	result, known := r.permitted[key]
@@ -211,8 +211,8 @@ func (r *reach) may(probe *cedar.Probe, s step) bool {
 	return result
 }
 
-// otherSet returns the active policy set of a scope, or nil if the warehouse has none. It returns false if compiling
-// the set would exceed maxOtherSets.
+// otherSet returns the active policy set of a scope, or nil if the warehouse has none. It returns false if the set is not compiled
+// yet and the limit maxOtherSets is reached.
 func (r *reach) otherSet(scope string) (*cedar.Set, bool) {
 	if set, ok := r.others[scope]; ok {
 		return set, true

@@ -28,7 +28,8 @@ const (
 	maxWords = 32
 )
 
-// slipCost returns the cost of the typos that turn name into written. The result exceeds maxCost if the two are not similar.
+// slipCost returns the cost of the typos in written, assuming that the author meant the given name. The result exceeds maxCost if
+// the two strings are not similar.
 func slipCost(written, name string) int {
 	allowed := min(len(written)/3, 2)
 	switch {
@@ -63,8 +64,8 @@ func (l *lookup) resource(r authz.Resource) finding {
 	switch {
 	case meant.Kind != "" && policySet == (meant.Kind == authz.KindPolicySet):
 		f.meant = []string{cedar.ResourceEntity(meant)}
-	// Check the permission to list. The permission to load can depend on the table's labels, and would thus reveal
-	// whether it exists.
+	// Check the permission to list, and not the permission to load. The permission to load can depend on a table's labels, so the
+	// result would reveal whether the table exists.
 	case r.Kind == authz.KindTable:
 		f.unchecked = !l.May(authz.ActionListTables, place)
 	case r.Kind == authz.KindView:
@@ -179,7 +180,8 @@ func (l *lookup) nearest(r authz.Resource) authz.Resource {
 	return s.best
 }
 
-// walk tries each way to group words into a path below place, and records the visible match with the lowest cost in s.best.
+// walk tries each way to group the words into a path below place. Names may contain dots, so two words can mean the one name "a.b"
+// or the two names "a" and "b". Among the matches that the viewer may see, walk stores the one with the lowest cost in s.best.
 func (s *search) walk(place authz.Resource, words []string, cost int) {
 	kinds := []authz.Kind{authz.KindNamespace}
 	if place.Kind == "" {
@@ -208,8 +210,8 @@ func (s *search) walk(place authz.Resource, words []string, cost int) {
 	}
 }
 
-// candidates returns the names in a key range that the author might have meant by written. If the range is large, it
-// reads only its first names and the names that share a prefix with written.
+// candidates returns the names in a key range that the author might have meant. The argument written is the name as the author
+// typed it. Of a large range, candidates reads only the first names, and the names that begin like the typed name.
 func (s *search) candidates(in state.KeyRange, written string) []string {
 	if s.comparisons--; s.comparisons <= 0 {
 		return nil

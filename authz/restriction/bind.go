@@ -30,9 +30,9 @@ type projection struct {
 // NoRows returns the strictest restriction: a reader must drop every row.
 func NoRows() *Bound { return &Bound{filter: []byte("false")} }
 
-// Bind combines the restrictions for a table. Rows must satisfy all filters. A column gets the strictest of its masks. That
-// mask also covers the column's nested fields, and all other fields that ever had the column's name. Bind returns nil if no
-// restriction applies.
+// Bind combines the restrictions for a table. Rows must satisfy all filters. A column gets the strictest of its masks. A mask also
+// covers the column's nested fields, and all other fields that ever had the column's name. Bind returns nil if no restriction
+// applies.
 func (s Set) Bind(l *types.SchemaHistory) (*Bound, error) {
 	if s, _ = s.Split(l); len(s) == 0 {
 		return nil, nil
@@ -89,7 +89,8 @@ func (s Set) Bind(l *types.SchemaHistory) (*Bound, error) {
 	return out, nil
 }
 
-// columns returns the columns that the mask applies to. A column that is selected by its label may have been dropped.
+// columns returns the columns that the mask applies to. If the mask selects by label, the labeled column may have been dropped,
+// which is not an error.
 func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, error) {
 	if m.Nested {
 		return m.columnsAnywhere(l)

@@ -12,8 +12,8 @@ func (r *Restriction) UsesLabels() bool {
 	return slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Label != "" })
 }
 
-// Resolve applies a table's labels, given as records, to the restriction. It expands each mask that selects by label into one mask for
-// each column with that label.
+// Resolve returns the restriction for a table with the given label records. If a mask selects columns by label, Resolve expands it
+// into one mask for each column with that label.
 func (r *Restriction) Resolve(records ...*state.Labels) *Restriction {
 	if !r.UsesLabels() {
 		return r
@@ -23,8 +23,8 @@ func (r *Restriction) Resolve(records ...*state.Labels) *Restriction {
 		out.Unreadable = "the labels of the table are unknown"
 		return &out
 	}
-	// A label remains after its column is dropped. So a restriction that only masks columns by label applies only if such a
-	// column is present.
+	// A label remains after its column is dropped. So if the restriction consists only of masks by label, it applies only to
+	// objects that have one of the labeled columns.
 	out.IfPresent = !r.Restricts()
 	out.Masks = nil
 	for _, m := range r.Masks {

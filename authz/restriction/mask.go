@@ -111,8 +111,8 @@ func (a Action) supportsType(k types.Kind) bool {
 	return true
 }
 
-// forColumn returns the action for a column. A required column can't be null, so it gets a fixed value
-// instead, which reveals as little.
+// forColumn returns the action for a column. A required column can't be null, so it gets a fixed value instead. A fixed value
+// reveals no more than null does.
 func (a Action) forColumn(c types.Column) Action {
 	if a == ReplaceWithNull && c.Required {
 		return MaskToFixedValue

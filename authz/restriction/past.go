@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// BindPast binds the restrictions to an earlier version of a table; see Bind. A column name also matches the fields
-// that were renamed to it later.
+// BindPast binds the restrictions to an earlier version of a table; see Bind. A column name in a restriction also matches a field
+// that got this name only later, through a rename.
 func (s Set) BindPast(then, today *types.SchemaHistory) (*Bound, error) {
 	if _, err := s.Bind(then); err != nil {
 		return nil, err

@@ -33,15 +33,16 @@ type Restriction struct {
 	Masks []Mask
 	// Unreadable is the parse error if this binary can't parse the restriction. The table must then not be read at all.
 	Unreadable string
-	// IfPresent limits the restriction to tables and views that have, or had, its columns in any letter case. A mask that does
-	// not fit a column's type then becomes the next stricter one.
+	// IfPresent makes the restriction apply only to tables and views that have, or once had, the restricted columns. Column names
+	// are compared without regard to case. With IfPresent, a mask that does not fit its column's type is replaced by the next
+	// stricter mask.
 	IfPresent bool
 	// staging is set by ForStaging. An object to which such a restriction applies can't be read at all.
 	staging bool
 }
 
-// ForStaging returns a copy of the restriction for a table or view in which dbt stages new rows. The copy denies all reading, because
-// dbt copies values into additional columns, such as the key of a dbt snapshot.
+// ForStaging returns a copy of the restriction for a table or view in which dbt stages new rows. The copy denies all reading. A
+// mask would not be enough, because dbt copies values into additional columns, such as the key of a dbt snapshot.
 func (r *Restriction) ForStaging() *Restriction {
 	out := *r
 	out.staging = true

@@ -40,7 +40,8 @@ func (r *Restriction) HasColumnIn(l *types.SchemaHistory) bool {
 	return slices.ContainsFunc(r.Columns(), l.Had) || slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Nested && l.HadAnywhere(m.Column) })
 }
 
-// DependsOnColumns reports whether any restriction in s applies only to objects that have its columns. If not, Split has nothing to remove.
+// DependsOnColumns reports whether any restriction in s has IfPresent, and so applies only to objects with the restricted columns.
+// If the result is false, Split has nothing to remove.
 func (s Set) DependsOnColumns() bool {
 	return slices.ContainsFunc(s, func(r *Restriction) bool { return r.IfPresent })
 }

@@ -48,7 +48,8 @@ type Change struct {
 // Result is the outcome of a change.
 type Result struct {
 	Rule Rule
-	// Unchanged is true if the rule existed before. Updated is true instead if Create has changed it.
+	// Unchanged is true if the rule already existed and Create has left it as it was. Updated is true if the rule already existed
+	// and Create has changed it.
 	Unchanged, Updated bool
 	Warnings           []string
 	Index              uint64
@@ -122,9 +123,9 @@ func noSuchPlace(on authz.Resource) error {
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(nameOf(on)))
 }
 
-// Create adds a mask or filter to a resource. It never replaces a different rule, because that could reveal data. If
-// the same rule already exists, Create only updates whether it allows definer views, and extends a mask from an older
-// release to nested fields.
+// Create adds a mask or filter to a resource. It never replaces a different rule, because that could reveal data. If the same rule
+// already exists, Create makes at most two changes. It updates whether the rule allows definer views (views that run as their
+// creator). If the rule is a mask from an older release, Create also extends the mask to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
 	// Compute the report before the commit. If computing the report failed after the commit, a successful change would be
 	// returned as an error.
@@ -229,8 +230,8 @@ func (s *Rules) Drop(ctx context.Context, ch ledger.Change, q Change) (*Result, 
 	return out, err
 }
 
-// selected returns the rules that a drop request matches. If a rule equals the one that Create would make from q, it
-// returns only that rule. Otherwise it returns all rules that match the fields set in q.
+// selected returns the rules that a drop request matches. An exact match takes precedence: if Create would make one of the rules
+// from q, only that rule is returned. Otherwise the result has all rules that match the non-empty fields of q.
 func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rule) {
 	same := func(given, stored string) bool { return given == "" || given == stored }
 	sameList := func(given, stored []string) bool { return len(given) == 0 || slices.Equal(given, stored) }
@@ -289,8 +290,8 @@ func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, c
 	return res.Index, nil
 }
 
-// MarkHeld sets Held on each reading that has masks or filters. A reading is one interpretation of a path, such as a
-// namespace or a table.
+// MarkHeld sets the field Held of each grant.Reading whose resource has masks or filters. A Reading is one interpretation of a
+// path, such as a namespace or a table.
 func (s *Rules) MarkHeld(ctx context.Context, read ledger.Read, readings []grant.Reading) error {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {

@@ -31,11 +31,11 @@ type Coverage struct {
 	// Covered objects have the rule's column, and Uncovered objects lack it. Denied objects have the column, but can't
 	// be read because the rule can't be applied to it. OwnerViews are the Uncovered views that run as their owner.
 	Covered, Uncovered, Denied, OwnerViews Sample
-	// NestedFields are the nested fields that a mask covers. MissedFields are the nested fields that it misses because an older
-	// release created it.
+	// NestedFields are the nested fields that a mask covers. MissedFields are the nested fields that stay readable, because the
+	// mask was created by an older release.
 	NestedFields, MissedFields Sample
-	// These views run as their creator and read a restricted object. They are in StoppedViews if the rule denies such
-	// views, and otherwise in BypassingViews. Only Create and Preview fill in these fields.
+	// StoppedViews and BypassingViews list the views that run as their creator and read a restricted object. If the rule denies
+	// such views, they are in StoppedViews, and otherwise in BypassingViews. Only Create and Preview fill in these fields.
 	StoppedViews, BypassingViews Sample
 	// Revealing objects are partitioned, sorted or filtered by a masked column.
 	Revealing Sample
@@ -240,8 +240,9 @@ func (s *coverageScan) validKeys() []*state.APIKey {
 	return s.keys
 }
 
-// restrictedKeys returns the API keys that the rule restricts and that may load at least one of the objects. An object's owner
-// sees the names of these keys even without the permission to list keys, because --except needs the names.
+// restrictedKeys returns the API keys that the rule restricts, among the keys that may load at least one of the objects. An
+// object's owner sees the names of these keys even without the permission to list keys, because the owner needs the names to exempt
+// keys with --except.
 func (s *coverageScan) restrictedKeys(ctx context.Context, rule authz.Rule, objects []authz.Resource) (out Sample) {
 	listsKeys := s.listsKeys()
 	for _, key := range s.validKeys() {

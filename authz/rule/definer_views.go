@@ -8,8 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// toCreate returns the rule that a request describes, or that it selects by id. The rule includes the request's setting for definer
-// views only after all members are upgraded, because older members would ignore that setting.
+// toCreate returns the rule that a request describes. If the request has an id, toCreate returns the stored rule with that id. The
+// request's setting for definer views is copied into the rule only after all members are upgraded, because older members would
+// ignore the setting.
 func (s *Rules) toCreate(v *state.View, q *Change) (Rule, error) {
 	r, err := s.resolve(v, q)
 	switch {

@@ -26,8 +26,8 @@ var kindBypassed = health.Register(health.Kind{
 	Runbook: "trino.md#views",
 })
 
-// OpenViews finds the definer views that bypass a mask or filter without an explicit choice to allow that. This happens
-// if the restriction comes from an older release or from a policy.
+// OpenViews finds the definer views (views that run as their creator) that bypass a mask or filter, although nobody has explicitly
+// allowed this. Such a bypass is possible if the restriction comes from an older release or from a policy.
 type OpenViews struct {
 	Ledger *ledger.Ledger
 	// TableSchemaHistory returns the schemas of a table.
@@ -119,8 +119,8 @@ func (s *openSearch) definerViews(warehouse string) (namedBy map[string][]string
 	return namedBy, nil
 }
 
-// check records in s.found the restrictions on a table or view that definer views bypass without an explicit opt-in.
-// views lists the definer views whose queries name that object.
+// check examines the restrictions on one table or view. If definer views bypass a restriction without an explicit opt-in, check
+// records the restriction in s.found. The argument views lists the definer views whose queries name the table or view.
 func (s *openSearch) check(on authz.Resource, sets cedar.Sets, views []string) error {
 	rules, _, errRules := authz.RulesOver(s.view, on)
 	_, errLabels := on.ReadLabels(s.view)

@@ -117,7 +117,7 @@ func TestOlderMasksMissNestedFieldsUntilCreatedAgain(t *testing.T) {
 		t.Errorf("the list still warns: %s", got)
 	}
 
-	// An identical mask at the destination does not protect the renamed table if an older release has stored that mask.
+	// The destination has the same mask, but in the form of an older release, which misses nested fields. So the rename must still warn.
 	m.PutRules("hr", &state.Rule{Column: "email", Mask: "show-last-4", For: []string{"group:others"}})
 	m.Has(m.Want(200, "", "GET", admintest.GrantsPath+"/rename?path=sales%1Fleads&to=hr%1Fnew", nil), "mask of column email")
 }

@@ -115,8 +115,9 @@ type List struct {
 	Index    uint64
 }
 
-// List returns the rules on, above or below the resources in asked, which are the interpretations of one name. ofType selects
-// masks or filters, and "" selects both. The caller sees only the rules on and above the resources on which it has ShowGrants.
+// List returns the rules on, above or below the given resources. The resources are the interpretations of one name, such as a
+// namespace and a table. ofType selects masks or filters, and "" selects both. The caller sees a rule only if the caller has
+// ShowGrants on the rule's resource, or on a requested resource below it.
 func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resource, ofType string, page ledger.Page) (*List, error) {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {
@@ -194,8 +195,8 @@ func (s *Rules) shownParts(scope authz.Resource, asked []authz.Resource) (parts 
 	return parts
 }
 
-// RenameWarnings returns a warning for each rule that no longer applies after a table or view is renamed. A dropped
-// object is assumed to have the columns of all rules.
+// RenameWarnings returns a warning for each rule that no longer applies after a table or view is renamed. If the object was
+// dropped, its columns are unknown, so every rule is assumed to match one of them.
 func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to authz.Resource, dropped bool) (warnings []string, _ error) {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {

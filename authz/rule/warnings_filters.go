@@ -15,9 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// noRowsWarnings warns if some reader would see no rows, because a new filter and the other filters on its column have
-// no value in common. It checks the known keys and users. The groups of Trino's users are unknown, so it also checks
-// the holders that the filters name.
+// noRowsWarnings warns if a new filter would leave some reader with no rows. This happens if the reader's filters on one column
+// have no value in common. The readers that are checked are the known keys and users. The holders that the filters name are checked
+// too, because the groups of Trino's users are unknown.
 func (s *coverageScan) noRowsWarnings(ctx context.Context, r *Rule) ([]string, error) {
 	if r.Type != Filter {
 		return nil, nil

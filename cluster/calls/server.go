@@ -126,8 +126,8 @@ type noClusterKey struct{}
 // MayBeForeign reports whether the caller does not know its cluster's id, and so may belong to another cluster.
 func MayBeForeign(ctx context.Context) bool { return ctx.Value(noClusterKey{}) != nil }
 
-// Within returns a context that expires after timeoutMs, the caller's remaining time. It uses maxCallTime if timeoutMs
-// is 0 or larger than that.
+// Within returns a context that expires after timeoutMs, which is the time that the calling node has left. If timeoutMs is 0 or
+// exceeds maxCallTime, the context expires after maxCallTime.
 func Within(ctx context.Context, timeoutMs uint64) (context.Context, context.CancelFunc) {
 	timeout := maxCallTime
 	if timeoutMs > 0 && timeoutMs < uint64(maxCallTime.Milliseconds()) {

@@ -62,9 +62,8 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// Gossip finds other nodes and distributes their addresses and versions. It decides
-// nothing: the voters are in Raft's configuration, and no data depends on gossip. A nil
-// Gossip is a node without gossip, which sees no other node.
+// Gossip finds other nodes and distributes their addresses and versions. Gossip decides nothing: Raft's configuration defines the
+// voters, and no data depends on gossip. A node that runs without gossip has a nil Gossip, which sees no other node.
 type Gossip struct {
 	opts   Options
 	logger *slog.Logger
@@ -391,8 +390,8 @@ func (g *Gossip) Close() error {
 		return nil
 	}
 	if !g.abandoned.Load() {
-		// Publish the metadata that marks this node as stopping, and do so before Leave. Leave would replace the metadata
-		// message if that were still queued.
+		// Before calling Leave, publish the metadata that marks this node as stopping. If the metadata message were still queued,
+		// Leave would replace it.
 		g.Refresh()
 		// If this fails, the others notice that the node is down.
 		if err := list.Leave(leaveTimeout); err != nil {

@@ -31,9 +31,9 @@ func KeyID(key []byte) string {
 	return hex.EncodeToString(sum[:keyIDBytes])
 }
 
-// Keyring has the keys that encrypt this node's gossip. It keeps them in a file, so that
-// a restarted node has the keys of the others. A nil Keyring is a node without
-// encryption: it has no ids, and every change returns errNotEncrypted.
+// Keyring holds the keys that encrypt this node's gossip. The keys are stored in a file, so that after a restart the node still has
+// the same keys as the other nodes. A node without encryption has a nil Keyring, which has no key ids and returns errNotEncrypted
+// for every change.
 type Keyring struct {
 	path string // "" for no file
 	ring *memberlist.Keyring
@@ -42,8 +42,8 @@ type Keyring struct {
 	keys [][]byte // the first one encrypts
 }
 
-// openKeyring reads the file. If there are no keys yet, seed is the first one. It returns
-// nil if there is no key at all: then gossip is not encrypted.
+// openKeyring reads the keyring file. If the file has no keys yet, seed becomes the first key. If there is no seed either,
+// openKeyring returns nil, and gossip is not encrypted.
 func openKeyring(path string, seed []byte, logger *slog.Logger) (*Keyring, error) {
 	keys, err := readKeyring(path)
 	if err != nil {
@@ -167,9 +167,9 @@ func (k *Keyring) Remove(id string) error {
 		if at < 0 {
 			return nil
 		}
-		// memberlist's RemoveKey modifies the key list in place, which races with goroutines that decrypt messages. Only
-		// removing the last key is safe. UseKey moves a key to the front of a new list, so call it for all later keys to
-		// make this key the last.
+		// memberlist's RemoveKey modifies the key list in place, which races with goroutines that decrypt messages. Only removing
+		// the last key of the list is safe. So first move the key to the end, by calling UseKey for each key behind it: UseKey
+		// builds a new list with its argument at the front.
 		for i := len(before) - 1; i > at; i-- {
 			if err := k.ring.UseKey(before[i]); err != nil {
 				return err

@@ -17,8 +17,9 @@ var (
 	zeros  [sectorBytes]byte
 )
 
-// newJournal returns a random number that identifies a new journal. The number is even and not 0. Earlier releases use odd
-// numbers, and fill unused space with zeros. Those releases can read both kinds of journal.
+// newJournal returns a random number that identifies a new journal. The number is even and not 0. An even number shows that the
+// journal's unused space holds fillerByte. Earlier releases use odd numbers, and fill unused space with zeros. Those releases can
+// read both kinds of journal.
 func newJournal() uint64 { return rand.Uint64()&^1 | 2 }
 
 // isFilled reports whether the unused space of a journal has the filler.

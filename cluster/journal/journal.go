@@ -47,9 +47,9 @@ type Journal struct {
 	file *os.File
 	// last is the last batch that was written, or whose write failed.
 	last Position
-	// ready reports whether batches may be appended. It is false until the database has stored a position of this journal.
-	// After a failed write, it is false until the stored position covers the failed batch, because that batch may be in the
-	// file.
+	// ready reports whether batches may be appended. It is false until the database has stored a position of this journal. A failed
+	// write resets it to false, because the failed batch may have reached the file anyway. It then stays false until the database
+	// has stored a position that covers the failed batch.
 	ready   bool
 	next    uint64 // the block after the last batch; it counts on at the end of the file
 	batches []Batch
@@ -79,9 +79,11 @@ func (j *Journal) Create(path string) error {
 	return nil
 }
 
-// Append writes a batch and syncs it. It returns ErrFull if the batch is too large, contains a sector of zeros, or does not
-// directly follow the last batch. It also returns ErrFull if earlier batches must be moved to the database first. It must
-// not be called concurrently.
+// Append writes a batch and syncs it. It must not be called concurrently. It returns ErrFull in these cases:
+//   - The batch is too large.
+//   - The batch contains a sector of zeros.
+//   - The batch does not directly follow the last batch.
+//   - Earlier batches must be moved to the database first.
 func (j *Journal) Append(first uint64, values [][]byte) error {
 	b := Batch{First: first, Values: values}
 	blocks := blocksOf(values)
@@ -125,8 +127,8 @@ func (j *Journal) place(b *Batch, blocks uint64) bool {
 	return blocks <= maxBlocks && b.block+blocks-j.batches[0].block <= fileBlocks && b.First == last.First+uint64(len(last.Values))
 }
 
-// Pending returns the batches that have not been moved to the database yet, and the position to pass to Release afterwards.
-// That position is the zero value if the journal has no file. moved is true if no call of Release is needed.
+// Pending returns the batches that have not been moved to the database yet, and the position to pass to Release afterwards. The
+// position is the zero value if the journal has no file. The result moved is true if the caller need not call Release.
 func (j *Journal) Pending() (batches []Batch, last Position, moved bool) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()

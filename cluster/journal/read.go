@@ -12,8 +12,9 @@ import (
 // ErrOtherJournal is returned if the position belongs to another journal than the file does. A node creates a new journal at each start.
 var ErrOtherJournal = errors.New("the position belongs to another journal")
 
-// Read is used after a crash. It returns the complete batches that follow the position moved. The last batch may be missing
-// if the crash interrupted its write. That is harmless, because the batch was never acknowledged.
+// Read returns the complete batches after the given position, which is the last one moved to the database. It is used after a
+// crash. The last batch may be missing if the crash interrupted its write. This loss is harmless, because the batch was never
+// acknowledged.
 //
 // Each batch is written only after the previous one was synced. So a gap between batches, or a missing file, means that
 // acknowledged values are damaged. The error for such damage is never an fs.PathError.

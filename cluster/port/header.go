@@ -13,10 +13,13 @@ const (
 	streamTerm byte = 0x03
 )
 
-// Raft streams and term streams begin with a header. It has the hash of the cluster's id (zeros if the sender does not know the
-// id yet), and then the length and the id of the target node. In a term stream, the id of the sender follows. The header is
-// needed because the messages name neither the cluster nor the target, and addresses get reused. Without the header, a node
-// could accept messages that are meant for another node.
+// Raft streams and term streams begin with a header, which has these parts:
+//   - The hash of the cluster's id, or zeros if the sender does not know the id yet.
+//   - The length of the target node's id, and that id.
+//   - The sender's id, in a term stream only.
+//
+// The header is needed because the messages name neither the cluster nor the target, and addresses get reused. Without the header,
+// a node could accept messages that are meant for another node.
 
 const clusterHashSize = 8
 

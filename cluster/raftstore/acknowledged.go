@@ -33,9 +33,9 @@ func (p position) before(other position) bool {
 	return p.term < other.term || p.term == other.term && p.index < other.index
 }
 
-// marks are lower bounds for the term, the vote and the entries that the other files must contain. A mark is written only
-// after its term, vote or entry was synced. So outdated marks are still valid lower bounds, and no write needs to wait until
-// the marks are synced.
+// marks are lower bounds for the term, the vote and the end of the log. If Raft's files fall below a mark, they have lost data. A
+// mark is written only after its term, vote or entry was synced. Outdated marks are still valid lower bounds, so no write needs to
+// wait until the marks are synced.
 type marks struct {
 	// term is the newest term. vote is the newest term in which the node has voted.
 	term, vote uint64
@@ -43,7 +43,7 @@ type marks struct {
 	last position
 	// committed is the last entry that was passed to the state machine.
 	committed position
-	// exact is set after a clean stop. It means that no entry after the field committed was ever passed to the state machine.
+	// exact is set after a clean stop. It means that marks.committed is exact: no later entry was ever passed to the state machine.
 	exact bool
 }
 
@@ -61,8 +61,8 @@ func (m *marks) encode() []byte {
 	return sealValue([]byte(acknowledgedFile), append(value, exact))
 }
 
-// readMarks reads the marks from a file. It returns zero marks if the file is missing or damaged. That is safe, because
-// Raft's guarantees don't depend on this file.
+// readMarks reads the marks from a file. It returns zero marks if the file is missing or damaged. Losing the marks is safe, because
+// Raft's guarantees don't depend on them.
 func readMarks(path string, logger hclog.Logger) (marks, error) {
 	stored, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

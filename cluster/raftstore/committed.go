@@ -18,8 +18,8 @@ func (l *Log) MarkCommitted(entry *raft.Log) {
 // the state machine has certainly applied no entry after Committed.
 func (s *Store) Uncertain() uint64 { return s.uncertain.index }
 
-// closeMarks records a clean stop in acknowledgedFile. It does not set marks.exact while it is still unknown whether the
-// entries from before an earlier crash were committed; see Uncertain.
+// closeMarks records a clean stop in acknowledgedFile. After an earlier crash, the node may still not know whether the entries from
+// before that crash were committed; see Uncertain. In that case closeMarks does not set marks.exact.
 func (s *Store) closeMarks() error {
 	if s.applied.Load() != nil {
 		committed := s.Committed()

@@ -9,7 +9,7 @@ import (
 )
 
 // RepairHint explains how to repair a node with damaged files. The node must first be removed from the cluster, because a voter
-// without its term and vote could vote twice.
+// that has lost its term and vote could vote twice in one term.
 const RepairHint = `take this node out of the cluster ("floeberg cluster remove" with its id, on another node); if that succeeds, ` +
 	`move its data aside ("floeberg cluster reset") and start it again, and it gets the data of the others; ` + KeepHint
 
@@ -50,9 +50,9 @@ func (d *damage) record(err error) error {
 	return d.err()
 }
 
-// endRaft terminates raft's main goroutine, because raft would panic on the damage. It must be called from that
-// goroutine. The deferred functions still run: a leader stops its heartbeats and fails proposals with "leadership
-// lost", so their outcome is unknown.
+// endRaft terminates raft's main goroutine, because raft would panic on the damage. endRaft must be called from that goroutine.
+// Raft's deferred functions still run, so a leader stops its heartbeats and fails its pending proposals with "leadership lost". The
+// outcome of these proposals is unknown.
 func (d *damage) endRaft() {
 	if d.running.Load() {
 		d.ended.Store(true)

@@ -143,11 +143,12 @@ func (s *Store) lostTerm(has, had uint64) error {
 	return lost(s.path(), "has term %d, but this node has had term %d", has, had)
 }
 
-// checkEnd returns an error if the log has lost entries: it ends before a position that the marks in known record.
-// files names the suspect files, for the error message.
+// checkEnd returns an error if the log has lost entries, which means that it ends before a position in the given marks. The
+// argument files names the suspect files, for the error message.
 //
-// A leader of a later term may legitimately replace uncommitted entries. This binary lowers known.last first, but an
-// earlier release does not update the marks. So known.last is enforced only if the term has not advanced since.
+// A log may legitimately get shorter when a leader of a later term replaces uncommitted entries. This binary lowers marks.last
+// before such a replacement, but an earlier release does not update the marks. So checkEnd enforces marks.last only if the term has
+// not advanced since the marks were written.
 func checkEnd(c contents, known marks, files string) error {
 	had := known.committed.index
 	if c.term <= max(known.term, known.last.term) && !c.reaches(known.last) {
@@ -159,8 +160,8 @@ func checkEnd(c contents, known marks, files string) error {
 }
 
 // checkUnknownJournal handles a journal for which the database stores no position. It returns an error if the log lacks the
-// journal's last entry. A missing position alone is harmless: it also results from a crash just after the journal was created,
-// or just before it was removed.
+// journal's last entry. A missing position alone is harmless. The position is also missing if the node crashed just after creating
+// the journal, or just before removing the journal.
 func (s *Store) checkUnknownJournal(c contents) error {
 	batches, err := journal.ReadAll(s.journalPath())
 	if err != nil {

@@ -108,7 +108,7 @@ func zeroedFrom(batch int) loss {
 	}
 }
 
-// A node refuses, at every start, a directory that has lost data, and does not delete the journal. Most losses are detected
+// If a directory has lost data, the node refuses to start, every time, and does not delete the journal. Most losses are detected
 // even without the marks in acknowledgedFile. A recovery can read all remaining entries.
 func TestForgottenData(t *testing.T) {
 	t.Parallel()
@@ -221,8 +221,8 @@ func TestEmptyLogBesideASnapshot(t *testing.T) {
 func TestNoFalseAlarm(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)
-	// opened returns a loss that opens a store and calls change. With oldMarks it simulates an earlier release, which
-	// does not update the marks.
+	// opened returns a function of the type loss, which opens the store and calls change. If oldMarks is set, the function
+	// simulates an earlier release, which does not update the marks.
 	opened := func(oldMarks bool, change func(*Store) error) loss {
 		return func(dir string) error {
 			s, err := openIn(dir)

@@ -28,9 +28,9 @@ var entryFormat codec.MsgpackHandle
 // checkBuffers hold the data of entries that are read only to verify their checksums (see seal.go).
 var checkBuffers = sync.Pool{New: func() any { return new([largeData]byte) }}
 
-// readForRaft reads an entry, but omits data that raft does not need. At startup, raft reads all entries since the last
-// snapshot twice: first to find configurations, and then to apply the entries again. If the state already contains an entry,
-// only the first pass reads its data, to detect damage.
+// readForRaft reads an entry, but omits data that raft does not need. At startup, raft reads all entries since the last snapshot
+// twice: first to find configurations, and then to apply the entries again. If the state already contains an entry, raft needs the
+// entry's data in neither pass. The first pass reads the data anyway, to detect damage.
 func (l *Log) readForRaft(index uint64, entry *raft.Log) error {
 	if index > l.store.appliedBefore {
 		return l.readBelow(largeData, index, entry, nil)
@@ -73,11 +73,11 @@ func (l *Log) view(index uint64, use func(value []byte) error) error {
 	})
 }
 
-// loadPages touches each page of a memory-mapped value, so that the kernel loads it from disk. Otherwise the page faults
-// would happen during a copy, which blocks all goroutines at the next garbage collection. That pause can be long enough for
-// the other nodes to elect a new leader.
+// loadPages touches each page of a memory-mapped value, so that the kernel loads the page from disk. Otherwise the page faults
+// would happen while the value is copied. The next garbage collection would have to wait for the copy, and would block all
+// goroutines meanwhile. Such a pause can be long enough for the other nodes to elect a new leader.
 //
-// It returns buffer, grown to fit the value. Without such a buffer, the decoder copies large data many times.
+// loadPages returns the given buffer, grown to fit the value. Without such a buffer, the decoder copies large data many times.
 func loadPages(value, buffer []byte) []byte {
 	var sum byte
 	for at := 0; at < len(value); at += 4096 {
@@ -88,7 +88,8 @@ func loadPages(value, buffer []byte) []byte {
 }
 
 // Load fills in the omitted data of entries. It stops once the total size reaches loadBytes, so it may return only a prefix of
-// entries. Entries whose index is at most the argument applied stay without data, because the state machine skips them.
+// entries. The argument applied is the state machine's applied index. Entries up to that index stay without data, because the state
+// machine skips them.
 func (l *Log) Load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
 	var loaded []*raft.Log
 	for size := 0; len(loaded) < len(entries) && size < loadBytes; {

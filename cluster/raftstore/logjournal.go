@@ -18,11 +18,12 @@ import (
 	"github.com/floeberg/floeberg/cluster/journal"
 )
 
-// Each transaction of bolt writes some 40 KB and waits for two syncs. So new entries go to a journal first, with one
-// write of their size and one sync, and move to bolt in the background, hundreds in one transaction. Large batches
-// and everything else, such as deletions, go to bolt, after the entries of the journal have moved.
+// Each bolt transaction writes about 40 KB and waits for two syncs. So new entries go to a journal first, which needs only one
+// small write and one sync. A background goroutine later moves the entries to bolt, hundreds of them in one transaction. Large
+// batches and all other changes, such as deletions, go directly to bolt. The journal's entries are moved before each such direct
+// write.
 //
-// The journal's file exists while raft runs, and after a crash. Opening the store moves its entries and removes it.
+// The journal's file exists while raft runs, and after a crash. Opening the store moves the remaining entries to bolt and removes the file.
 
 // journalFile is the name of the journal file. Package internal/datadir has its own copy of this name, so change both together.
 const journalFile = "journal"
@@ -80,15 +81,15 @@ func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	case errors.Is(err, journal.ErrOtherJournal):
 		err = lost(s.journalPath(), "and %s are from different starts of this node, so one is an older copy", s.path())
 	default:
-		// An older copy of the database gives the same error, because the journal is overwritten after its entries were
-		// moved, and is removed at a clean stop.
+		// The journal may be intact, and the database an older copy. An older database expects batches that are gone: the journal
+		// is overwritten after its entries were moved, and is removed at a clean stop.
 		err = s.damage.report(s.journalPath(), fmt.Errorf("%w (or %s is an older copy)", err, s.path()))
 	}
 	return left, true, err
 }
 
-// checkWritten returns an error if the journal with the given number lacks a batch that was already moved from that journal to
-// bolt. The journal file is then an older copy, and may lack later batches too.
+// checkWritten returns an error if the journal file is an older copy, and so may lack the newest batches. A file is an older copy
+// if it lacks a batch that was already moved from this journal to bolt. The argument number identifies the journal.
 func (s *Store) checkWritten(number []byte) error {
 	written, err := s.get(keyWritten)
 	if errors.Is(err, errNoKey) || err == nil && (len(written) != 16 || !bytes.HasPrefix(written, number)) {

@@ -100,8 +100,9 @@ func (l *Log) readBelow(size int, index uint64, entry *raft.Log, buffer []byte) 
 	return nil
 }
 
-// missing returns the error for an entry that is not in the log. That is raft.ErrLogNotFound if the index is beyond the log's
-// end, or if raft has applied the entry, so that a snapshot may have replaced it. Otherwise the file is damaged.
+// missing returns the error for an entry that is not in the log. It returns raft.ErrLogNotFound if the index is beyond the log's
+// end. It returns the same error if raft has applied the entry, because a snapshot may then have replaced the entry. In any other
+// case the file is damaged.
 func (l *Log) missing(index uint64) error {
 	last, err := l.LastIndex()
 	if err != nil {

@@ -51,13 +51,14 @@ func (l *Log) Trim() error {
 	return l.deleteNow(0, last)
 }
 
-// Cut removes old entries once the log reaches three quarters of size, in bytes. It keeps the newest size/2 bytes for nodes
-// that are slightly behind. It removes entries only if the callback cover reports that a snapshot includes all of them.
+// Cut removes old entries once the log reaches three quarters of the given size in bytes. It keeps the newest size/2 bytes for
+// nodes that are slightly behind. Before removing entries, Cut calls cover, which must confirm that a snapshot includes all these
+// entries.
 func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
 	remove, limit := l.DeleteRange, size/4*3
 	if l.store.obsolete.Load() > 0 {
-		// Trim is still deleting the entries of the previous cut step by step. That may not free enough space, because a
-		// large entry needs contiguous free pages. So delete at once if the log reaches its full size.
+		// Trim is still deleting the entries of the previous cut step by step. This gradual deletion may not free enough space,
+		// because a large entry needs contiguous free pages. So delete at once if the log reaches its full size.
 		remove, limit = l.deleteNow, size
 	}
 	var last uint64 // to remove

@@ -17,7 +17,7 @@ import (
 func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
 // StoreLogs implements raft.LogStore. If the new entries replace a deleted suffix of the log, StoreLogs retries until the write
-// succeeds. If it returned an error, raft would look for the deleted entries forever.
+// succeeds. It can't return an error in that case, because raft would then look for the deleted entries forever.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
 	write := l.store.writes.Observe
 	if l.store.replacing.Swap(false) {
@@ -35,9 +35,9 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// dropBeforeGap deletes the whole log if there is a gap between its last entry and the index next. Such a gap means that a
-// snapshot from the leader has replaced the log. Raft would keep the old entries, although the last ones may never have been
-// committed.
+// dropBeforeGap deletes the whole log if there is a gap between its last entry and the index next. Such a gap means that a snapshot
+// from the leader has replaced the log. Raft itself would keep the entries before the gap, although the last of these entries may
+// never have been committed.
 func (l *Log) dropBeforeGap(next uint64) error {
 	last, err := l.LastIndex()
 	if err != nil || last == 0 || next <= last+1 {
@@ -46,11 +46,12 @@ func (l *Log) dropBeforeGap(next uint64) error {
 	return l.deleteNow(0, last)
 }
 
-// DeleteRange implements raft.LogStore. It deletes a suffix of the log at once, because other entries replace it. It deletes
-// a prefix step by step; see Trim.
+// DeleteRange implements raft.LogStore. It deletes a suffix of the log at once, because other entries replace the suffix. It
+// deletes a prefix step by step; see Trim.
 //
-// It keeps the last entry of a prefix, which may be the last entry of a snapshot. If a follower has entries after a snapshot
-// but can't look up that entry, it refuses the leader's next entries and gets the same snapshot forever.
+// DeleteRange keeps the last entry of a prefix, because a snapshot may end with that entry. A follower that has entries after a
+// snapshot must be able to look up the snapshot's last entry. Otherwise the follower refuses the leader's next entries, and the
+// leader sends the same snapshot forever.
 func (l *Log) DeleteRange(low, high uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -149,7 +150,7 @@ func (s *Store) persist(write func() error) error {
 		select {
 		case <-time.After(pauses.Next()):
 		case <-s.closed:
-			// The node is shutting down, so end raft's goroutine. That leaves the file in the same state as a crash would.
+			// The node is shutting down, so end raft's goroutine. The file is left in the same state as after a crash.
 			runtime.Goexit()
 		}
 	}

@@ -17,8 +17,8 @@ type failingDisk struct {
 	writes  atomic.Int32
 }
 
-// failTransactions puts a store on a failingDisk. If written is set, the transaction that fails takes effect, as it does if
-// its last sync fails.
+// failTransactions puts a store on a failingDisk. If the argument written is true, the failing transaction takes effect anyway. A
+// real transaction behaves like this if only its last sync fails.
 func failTransactions(s *Store, written bool) *failingDisk {
 	d := &failingDisk{}
 	field := reflect.ValueOf(s.db).Elem().FieldByName("ops").FieldByName("writeAt")

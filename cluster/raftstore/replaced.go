@@ -26,8 +26,8 @@ func (l *Log) checkReplace(from uint64) error {
 		return err
 	}
 	if len(snapshots) > 0 && from <= snapshots[0].Index {
-		// After a snapshot from the leader, the log may still have older entries that were never committed, and those may be
-		// replaced. If the log contains the snapshot's last entry, the log has no such older entries.
+		// After this node has installed a snapshot from the leader, the log may still have older entries that were never committed.
+		// The leader may replace such entries. They can exist only if the log does not contain the snapshot's last entry.
 		var entry raft.Log
 		if err := l.read(snapshots[0].Index, &entry); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 			return err
@@ -41,8 +41,8 @@ func (l *Log) checkReplace(from uint64) error {
 	return err
 }
 
-// checkSnapshot is like checkReplace, but for a leader's snapshot that ends after the last applied entry. Terms never
-// decrease within a log. So if the snapshot's term is lower than that entry's term, the snapshot belongs to a diverged log.
+// checkSnapshot is like checkReplace, but for a snapshot from the leader that ends after the last applied entry. Terms never
+// decrease within a log. So if the snapshot has a lower term than the last applied entry, the snapshot belongs to a diverged log.
 func (l *Log) checkSnapshot(applied, term uint64) error {
 	var entry raft.Log
 	// Accept the snapshot if the entry can't be read, because only a snapshot can repair such a log.

@@ -15,10 +15,10 @@ import (
 // salvagedFile is the name of the copy of LogFile that Salvage works on.
 const salvagedFile = LogFile + ".salvaged"
 
-// Salvage opens the remaining Raft files of a directory that Open or Check refuses, so that a cluster can be recovered from
-// these files. The resulting log starts with the entries in LogFile. Journal entries are added if they continue the log, the
-// snapshot or the state without a gap. Salvage works on a copy of LogFile, so a node still refuses the directory afterwards.
-// Raft must not be started with the returned store.
+// Salvage opens the Raft files that are left in a directory, even if Open or Check refuses the directory. A cluster can then be
+// recovered from these files. The resulting log starts with the entries in LogFile. Journal entries are added if they continue the
+// log, the snapshot or the state without a gap. Salvage works on a copy of LogFile, so a node still refuses the directory
+// afterwards. Raft must not be started with the returned store.
 func Salvage(opts Options, machine State) (_ *Store, err error) {
 	s := newStore(opts)
 	s.file = salvagedFile

@@ -235,7 +235,8 @@ func (s *sealingSink) Close() error {
 }
 
 // removeOld removes old snapshots. It keeps the latest retainSnapshots snapshots, and the snapshot that was just written. The
-// latter may not be among the latest, if the node has received later snapshots and failed to restore them.
+// snapshot that was just written is not always among the latest: the node may have received later snapshots and failed to restore
+// them.
 func (f *snapshotFiles) removeOld(written string) error {
 	snapshots, err := f.SnapshotStore.List()
 	for i, snapshot := range snapshots {

@@ -9,9 +9,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stable is raft's StableStore, which holds the term and the vote. It retries a failed write until it succeeds, because
-// raft panics if it can't save a new term. On a full disk the process can thus serve reads until an operator frees
-// space. Meanwhile the node takes no part in elections, as Raft requires.
+// stable is raft's StableStore, which holds the term and the vote. It retries a failed write until it succeeds, because raft panics
+// if it can't save a new term. So on a full disk the process stays up, and can serve reads until an operator frees space. Meanwhile
+// the node takes no part in elections, as Raft requires.
 type stable struct{ store *Store }
 
 var _ raft.StableStore = (*stable)(nil)

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// acks remembers, for each peer, the last request that the peer accepted from this node as leader. It stores the
-// request's term and its send time on a logical clock that counts requests.
+// acks remembers, for each peer, the last request that the peer accepted from this node as leader. It stores the request's term and
+// send time. The time comes from a logical clock, which counts requests.
 type acks struct {
 	count atomic.Uint64
 
@@ -46,7 +46,7 @@ func (a *acks) lastContact(peer raft.ServerID, term uint64) time.Time {
 	return time.Time{}
 }
 
-// since reports whether a peer has accepted a request of the term that was sent after mark.
+// since reports whether a peer has accepted a request that was sent in the given term, and after the logical time mark.
 func (a *acks) since(peer raft.ServerID, term, mark uint64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -9,9 +9,9 @@ import (
 // localHeader is the header of a request to this node's own raft. It names no sender.
 var localHeader = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
 
-// ForgetLeader makes this node a follower without a leader, so that it can vote for other candidates. The leader's next
-// message undoes that. ForgetLeader has no effect if this node is already in a later term. It returns after raft has also
-// written the entries that arrived earlier.
+// ForgetLeader makes this node a follower without a leader, so that it can vote for other candidates. The node learns the leader
+// again from the leader's next message. ForgetLeader has no effect if this node is already in a later term. Raft handles requests
+// in order, so when ForgetLeader returns, raft has also written the entries that arrived earlier.
 func (t *Transport) ForgetLeader(term uint64) {
 	t.callSelf(&raft.AppendEntriesRequest{RPCHeader: localHeader, Term: term})
 }

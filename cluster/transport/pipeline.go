@@ -11,26 +11,24 @@ import (
 
 // pipeline is raft's pipeline to one follower. It also announces commits.
 //
-// Raft sends the commit index to a follower with its next request, or CommitTimeout later
-// if there is none, and reads on the follower wait for it. So when the commit index moves
-// and no request is under way, the pipeline sends one of its own, the announcement: no
-// entries, the last position that was sent as the previous one, and the commit index. Raft
-// does not get the response.
+// Reads on a follower wait for the commit index. Raft sends the commit index only with its next request, or after CommitTimeout if
+// it has nothing else to send. So when the commit index advances and no request is under way, the pipeline sends a request of its
+// own, the announcement. An announcement has no entries. It carries the commit index, and names the last entry that was sent as its
+// previous entry. Raft does not get the response.
 //
 // An announcement is safe because raft's own next request would have the same content:
-//   - The previous entry is the last one sent to it, so the follower accepts
-//     the request only if its log equals the leader's up to there.
-//   - The commit index is at most that entry: later entries in the follower's log might
-//     come from another leader.
-//   - The commit index was read while this node led in the request's term: the term is
-//     compared after the reading, and terms only grow.
-//   - One lock keeps the order of requests: an announcement never overtakes its entries.
+//   - The previous entry is the last one sent to the follower. So the follower accepts the announcement only if its log equals the
+//     leader's log up to that entry.
+//   - The commit index is capped at the previous entry, because later entries in the follower's log might come from another leader.
+//   - The commit index was read while this node led in the request's term: the term is checked after the index is read, and terms
+//     only grow.
+//   - One lock keeps the requests in order, so an announcement never overtakes the entries that it refers to.
 type pipeline struct {
 	inner     raft.AppendPipeline
 	peer      raft.ServerID
 	transport *Transport
 
-	// out is buffered for all responses in flight, because raft stops reading from it at the first refusal.
+	// out has room for the responses to all requests in flight, because raft stops reading from the channel after the first refusal.
 	out    chan raft.AppendFuture
 	kick   chan struct{}
 	closed chan struct{}
@@ -84,8 +82,8 @@ func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, last *raft.Appen
 	return p
 }
 
-// AppendEntries implements raft.AppendPipeline. It splits a large request into parts. Raft gets only the response to the
-// last part. That is enough, because the follower accepts the last part only if it has accepted the earlier ones.
+// AppendEntries implements raft.AppendPipeline. It splits a large request into parts. Raft gets only the response to the last part.
+// This response is enough, because the follower accepts the last part only if it has accepted the earlier ones.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
@@ -115,8 +113,8 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 func (p *pipeline) isRedundant(args *raft.AppendEntriesRequest) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// Never skip a request while others are in flight. A leadership transfer repeats its request in a tight loop until the
-	// requests in flight have a response, and only sending slows that loop down.
+	// Never skip a request while others are in flight. During a leadership transfer, raft repeats its request in a tight loop until
+	// the requests in flight have a response. If the repeats were skipped instead of sent, nothing would slow that loop down.
 	idle := len(p.underWay) == 0 && time.Since(p.confirmed) < repeatInterval
 	if !idle || p.last == nil || len(args.Entries) > 0 {
 		return false

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// Timeout bounds one Raft call: longer than any healthy sync, and short enough
-	// to close connections that a partition has broken on one side only.
+	// Timeout bounds one Raft call. It is longer than any healthy sync. It is also short enough to close a connection soon after a
+	// partition has broken it on one side only.
 	Timeout = 3 * time.Second
 	// connPool is the number of idle connections to a peer.
 	connPool = 3
@@ -144,8 +144,8 @@ func limitCommit(args *raft.AppendEntriesRequest) {
 }
 
 // SetHeartbeatHandler implements raft.Transport. Raft handles heartbeats outside its main loop, so that they don't wait for the
-// disk. A heartbeat that changes the term races with the main loop, and could set the term back to before a term in which this
-// node has voted. So heartbeats that change the term or the role are routed through the main loop.
+// disk. But a heartbeat that changes the term races with the main loop. It could overwrite a newer term, in which this node has
+// already voted. So heartbeats that change the term or the role are routed through the main loop.
 func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
 		if args, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && t.opts.Follows(args.Term) {
@@ -192,10 +192,12 @@ func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 // returnPoll is how often awaitReturn checks for a heartbeat.
 const returnPoll = 20 * time.Millisecond
 
-// awaitReturn waits until a peer responds to a heartbeat again. It returns false if this node first stops leading in
-// the term. Waiting here avoids raft's replication backoff, which grows to ten seconds and can't be interrupted, so a
-// restarted node would receive no entries for that long. Heartbeats back off for only half a heartbeat timeout at most.
-// The caller retries just once: if a peer accepts heartbeats but fails other requests, raft's backoff is appropriate.
+// awaitReturn waits until a peer responds to a heartbeat again. It returns false if this node stops leading in the given term before that.
+//
+// Waiting here avoids raft's replication backoff, which grows to ten seconds and can't be interrupted. A restarted peer would
+// receive no entries during that backoff. Heartbeats find the peer sooner, because they back off for at most half a heartbeat
+// timeout. The caller retries its request just once: if a peer accepts heartbeats but fails other requests, raft's backoff is
+// appropriate.
 func (t *Transport) awaitReturn(id raft.ServerID, term uint64) bool {
 	since := t.acks.mark()
 	ticker := time.NewTicker(returnPoll)

@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The library refuses a candidate that is not a voter in the receiver's configuration. That configuration may be outdated,
-// so even a quorum can fail to elect a leader. In the Raft paper, a vote depends only on the logs. The requests below
-// restore that behavior by omitting or replacing the candidate's id. This is safe because the library records votes by
-// address, and uses the id only for that refusal.
+// The raft library refuses to vote for a candidate that is not a voter in the receiver's configuration. The receiver's
+// configuration may be outdated, so even a quorum can fail to elect a leader. In the Raft paper, a vote depends only on the logs.
+// The requests below restore that behavior by omitting or replacing the candidate's id. This is safe because the library records
+// votes by address, and uses the id only to check the configuration.
 
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
@@ -23,15 +23,15 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 	return withFreshStream(func() error { return t.NetworkTransport.RequestVote(id, withID(id, target), &request, resp) })
 }
 
-// RequestPreVote implements raft.WithPreVote. A pre-vote request can't omit the candidate's id. So if the peer refuses the
-// request, RequestPreVote repeats it with the id of each other voter.
+// RequestPreVote implements raft.WithPreVote. Unlike a vote request, a pre-vote request can't omit the candidate's id. So if the
+// peer refuses, RequestPreVote repeats the request under the ids of the other voters, until the peer accepts one.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.withdrawal.abstains.Load() {
 		return errWithdrawn
 	}
 	if t.opts.CandidateFollows() {
-		// A candidate that receives a snapshot records the sender as its leader, but stays a candidate, and so never forgets
-		// that leader. Such a node would refuse all other candidates until the sender is back.
+		// When a candidate receives a snapshot, raft records the sender as the leader, but the node stays a candidate. A candidate
+		// never forgets its leader, so the node would refuse all other candidates until the sender is back.
 		t.ForgetLeader(args.Term - 1)
 	}
 	request := *args
@@ -46,9 +46,9 @@ func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 	return err
 }
 
-// withFreshStream retries a request that fails immediately. Followers send each other nothing, so their pooled streams may
-// lead to a process that exited long ago. Each failure closes one such stream. Without the retry, raft would not ask again
-// until the next election.
+// withFreshStream retries a request that fails immediately. Followers normally send each other nothing, so a pooled stream between
+// them may lead to a process that exited long ago. Each failed attempt closes one such stream. Without the retry, raft would not
+// ask again until the next election.
 func withFreshStream(send func() error) error {
 	began := time.Now()
 	err := send()
