@@ -32,9 +32,9 @@ func (r Rebase) allows(t *iceberg.Table) bool {
 	return t.FormatVersion() > 1 && (r == RebaseAlways || r == RebaseByTable && t.RebasesAppends())
 }
 
-// Appends combines the appends that wait for the same table into one change. Each gets its own snapshot, but they
-// share the metadata file and the log entry. Any node can combine appends. Normally the leader combines them for
-// all nodes, so that the nodes don't write files for changes that conflict with each other.
+// Appends combines the appends that wait for the same table into one change. Each append gets its own snapshot, but all share one
+// metadata file and one log entry. Any node can combine appends. Normally the other nodes forward their appends to the leader, so that
+// they don't write files for changes that conflict with each other.
 type Appends struct {
 	*core
 	lists *newest.Cache[*manifest.List] // manifest lists of the last appended snapshots, by table and sequence number
@@ -94,8 +94,9 @@ func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identi
 	return rebasable{files, v.CommandVersion}, err == nil
 }
 
-// commit applies req in a batch with other appends, if req is an append that may be rebased. It returns a log index that
-// includes the commit. It returns 0 if the commit needs a separate change, which then accepts or refuses the commit.
+// commit applies req in a batch with other appends, if req is an append that may be rebased. It returns a log index that includes the
+// commit. It returns 0 if req was not applied in a batch. The caller must then process req as a separate change, which may still
+// succeed.
 func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) (index uint64, err error) {
 	a, ok := iceberg.NewAppend(req.Requirements, req.Updates)
 	if !ok || req.Body == nil {
@@ -114,7 +115,7 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 		if index != 0 || err != nil {
 			return index, err
 		}
-		// The leader did not apply the append, perhaps only because it can't read the store, so try on this node. There
+		// The leader did not apply the append. The cause may be just that the leader can't read the store, so try on this node. There
 		// is no need to wait for a new leader here, because this node's own proposal waits for one.
 	}
 	return q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.ProposalResult {

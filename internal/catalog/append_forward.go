@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// leaderTimeout limits the wait for the leader. If the leader's store hangs, the request needs time for an attempt on its own node.
+// leaderTimeout limits how long a node waits for the leader to commit a forwarded append. If the leader's store hangs, the node must
+// have enough time left to try the append itself.
 const leaderTimeout = 10 * time.Second
 
 // askLeader sends an append to the leader, once.

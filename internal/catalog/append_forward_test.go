@@ -136,8 +136,8 @@ func TestOutcomeOfBatchIsLost(t *testing.T) {
 	a.check(c, 1, 2)
 }
 
-// An append that reaches the leader after its deadline is not committed, because the forwarding node has stopped trying
-// to withdraw it.
+// An append that reaches the leader after the append's deadline is not committed. By then the forwarding node has stopped trying to
+// cancel it.
 func TestAppendAfterItsDeadline(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

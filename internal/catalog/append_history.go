@@ -18,8 +18,8 @@ import (
 const (
 	// maxListBytes limits a manifest list or a manifest that is read.
 	maxListBytes = 64 << 20
-	// maxReplayed limits the snapshots that are read from the store for one late append. replayedAtOnce limits the
-	// concurrent reads. The other appends to the table wait meanwhile.
+	// maxReplayed limits the snapshots that are read from the store to rebase one append, because the table's other appends wait
+	// meanwhile. replayedAtOnce limits the concurrent reads.
 	maxReplayed, replayedAtOnce = 100, 8
 )
 
@@ -71,8 +71,8 @@ func (f snapshotFiles) appended(ctx context.Context, s iceberg.Snapshot) (*manif
 // because that determines the format of the list.
 func (f snapshotFiles) listName() string { return string(f.tableID) + strconv.Itoa(f.version) }
 
-// listOf returns the manifest list of the snapshot head, including the list's history since the snapshot parent.
-// It reads the snapshots in between from the store unless this node has appended them itself.
+// listOf returns the manifest list of the snapshot with the id head. The list includes its history since the snapshot with the id
+// parent. listOf reads the snapshots between these two from the store, unless this node has appended them itself.
 func (a *appendPlan) listOf(ctx context.Context, head, parent int64) (*manifest.List, error) {
 	if list := a.lists[head]; list != nil && list.Follows(parent) {
 		return list, nil
@@ -96,8 +96,9 @@ func (a *appendPlan) listOf(ctx context.Context, head, parent int64) (*manifest.
 	return nil, errNotCombined
 }
 
-// knownList returns the manifest list of the snapshot id if id is parent, or if the cache has the list with its history since
-// parent. Otherwise it returns the snapshot for a replay. That snapshot must be an append or a commit of row retention.
+// knownList returns the manifest list of the snapshot with the given id in two cases: if id equals parent, or if the cache has the
+// list with its history since parent. Otherwise it returns only the snapshot, which the caller must replay. Only an append or a commit
+// of row retention can be replayed; any other snapshot causes errNotCombined.
 func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *manifest.List, s iceberg.Snapshot, err error) {
 	s, ok := a.table.Snapshot(id)
 	switch {

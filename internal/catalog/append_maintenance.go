@@ -14,14 +14,18 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// aroundMaintenance returns the requirements and updates to apply for a commit. Appends and stream commits never
-// conflict with the catalog's maintenance, regardless of the table's rebase property. They are rebased if they have
-// missed only maintenance commits, which remove no rows except expired ones. Likewise, a maintenance commit is rebased
-// if it has missed only appends and stream commits; otherwise a steady writer would starve it. If the rebase fails, the
-// commit fails with its original conflict.
+// aroundMaintenance returns the requirements and updates to apply for a commit. It rebases the commit to avoid conflicts between
+// writers and the catalog's maintenance, regardless of the table's rebase property:
 //
-// The rebase is part of the commit's own change, and not a retry. A failed first attempt would store the conflict as
-// the response for the Idempotency-Key.
+//   - An append or a stream commit (see append_stream.go) is rebased if it has missed only maintenance commits. Maintenance removes no
+//     rows except expired ones.
+//   - A maintenance commit is rebased if it has missed only appends and stream commits. Otherwise a steady writer would starve
+//     maintenance.
+//
+// If the rebase fails, the commit fails with its original conflict.
+//
+// The rebase happens in the first attempt at the commit, and not in a retry. A failed first attempt would store the conflict as the
+// response for the Idempotency-Key.
 func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableEntry, t *iceberg.Table) ([]iceberg.Requirement, []iceberg.Update) {
 	if a, late := iceberg.LateReplacement(t, req.Updates); late && req.Rebase != RebaseNever {
 		if ups, err := p.renumberReplacement(ctx, a, e, t); err == nil {
@@ -83,8 +87,8 @@ type lateAppend struct {
 	location string // location of the snapshot's new manifest list
 }
 
-// lateLists holds the manifests of three snapshots: the branch's current one, the parent that the writer has built on,
-// and the snapshot that is being rebased (own).
+// lateLists holds the manifests of three snapshots: current is the head of the branch, parent is the snapshot that the writer has
+// built on, and own is the snapshot that is being rebased.
 type lateLists struct{ current, parent, own []manifest.Listed }
 
 // writeList writes a manifest list that applies the snapshot's change to the branch's current manifests. parent is the
@@ -138,9 +142,10 @@ func withFiles(list []manifest.Listed) []manifest.Listed {
 	return slices.DeleteFunc(list, func(l manifest.Listed) bool { return l.Files() == 0 })
 }
 
-// replaceIn applies a maintenance snapshot to the current manifests and returns the result. The current manifests must
-// be those of the snapshot's parent, plus manifests with only newer files from appends and stream commits. This ensures
-// that the replaced files have no new position deletes, and that no removed delete file is still needed.
+// replaceIn applies a maintenance snapshot to the branch's current manifests and returns the result. The current manifests must
+// include all manifests of the snapshot's parent. Any additional manifest must list only newer files, from appends and stream commits.
+// These two conditions ensure that the replaced files have no new position deletes, and that the removed delete files are no longer
+// needed.
 func (a *lateAppend) replaceIn(ctx context.Context, lists lateLists, parent iceberg.Snapshot, sequence int64) ([]manifest.Listed, error) {
 	var own, missed, others []manifest.Listed
 	missing, kept := map[string]manifest.Listed{}, map[string]bool{}
@@ -182,7 +187,7 @@ func (a *lateAppend) appendTo(ctx context.Context, lists lateLists, parent icebe
 	return append(own, lists.current...), err
 }
 
-// checkKeepsParent checks that the client's manifest list has all rows of its parent, and no new delete files.
+// checkKeepsParent checks that the client's manifest list has all rows of the parent snapshot, and no new delete files.
 func (a *lateAppend) checkKeepsParent(ctx context.Context, parent iceberg.Snapshot) error {
 	body, err := a.files.read(ctx, parent.ManifestList)
 	if err != nil {
@@ -241,8 +246,8 @@ func (a *lateAppend) addingManifests(ctx context.Context, list []manifest.Listed
 	return own, nil
 }
 
-// copyAdded copies the new files of a manifest that the client has merged with older manifests into a new manifest. It
-// omits the older files, because maintenance may have replaced them.
+// copyAdded handles a manifest in which the client has merged its new files with older files. It copies only the new files into a new
+// manifest, because maintenance may have replaced the older files.
 func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spec *types.PartitionSpec, location string) (l manifest.Listed, err error) {
 	layout, err := manifest.NewLayout(a.table, spec)
 	if err != nil {

@@ -48,8 +48,8 @@ func TestAppendFollowsMaintenance(t *testing.T) {
 	}
 }
 
-// A rebased append keeps the partition summaries that its writer computed. Clients order UUIDs differently, so
-// summaries computed by the catalog could hide the rows from the writer.
+// A rebased append keeps the partition summaries that its writer computed. Clients disagree on the sort order of UUIDs. If the catalog
+// computed new bounds in another order, the writer's own queries could skip the rows.
 func TestAppendKeepsItsSummariesOfUUIDs(t *testing.T) {
 	t.Parallel()
 	uuidOf := func(each string) manifest.PartitionValue {
@@ -94,7 +94,8 @@ func TestSeveralAppendsFollowMaintenance(t *testing.T) {
 	}
 }
 
-// Several snapshots are rebased only if each appends to the one before it, and the branch ends at the last one.
+// A commit with several snapshots is rebased only if each snapshot appends to the previous one, and the commit sets the branch to the
+// last one.
 func TestOtherSnapshotsConflictWithMaintenance(t *testing.T) {
 	t.Parallel()
 	for old, with := range map[string]string{

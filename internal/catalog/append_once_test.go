@@ -69,7 +69,8 @@ func TestMarkedAppendsHappenOnce(t *testing.T) {
 	}
 }
 
-// The mark of a snapshot that was removed meanwhile is not known, so a marked append is not rebased over it.
+// If an append has missed a snapshot that was removed since, the catalog can't compare their marks. So an append with a mark gets a
+// conflict.
 func TestMarkOfRemovedSnapshot(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

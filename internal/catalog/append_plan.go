@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// errNotCombined is returned for an append that needs a change of its own. Its kind is that of a conflict, so that
-// the ledger retries if the node's state may be stale.
+// errNotCombined is returned for an append that needs a change of its own. The error counts as a conflict, so that the ledger retries
+// if the node's state may be stale.
 var errNotCombined = ledger.Refuse(ledger.KindCommitFailed, "The append can't be combined with others")
 
 // appendPlan is a change that combines appends.

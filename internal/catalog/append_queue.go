@@ -18,7 +18,8 @@ const (
 	// appendTimeout limits the commit of a batch. The commit is not canceled when one client disconnects, because the
 	// batch also contains the appends of other clients.
 	appendTimeout = 30 * time.Second
-	// A batch waits for more appends for gatherFactor times the working time of the previous batch, but at most maxGather.
+	// A batch waits for more appends before it commits. The wait is limited to the previous batch's working time multiplied by
+	// gatherFactor, and never exceeds maxGather.
 	gatherFactor, maxGather = 2, 50 * time.Millisecond
 )
 
@@ -66,8 +67,8 @@ type appendBatch struct {
 	// The batch waits until it has the expected number of appends, or until its end time.
 	expected int
 	end      time.Time
-	// waited is the time spent waiting for appends. It does not count as work. Otherwise each batch of steadily
-	// arriving appends would wait longer than the last.
+	// waited is the time spent waiting for appends. It is excluded from the working time, which determines how long the next batch
+	// waits. Otherwise, with steadily arriving appends, each batch would wait longer than the last.
 	waited time.Duration
 }
 

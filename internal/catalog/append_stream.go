@@ -11,8 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// A stream commit removes no file. It adds data files, equality deletes, and position deletes for its own data files, as
-// Flink's upserts do. It names no older file, so it has the same effect before and after maintenance.
+// A stream commit is a commit like Flink's upserts. It removes no file. It may add data files, equality deletes, and position deletes
+// that refer only to its own data files. It names no older file, so its effect is the same whether it comes before or after a
+// maintenance commit.
 
 // maxStreamManifests limits the manifests that are read for one rebase. The other commits to the table wait meanwhile.
 const maxStreamManifests = 2 * maxReplayed
@@ -24,8 +25,8 @@ type streamFiles struct {
 	deletedFrom []string
 }
 
-// checkStream reads the given manifests, and returns errNotRebased unless their new files come from stream commits. It calls
-// isNew with the stored entry of each live file. isNew reports whether the file is new, or returns an error to refuse it.
+// checkStream reads the given manifests, and returns errNotRebased unless their new files come from stream commits. The callback isNew
+// decides which files are new. It gets the stored entry of each live file, and may return an error to refuse the file.
 func (a *lateAppend) checkStream(ctx context.Context, list []manifest.Listed, isNew func(*manifest.Record) (bool, error)) error {
 	if len(list) > maxStreamManifests {
 		return errNotRebased
@@ -92,8 +93,9 @@ func (a *lateAppend) isDropped(id int64) bool {
 	return !found
 }
 
-// checkMissedStream checks the manifests that were committed after the parent of a maintenance snapshot. Their equality deletes
-// must apply to the files that maintenance adds. So the sequence numbers of those files must not be higher than the parent's.
+// checkMissedStream checks the manifests that other writers committed while a maintenance snapshot was being prepared. The equality
+// deletes in these manifests must also apply to the files that maintenance adds. An equality delete applies only to older files, so
+// the added files must have sequence numbers no higher than the snapshot's parent.
 func (a *lateAppend) checkMissedStream(ctx context.Context, missed, own []manifest.Listed, parent iceberg.Snapshot) error {
 	if !slices.ContainsFunc(missed, func(l manifest.Listed) bool { return l.Deletes }) {
 		return nil
@@ -116,7 +118,8 @@ func (a *lateAppend) streamTo(ctx context.Context, lists lateLists, sequence int
 	}
 	adding := slices.DeleteFunc(slices.Clone(lists.own), func(l manifest.Listed) bool { return l.SnapshotID != a.ID || l.AddedFiles == 0 })
 	err := a.checkStream(ctx, adding, func(r *manifest.Record) (bool, error) {
-		// A rebase can change only inherited sequence numbers and row ids, so refuse a new file that has explicit ones.
+		// A rebase can change a file's sequence numbers and row ids only if the file inherits them from the manifest list. So refuse a
+		// new file that stores them explicitly.
 		if r.Status == manifest.FileAdded && max(r.SequenceNumber, r.FileSequenceNumber, r.FirstRowID) >= 0 {
 			return false, errNotRebased
 		}
@@ -129,8 +132,8 @@ func (a *lateAppend) streamTo(ctx context.Context, lists lateLists, sequence int
 	return append(own, lists.current...), err
 }
 
-// keepsFiles reports whether a snapshot's manifest list keeps all files of its parent. The list may contain the parent's
-// manifests unchanged. The snapshot may also have rewritten them, if the counts of existing files and rows stay the same.
+// keepsFiles reports whether a snapshot's manifest list keeps all files of the parent snapshot. Each of the parent's manifests may be
+// listed unchanged or be rewritten. Rewritten manifests must add up to the same numbers of existing files and rows.
 func keepsFiles(parent, list []manifest.Listed, snapshot int64) bool {
 	type kind struct {
 		specID  int

@@ -141,7 +141,8 @@ func TestLateStreamCommitIsRefused(t *testing.T) {
 	}
 }
 
-// The missed equality deletes would not apply to files that inherit the sequence number of the rebased snapshot.
+// After a rebase, the compacted files would inherit a sequence number above that of the stream's equality deletes, so those deletes
+// would not apply.
 func TestCompactionWithNewSequenceNumberConflictsWithStream(t *testing.T) {
 	t.Parallel()
 	s := newStreamedTable(t, 2)

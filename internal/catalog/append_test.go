@@ -419,8 +419,8 @@ func TestWriterAsksForRebase(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.append(c, a.seen(c), 5)
-		// The leader has cached a part of the history since the first append's parent. The second append's parent is
-		// older than the cached part.
+		// For the first append, the leader has cached some of the snapshots since the append's parent. The second append has an older
+		// parent, which precedes all cached snapshots.
 		for id, seen := range []tableDocument{one, empty} {
 			if _, err := c.CommitTransaction(t.Context(), ledger.Change{}, "", []CommitTable{asking(a.onto(seen, int64(6+id)))}); err != nil {
 				t.Fatal(err)
@@ -494,8 +494,8 @@ func TestAppendWithARemovedPartitionSpec(t *testing.T) {
 	wantKind(t, err, ledger.KindCommitFailed)
 }
 
-// An append is rebased if its files are in an earlier location or the metadata folder of the table, and not if they are
-// in a folder of another table.
+// An append is rebased if its files are in an earlier location of the table, or in the table's metadata directory. It is not rebased
+// if its files are in a directory of another table.
 func TestFoldersOfRebasedAppends(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

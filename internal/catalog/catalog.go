@@ -41,8 +41,8 @@ type Options struct {
 	DefaultWarehouse func() string
 	// DefaultPermissions apply to changes that carry none. The default denies everything.
 	DefaultPermissions ledger.Permissions
-	// CacheBytes sizes the caches. The documents and decoded metadata of tables together get twice this amount,
-	// manifest lists get half of it, and paths an eighth. Default 64 MiB.
+	// CacheBytes sizes the caches. The tables' documents and decoded metadata together get 2 * CacheBytes, manifest lists get
+	// CacheBytes / 2, and paths get CacheBytes / 8. Default 64 MiB.
 	CacheBytes int64
 	// MaxMetadataBytes bounds a table's document. Default 256 MiB.
 	MaxMetadataBytes int64
@@ -54,7 +54,7 @@ type Options struct {
 	Leads func() bool
 	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
 	OldestBackup func(context.Context) (time.Time, error)
-	// BackupSpan is how long a backup is kept while new ones are written on schedule, or 0 if backups never expire.
+	// BackupSpan is how long a backup is kept, assuming that new backups are written on schedule. It is 0 if backups never expire.
 	BackupSpan time.Duration
 	// AskLeader sends a request to Appends.Handle on the leader. cluster.ErrUnavailable means that the request has not
 	// arrived.

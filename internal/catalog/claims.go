@@ -34,8 +34,8 @@ func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	return c
 }
 
-// claim plans the claims on folders that a table no longer owns. It skips a folder with the Common flag, because
-// such a folder contains whole namespaces.
+// claim plans a table's claims (see package claims) on the directories that the table no longer owns. It skips directories with the
+// Common flag, because they contain whole namespaces.
 func (p *plan) claim(o *object, left []*state.Folder) error {
 	c := p.describe(p.wh.Name, o)
 	if len(c.Columns) > maxClaimColumns {
@@ -92,9 +92,9 @@ func (p *plan) mayTake(table *state.Claim) (bool, error) {
 	return p.may.MayTake(&state.Claim{Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name, Columns: table.Columns, Labels: labels})
 }
 
-// successor returns the table that now has the name recorded in a USES claim, if that table was registered rather than
-// created. Otherwise it returns nil. A registered table gets its own claims only with the next background search of its
-// manifests.
+// successor returns the table that now has the name recorded in a USES claim. It returns nil unless that table was registered rather
+// than created. A registered table has no claims of its own until the next background search of its manifests, so the old claim must
+// count for it.
 func successor(v *state.View, c claims.Claim) (*object, error) {
 	o, err := findObject(v, c.Warehouse, TableObject, Identifier{c.Namespace, c.Name}.Path())
 	if o == nil || c.Kind == state.ClaimKind_CLAIM_KIND_LEFT || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_REGISTERED {
@@ -131,9 +131,9 @@ type Claimant struct {
 	Uses bool
 }
 
-// Claimants returns the tables whose files in the given canonical directories must not be deleted. It omits the table
-// with the id own, and tables that are being purged. alone is true if no other table or view owns, or has owned, a
-// directory there.
+// Claimants returns the tables that may have files in the given canonical directories. These files must not be deleted. The result
+// omits the table whose id is the argument own, and tables that are being purged. The result alone is true if no other table or view
+// owns a directory there, now or in the past.
 func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, alone bool, _ error) {
 	byID, alone := map[string]*Claimant{string(own): nil}, true
 	for _, directory := range directories {
@@ -191,8 +191,8 @@ func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
 	return &Claimant{Warehouse: c.Warehouse, Record: o.asTable().record, Revision: o.revision}, nil
 }
 
-// findOwner scans the tables of a warehouse for an id, because the location index does not store the name of a
-// location's owner. It is needed only when files are deleted in the directory of another table.
+// findOwner scans the tables of a warehouse for an id. The scan is necessary because the location index does not store the name of a
+// location's owner. It runs only when files are deleted in the directory of another table.
 func findOwner(v *state.View, warehouse string, id []byte) (found *Claimant, failed error) {
 	err := v.Scan(state.TablesIn(warehouse), func(_ []byte, value state.Value) bool {
 		if !bytes.Contains(value.Data, id) {

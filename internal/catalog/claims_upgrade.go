@@ -18,10 +18,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// This file keeps claims compatible with releases before command version 7. Until the upgrade is final, a table that
-// leaves the catalog gets claims and the keys that those releases read. It gets no tombstone, because older nodes would
-// not update a tombstone. After the upgrade, the leader creates the missing tombstones for the dropped tables in
-// history.
+// This file keeps claims compatible with releases before command version 7. Until the upgrade is final, the removal of a table writes
+// both the table's claims and the keys that older releases read. It writes no tombstone, because older nodes would not keep a
+// tombstone up to date. After the upgrade, the leader creates the missing tombstones for the dropped tables in history.
 
 // leaveForOlderNodes records a dropped table's pending purge and its added folders under the keys that older releases
 // read.
@@ -57,8 +56,9 @@ func addedFoldersOfOlderNodes(v *state.View, uuid string) ([]string, error) {
 	return added.Locations, nil
 }
 
-// unsharedFolders returns the folders to purge when an older node may carry out the purge. It excludes shared folders
-// and refuses a shared location, because an older node would delete the files of other tables there.
+// unsharedFolders returns the directories to purge, for a purge that a node of an older release may run. Such a node would also delete
+// the files of other tables in a shared directory. So the result omits shared directories, and the purge is refused if the table's
+// location is shared.
 func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error) {
 	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
 	case err != nil:
@@ -71,8 +71,8 @@ func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error
 	return own.Locations(), err
 }
 
-// markLent sets Purge.Lent if the maintenance of an older release has found that another table uses this table's data
-// files. An older node that runs the purge then does not delete those files.
+// markLent sets Purge.Lent if another table uses this table's data files, as recorded by the maintenance of an older release. If a
+// node of an older release runs the purge, the flag keeps it from deleting the data files.
 func (p *plan) markLent(work *state.Purge) error {
 	if work.HasTombstone {
 		return nil
@@ -166,8 +166,8 @@ func (h *History) convertDrops(ctx context.Context) error {
 	return nil
 }
 
-// olderDrops returns the keys of the tables that an older release has dropped. A key maps to false if its table was
-// registered again.
+// olderDrops returns the keys of the tables that an older release has dropped. The value for a key is false if the table was
+// registered again after that drop, and true otherwise.
 func olderDrops(v *state.View) (map[string]bool, error) {
 	type place struct{ uuid, folder string }
 	newest := map[place]uint64{}

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxHelpers bounds the extra parallel store calls of all transactions on a node, beyond one call for each transaction.
-// It leaves a quarter of a store's concurrent calls to other requests.
+// maxHelpers bounds the parallel store calls that all transactions on a node make together. Each transaction may always make one call,
+// which is not counted. The value leaves a quarter of a store's concurrent calls to other requests.
 const maxHelpers = 48
 
 // core gives access to the state and the stores. Catalog, History and Appends share one core.
@@ -60,7 +60,7 @@ type WarehouseInfo struct {
 	// Properties are inherited by the warehouse's tables.
 	Properties map[string]string
 	// Maintenance lists the kinds of maintenance that are scheduled for tables without their own setting, or is "off".
-	// MaintenanceEngine is a URL for package engine, or "".
+	// MaintenanceEngine is the URL of a maintenance engine (see package engine), or "".
 	Maintenance, MaintenanceEngine string
 	Revision                       uint64
 	Index                          uint64

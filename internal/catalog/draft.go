@@ -91,8 +91,8 @@ func checkFormatVersion(wh *WarehouseInfo, d *draft) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid format version %d: warehouse %s allows tables up to version %d", version, wh.Name, allowed)
 }
 
-// checkMetadataFolder refuses a draft whose metadata path lies in the location of another table or view. Older versions
-// allowed the registration of such tables.
+// checkMetadataFolder refuses a draft whose metadata path lies in the location of another table or view. Such a table can exist
+// because older releases allowed its registration.
 func (p *plan) checkMetadataFolder(d *draft) error {
 	path, _ := d.table.Property(metadata.PropPath)
 	if path == "" {

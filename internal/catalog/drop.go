@@ -43,8 +43,9 @@ func (p *plan) release(o *object) {
 	p.OnApplied(func(ledger.Result) { p.core.cache.Remove(id) })
 }
 
-// erase deletes the records that are keyed by the id of a permanently removed object. It stores the object's last name and labels, which still
-// determine the object's visibility in the history. If keepsUnused is true, it leaves the records of a table's unused files, which the purge needs.
+// erase deletes the records that are stored under the id of a permanently removed object. It stores the object's last name and labels,
+// because they still determine who may see the object in history. If keepsUnused is true, erase keeps the records of a table's unused
+// files, which the purge needs.
 func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == NamespaceObject {
 		return nil
@@ -70,7 +71,7 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 	return p.Put(state.LastNameKey(id), &state.LastName{Namespace: name.Namespace, Name: name.Name, Labels: o.labels, DroppedBy: by})
 }
 
-// keepForMaxAge records a dropped object, so that it can be undropped for the retention period of history.
+// keepForMaxAge records a dropped object, so that the object can be undropped for as long as history is retained.
 func (p *plan) keepForMaxAge(o *object, files purgeOptions) error {
 	if !p.keepsHistory() {
 		return p.erase(o, false)
@@ -135,8 +136,8 @@ func (p *plan) keepDropped(o *object, forMs uint64, files purgeOptions) error {
 	return p.Put(key, rec)
 }
 
-// warnOfDeadline logs that the files of a dropped table outlast its erasure deadline. The response to an engine's drop
-// request can't carry a warning.
+// warnOfDeadline logs a warning if the files of a dropped table will still exist after the table's erasure deadline. The warning goes
+// to the log because the response to an engine's drop request can't carry one.
 func (p *plan) warnOfDeadline(rec *state.Dropped, forMs uint64) {
 	schedule, _, _ := p.View.TableMaintenance(rec.Id) // The drop must not fail.
 	if withinMs := schedule.GetErasure().GetWithinMs(); withinMs != 0 && (len(rec.PurgeFolders) == 0 || forMs > withinMs) {
@@ -147,8 +148,8 @@ func (p *plan) warnOfDeadline(rec *state.Dropped, forMs uint64) {
 	}
 }
 
-// keptUntil returns when the record of a dropped object expires. Gaps in the replicated time postpone the expiry beyond
-// UntilMs.
+// keptUntil returns when the record of a dropped object expires. This can be later than rec.UntilMs, because gaps in the replicated
+// time (see calendar.Gaps) don't count toward the retention period.
 func keptUntil(v *state.View, rec *state.Dropped) uint64 {
 	return v.Calendar.Gaps.End(rec.DroppedMs, rec.UntilMs-min(rec.DroppedMs, rec.UntilMs))
 }

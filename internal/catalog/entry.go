@@ -170,8 +170,8 @@ func (k *kind[R]) lookup(ctx context.Context, c *core, read ledger.Read, warehou
 	return wh, e, v.Index, nil
 }
 
-// change applies a change to the named entry. Changes with the same name and queue are serialized. Separate queues keep
-// drops and renames from waiting behind commits, which wait for the object store.
+// change applies a change to the named entry. Changes are serialized if they have the same entry name and the same value of queue.
+// Commits are slow because they wait for the object store, so drops and renames use a different queue.
 func (k *kind[R]) change(
 	ctx context.Context, c *core, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *plan) error,
 ) (ledger.Result, error) {
@@ -278,8 +278,8 @@ func eventOf(kind string, wh *WarehouseInfo, id Identifier, rec record) *state.E
 	}
 }
 
-// requireFree refuses a name that a table or view has, or whose namespace is missing, and adds both checks to the
-// plan's preconditions. The refusal's text is taken(holder).
+// requireFree refuses a name if a table or view already has it, or if its namespace is missing. It adds both checks to the plan's
+// preconditions. The function taken returns the error message for a name that is in use.
 func (p *plan) requireFree(id Identifier, taken func(holder) string) (*state.Namespace, error) {
 	ns, err := p.requireNamespace(id.Namespace)
 	if err != nil {

@@ -17,8 +17,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// Folders returns the folders of a table. t must include its metadata, or come from StagedTable. For a staged table or
-// a past version, a folder is marked as shared if the caller lacks permission to take over its files.
+// Folders returns the directories of a table. t must include its metadata, or come from StagedTable. For a staged table or a past
+// version, Folders also checks that the caller may take over the files in each directory. A directory that fails this check is marked
+// as shared.
 func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may Permissions) (_ folders.Folders, err error) {
 	paths := t.StagedPaths
 	if t.Metadata != nil {
@@ -36,7 +37,8 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 	defer v.Close()
 	index := c.trial(v.Present(), wh).as(may).folders
 	if t.Revision == 0 {
-		// The location index does not protect a table that is only staged or has since been dropped.
+		// The table is only staged or has since been dropped, so the location index has no entry for it. Check that no other table has
+		// taken its location.
 		index.AllowAnyArea()
 		if err := index.Claim(t.Location, t.ID); err != nil {
 			return nil, err

@@ -16,8 +16,9 @@ import (
 // searchTime limits the search for the outside files of one table, so that a request gets its response in time.
 const searchTime = 20 * time.Second
 
-// WalkOutside calls visit for each file of the snapshots that lies outside the given folders. It reads a manifest list or manifest
-// outside those folders only if follow returns true. unreadable describes the first manifest list or manifest that can't be read.
+// WalkOutside calls visit for each file of the snapshots that lies outside the given directories. If a manifest list or manifest is
+// itself outside, WalkOutside reads it only if the callback follow returns true. The result unreadable describes the first manifest
+// list or manifest that can't be read.
 type WalkOutside func(
 	ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot, follow func(file string) bool, visit func(file string),
 ) (unreadable string, err error)
@@ -99,8 +100,8 @@ func (p *plan) searchOutside(
 	return out, err
 }
 
-// distinctSnapshots returns the heads of a table's branches and tags, and then its other snapshots, the newest first. It leaves out
-// the parents of appends: an append has all files of its parent.
+// distinctSnapshots returns the heads of a table's branches and tags, and then its other snapshots, the newest first. It omits a
+// snapshot that is the parent of an append, because the append has all files of that snapshot.
 func distinctSnapshots(t *iceberg.Table) ([]iceberg.Snapshot, error) {
 	var others []iceberg.Snapshot
 	heads, covered := t.Heads(), map[int64]bool{}

@@ -239,7 +239,8 @@ func TestStagedTableHasItsFolders(t *testing.T) {
 	f.wantOwn("a", "a", "data")
 }
 
-// The response that is stored for an Idempotency-Key has a location that may belong to another table by now.
+// A repeated request gets the response that is stored for its Idempotency-Key. The location in that response may belong to another
+// table by now.
 func TestRepeatedCreateGetsNoAccessToItsSuccessor(t *testing.T) {
 	f := newFoldersTest(t)
 	_, err := f.c.CreateTable(t.Context(), keyed("k", "a"), "", f.request("a", "place", ""))
@@ -341,7 +342,8 @@ func TestRegisterFindsTheLocationOfManifestLists(t *testing.T) {
 	f.must(f.register("a", f.unregister("a"), false))
 	f.wantOwn("a", "two", "one/metadata", "one/data")
 
-	// A custom metadata directory does not give the table the parent directory, even if it is named "metadata/".
+	// A table with a custom metadata directory does not get the parent of that directory, even if the custom directory is named
+	// "metadata/".
 	f.must(f.create("b", "b", ""), f.set("b", "write.metadata.path", "beside/metadata/"), f.addSnapshot("b", "beside/metadata"))
 	f.must(f.register("b", f.unregister("b"), false))
 	f.wantOwn("b", "b", "beside/metadata")

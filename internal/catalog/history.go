@@ -20,8 +20,8 @@ type History struct {
 	converted  conversion
 }
 
-// viewOf is like view, for a request that needs history. The returned view's history begins at the oldest point in time
-// that is retained for this warehouse.
+// viewOf is like the method view, for a request that needs history. In the returned state.View, history begins at the oldest point in
+// time that is retained for this warehouse.
 func (h *History) viewOf(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
 	v, wh, err := h.view(ctx, read, warehouse)
 	if err != nil {

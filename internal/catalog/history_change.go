@@ -35,14 +35,14 @@ type Change struct {
 	Principal, PrincipalName string
 	Purge                    bool
 
-	// UUID identifies a table or a view. Today is the object's current name, or nil if it is not in the catalog. Both
-	// are set once the method visible has found that the caller may see the change.
+	// UUID identifies a table or a view. Today is the object's current name, or nil if the object is not in the catalog. The method
+	// visible sets both fields, and only if the caller may see the change.
 	UUID  string
 	Today Path
 	// Visibility is set together with UUID and Today, and determines how much detail the fields below reveal.
 	Visibility Visibility
-	// Rows is the row count of the main branch after a change of its rows, if the snapshot's summary has a count. Only
-	// History.Changes sets it.
+	// Rows is the row count of the main branch after this change. It is nil unless the change affects that branch's rows and the
+	// snapshot's summary has a count. Only History.Changes sets it.
 	Rows *rowcount.Estimate
 	// The fields below are set by describe. Properties are a namespace's properties after the change. Set names the
 	// properties that the change has set, and Removed those that it has removed.
@@ -62,8 +62,8 @@ type Change struct {
 // scan.
 const maxSkippedEntries = 16
 
-// eachRevision calls fn with the timeline entry of each revision and its changes in a warehouse, until fn returns
-// false. The revisions must be ascending. It skips the revisions that were trimmed from history.
+// eachRevision calls fn for each of the given revisions, until fn returns false. fn gets the revision's timeline entry and the entry's
+// changes in the warehouse. The revisions must be ascending. Revisions that were trimmed from history are skipped.
 func eachRevision(ctx context.Context, v *state.View, warehouse string, revisions []uint64, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
 	created, err := createdAt(v, warehouse)
 	if err != nil {
@@ -141,7 +141,8 @@ func snapshotKeys(keys [][]byte) map[string][][]byte {
 	return byTable
 }
 
-// Fingerprint distinguishes the changes of one revision. Unlike Number, it does not reveal that other changes are hidden.
+// Fingerprint distinguishes the changes of one revision. Unlike Number, which has a gap for each hidden change, it does not reveal
+// that hidden changes exist.
 func (c *Change) Fingerprint() string {
 	return strconv.FormatUint(xxh3.HashString(fmt.Sprint(c.Verb, c.subject(), c.event.SnapshotId)), 36)
 }
@@ -259,7 +260,8 @@ func (c *Change) describeView(before, after *state.View) error {
 		if err != nil {
 			return err
 		}
-		// If the view got this name in the same revision, no earlier version is found, and the whole view is described.
+		// If the view got this name in the same revision, this lookup finds no earlier version. The description then covers the whole
+		// view.
 		if o != nil && bytes.Equal(o.record.GetId(), c.event.Id) {
 			if versions[i], err = iceberg.ParseView(o.asView().record.Metadata); err != nil {
 				return ledger.Unreadable(err)

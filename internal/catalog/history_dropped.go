@@ -25,7 +25,8 @@ type Dropped struct {
 	Location                 string
 	At, Until                time.Time
 	Principal, PrincipalName string
-	// Purge is true if its files are deleted at Until. Hold, if not empty, is the reason why the purge is blocked.
+	// Purge is true if the object's files will be deleted at the time Until. Hold, if not empty, is the reason why the purge is
+	// blocked.
 	Purge bool
 	Hold  string
 	// HoldCode is the code of that hold.
@@ -75,8 +76,8 @@ func idText(id []byte) string {
 	return parsed.String()
 }
 
-// visibleDropped decodes a record of SpaceDropped. It returns nil if the caller may not see it, or if it belongs to an
-// earlier warehouse with the same name.
+// visibleDropped decodes the record of a dropped object from SpaceDropped. It returns nil if the caller may not see the object, or if
+// the object belongs to an earlier warehouse with the same name.
 func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer) (*Dropped, error) {
 	rec := &state.Dropped{}
 	if err := state.Decode(value, rec); err != nil {
@@ -96,8 +97,8 @@ func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer)
 	return d, err
 }
 
-// ListDropped returns one page of the dropped objects of the given kind, sorted by name. It includes only objects
-// whose path starts with the argument below.
+// ListDropped returns one page of the dropped objects of the given kind, sorted by name. The parameter named below is a path prefix:
+// only objects under that prefix are listed.
 func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
@@ -170,8 +171,8 @@ func NoSuchDropped(kind ObjectKind, path Path) error {
 	return ledger.Refuse(ledger.KindNotFound, "No dropped %s %s can come back; floeberg %[1]s list --dropped shows those that can", kind, path)
 }
 
-// changeDropped runs attempt on the dropped object d in a transaction. If d is nil, a repeated request gets its stored
-// response, and any other request is refused.
+// changeDropped calls the function attempt for the dropped object d, in a transaction. If d is nil, the request is refused, unless it
+// is a retry that has a stored response.
 func (h *History) changeDropped(
 	ctx context.Context, ch ledger.Change, warehouse string, kind ObjectKind, path Path, d *Dropped, attempt func(context.Context, *plan, *object) error,
 ) (uint64, error) {

@@ -21,8 +21,8 @@ func FilesOf(snapshots []iceberg.Snapshot, nowMs uint64) *state.ExpiredFiles {
 	return rec
 }
 
-// waitingFiles has the manifest lists and manifests of a table's former snapshots, if their deletion has not
-// begun. It maps each file to a precondition that fails once the deletion begins.
+// waitingFiles has the manifest lists and manifests of a table's expired snapshots that are still waiting for deletion. It maps each
+// file to a precondition that fails once the deletion begins.
 type waitingFiles map[string]*command.Precondition
 
 func readWaitingFiles(v *state.View, tableID []byte) (waitingFiles, error) {

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A page of the feed ends after this many timeline entries, or bytes of updates, however few changes it has.
+// A page of the feed ends after scanning maxFeedScan timeline entries, or after maxFeedBytes bytes of updates, even if the page has
+// few changes.
 const maxFeedScan, maxFeedBytes = 20_000, 4 << 20
 
 // Position is a place in the feed: after a revision, or within it.
@@ -18,13 +19,14 @@ type Position struct {
 	Revision uint64 `json:"r"`
 	// Transaction is the id of the revision's timeline entry, or 0 if it is unknown.
 	Transaction uint64 `json:"t,omitempty"`
-	// Next is the number of the first change of the revision that is still to come, or 0 if none is.
+	// Next is the number of the next change to return within Revision. It is 0 if the position is after the revision's last change.
 	Next int `json:"n,omitempty"`
 }
 
 // FeedQuery asks for the changes of a warehouse.
 type FeedQuery struct {
-	// After is the position at which the page begins. If it is nil, the page begins at Since, or else at the oldest change.
+	// After is the position at which the page begins. If After is nil, the page begins at the time Since. If Since is zero too, the
+	// page begins at the oldest change.
 	After *Position
 	Since time.Time
 	Size  int
@@ -108,8 +110,8 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 	return page, h.advance(ctx, v, &page.Next, after, v.Revision)
 }
 
-// advance moves p to the newest timeline entry in the range (after, end]. Otherwise the position of a consumer
-// that gets no changes would eventually be trimmed from history.
+// advance moves p to the newest timeline entry in the range (after, end]. Without this, a consumer that gets no changes would keep its
+// old position, which would eventually be trimmed from history.
 func (h *History) advance(ctx context.Context, v *state.View, p *Position, after, end uint64) error {
 	lists, err := h.index.lists(ctx, v, after, end, everyRevision)
 	if len(lists) == 0 {
@@ -177,7 +179,8 @@ func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
 	revision := v.History.Oldest
 	if !q.Since.IsZero() {
 		before := q.Since.UnixMilli() - 1
-		// History has all changes of a warehouse if it began before the warehouse was created, or while the warehouse was empty.
+		// A time before the start of history is acceptable if the warehouse did not exist or was empty at that start. No change of the
+		// warehouse is missing then.
 		empty, err := v.At(revision).Empty(state.NamespacesOf(warehouse))
 		if err != nil {
 			return Position{}, ledger.Unreadable(err)

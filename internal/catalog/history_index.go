@@ -29,8 +29,8 @@ func changesBelow(warehouse string, path Path) indexKey {
 	return everyRevision.with("changes", warehouse).with(path...)
 }
 
-// arrivalsBelow returns the index key for the changes that bring an object with earlier history to a name at or below
-// path.
+// arrivalsBelow returns the index key for the changes that move an existing object to a name at or below path, such as renames. The
+// object may have earlier history under another name.
 func arrivalsBelow(warehouse string, path Path) indexKey {
 	return everyRevision.with("arrivals", warehouse).with(path...)
 }
@@ -38,14 +38,14 @@ func arrivalsBelow(warehouse string, path Path) indexKey {
 // changesOf returns the index key for all changes of one object, under any of its names.
 func changesOf(subject string) indexKey { return everyRevision.with("object", subject) }
 
-// minIndexEntries is the size below which the index is not rebuilt to remove the revisions that were trimmed from
-// history.
+// minIndexEntries is the minimum size for a rebuild of the index. A smaller index keeps its entries for revisions that were trimmed
+// from history.
 const minIndexEntries = 10_000
 
 // historyIndex maps names and objects to the timeline revisions that changed them. Each node keeps its own index in
 // memory: the first request builds it, and later requests add the new entries.
 type historyIndex struct {
-	// lock has one slot, so that a request can give up waiting. It guards the other fields.
+	// lock guards the other fields. It is a channel with one slot instead of a mutex, so that a request can give up waiting.
 	lock chan struct{}
 	// revisions are ascending. The lists are append-only, so readers may use them after releasing the lock.
 	revisions map[indexKey][]uint64
@@ -95,8 +95,8 @@ func (x *historyIndex) since(ctx context.Context, v *state.View, after uint64, k
 // update indexes the timeline entries of v that are not indexed yet. After an error, the next call resumes at the
 // failed entry.
 func (x *historyIndex) update(ctx context.Context, v *state.View) error {
-	// Rebuild the index for an older view, which may have entries that were already trimmed when the index was built.
-	// Also rebuild it after a restore, which replaces the timeline.
+	// Rebuild the index if v is older than the state from which the index was built: v may still have entries that this state had
+	// trimmed. Also rebuild the index after a restore, which replaces the timeline.
 	if x.revisions == nil || v.Index < x.builtAt || v.History.Continued != x.continued || x.isMostlyForgotten(v) {
 		x.revisions, x.through, x.bytes = map[indexKey][]uint64{}, 0, 0
 		x.continued, x.builtAt = v.History.Continued, v.Index

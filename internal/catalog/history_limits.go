@@ -15,7 +15,8 @@ import (
 const (
 	// protectedAge protects recent changes: a younger change is deleted only if the history of its own warehouse is too large.
 	protectedAge = timetext.Day
-	// Shortening the history of warehouses reads the whole timeline. To make such scans rare, each one frees an extra 1/spareShare of the size limit.
+	// Shortening the history of individual warehouses needs a scan of the whole timeline. To make such scans rare, each one frees more
+	// than necessary: it leaves 1/spareShare of the size limit unused.
 	spareShare = 16
 )
 
@@ -76,8 +77,8 @@ func (t *trimming) oldest() ([]*command.Transaction, error) {
 	return []*command.Transaction{tx}, t.markCut(tx, lastMs)
 }
 
-// markCut adds a marker to a transaction that deletes a change before the change has reached the maximum age.
-// The marker expires when the change would have reached that age.
+// markCut writes state.HistoryCutKey in tx if tx deletes a change that is younger than the maximum age. The key shows that the size
+// limit has shortened history. It expires when the deleted change would have reached the maximum age.
 func (t *trimming) markCut(tx *command.Transaction, changeMs uint64) error {
 	if !t.isYoung(changeMs, t.limits.MaxAgeMs) {
 		return nil
@@ -90,7 +91,8 @@ func (t *trimming) markCut(tx *command.Transaction, changeMs uint64) error {
 	return err
 }
 
-// largest deletes the oldest changes of the owners with the most history, until each of these owners has the same amount.
+// largest deletes the oldest changes of the warehouses (see historyOwner) with the most history, until these warehouses all have the
+// same amount.
 func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) {
 	sizes := map[historyOwner]uint64{}
 	if err := t.eachEntry(ctx, func(owner historyOwner, e *state.TimelineEntry) bool { sizes[owner] += e.Bytes(); return true }); err != nil {
@@ -110,8 +112,8 @@ func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) 
 			return true
 		}
 		if open[owner] == nil || rows[owner] >= trimPage {
-			// After a restore, the same revision may belong to another warehouse. A restore rewrites the cluster's record,
-			// so require that it is unchanged.
+			// After a restore, the same revision number may belong to another warehouse. A restore rewrites the cluster's record, so
+			// require that this record is unchanged.
 			open[owner], rows[owner] = &command.Transaction{Preconditions: []*command.Precondition{command.KeyUnchanged(state.ClusterKey(), cluster.Revision)}}, 0
 			deletions = append(deletions, open[owner])
 		}
@@ -154,8 +156,8 @@ func (t *trimming) eachEntry(ctx context.Context, fn func(historyOwner, *state.T
 	return cmp.Or(err, failed)
 }
 
-// historyOwner identifies the warehouse whose history needs a timeline entry. The zero value means that no
-// warehouse needs the entry, as for changes of keys and for failed uploads.
+// historyOwner identifies the warehouse to whose history a timeline entry belongs. The zero value means that the entry belongs to no
+// warehouse. Examples are changes of API keys and failed uploads.
 type historyOwner struct {
 	warehouse string
 	// unknown is true if any warehouse may need the entry. Such an entry can be deleted only together with all older entries.

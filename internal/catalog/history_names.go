@@ -9,15 +9,16 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A page ends early after reading maxPageEntries timeline entries, or after maxPageHidden changes that passed the Prefilter but are hidden.
+// A page ends early after reading maxPageEntries timeline entries. It also ends after maxPageHidden changes that passed the Prefilter,
+// but that the caller may not see.
 const maxPageEntries, maxPageHidden = 30_000, 1000
 
-// ListChanges is a request for the changes at and below a name. For an object that has had such a name, it
-// includes the changes made under that name, and those made earlier under other names.
+// ListChanges is a request for the changes at and below Path. If an object has ever had a name there, the result includes the changes
+// made under that name. It also includes the object's earlier changes under other names.
 type ListChanges struct {
 	// Path is empty for the whole warehouse.
 	Path Path
-	// OnlyTables selects the tables with exactly that name. It is an error if there has been none.
+	// OnlyTables selects only the tables whose name is exactly Path. The request fails if no table has had that name.
 	OnlyTables bool
 	// Before limits the page to changes before this revision; 0 means no limit. A page never splits a revision, so it may exceed Size.
 	Before      uint64
@@ -25,8 +26,8 @@ type ListChanges struct {
 	Permissions Permissions
 }
 
-// Changes returns a page of changes, the newest first. Next is the Before of the next page, or 0 after the last one.
-// A page may be short. Without a Path it may be empty, too.
+// Changes returns a page of changes, the newest first. Pass the result next as q.Before to get the next page; next is 0 after the last
+// page. Any page may have fewer than q.Size changes. If q.Path is empty, a page may even have none.
 func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse string, q ListChanges) (changes []*Change, next uint64, err error) {
 	if q.OnlyTables {
 		if err := CheckPath(TableObject, q.Path); err != nil {
@@ -110,8 +111,9 @@ func (w *nameWalk) takeNewest() (newest uint64) {
 	return newest
 }
 
-// endsEarly reports whether the page has reached its work limit, and if so sets w.next. unread is the newest revision that is left. If
-// the request has a Path, the page ends only at a visible change. Ending anywhere else would reveal that the name has hidden changes.
+// endsEarly reports whether the page has reached its work limit, and if so sets w.next. The argument unread is the newest revision
+// that has not been read yet. If the request has a Path, the page ends only at a visible change. Ending anywhere else would reveal
+// that the name has hidden changes.
 func (w *nameWalk) endsEarly(unread uint64) bool {
 	switch {
 	case len(w.Path) == 0 && (w.hidden >= maxPageHidden || w.entries >= maxPageEntries):
@@ -132,7 +134,7 @@ func (w *nameWalk) matters(c *Change) bool {
 	return w.isNamed(c.Kind, c.Path) || w.isNamed(c.Kind, c.From) || w.arrived[c.subject()]
 }
 
-// isArrival reports whether a change brings a table or view to Path that is not in w.arrived yet.
+// isArrival reports whether a change moves a table or view to Path. It returns false if the object is already in w.arrived.
 func (w *nameWalk) isArrival(c *Change) bool {
 	entersPath := len(w.Path) > 0 && w.isNamed(c.Kind, c.Path) && !w.isNamed(c.Kind, c.From)
 	return entersPath && c.arrives() && c.Kind != NamespaceObject && !w.arrived[c.subject()]

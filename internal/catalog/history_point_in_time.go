@@ -54,7 +54,7 @@ func (m PointInTime) time(now time.Time) (time.Time, error) {
 	return at, nil
 }
 
-// Resolve returns the revision of a point in time in the history of a warehouse. It is never 0.
+// Resolve returns the revision of a point in time in the history of a warehouse. The revision is never 0.
 func (h *History) Resolve(ctx context.Context, warehouse string, m PointInTime) (uint64, error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// NoteRebuild checks whether dbt has replaced the table or view by a successor with the same name and all its columns.
-// If so, it sets Rebuilt and returns the successor; otherwise it returns nil. A successor that lacks a column does not
-// count: it may have been built to remove that column, and the column's mask may have been dropped since.
+// NoteRebuild checks whether dbt has replaced the table or view by a successor that has the same name and all the old columns. If so,
+// it sets Rebuilt and returns the successor; otherwise it returns nil. A successor that lacks a column does not count. The purpose of
+// such a build may have been to remove a sensitive column, and the column's mask may have been dropped since.
 func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*types.SchemaHistory]) (*ObjectVersion, error) {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil, nil
@@ -18,7 +18,8 @@ func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*type
 	path := s.Names[0].Path
 	backup, last := slices.Clone(path), &s.Names[len(s.Names)-1]
 	backup[len(backup)-1] += state.DbtBackupSuffix
-	// People drop and create a table to get rid of its rows, so only a drop under dbt's backup name counts as a rebuild.
+	// Only a drop under dbt's backup name counts as a rebuild. After any other drop, the user may have recreated the table in order to
+	// get rid of its rows.
 	if !slices.Equal(last.Path, backup) {
 		return nil, nil
 	}
@@ -29,8 +30,8 @@ func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*type
 	if s.Rebuilt = successor != nil && successor.hasColumnsOf(s, today, cache); !s.Rebuilt {
 		return nil, err
 	}
-	// Authorize under the original name, because a grant on that name does not cover the backup name that dbt uses just
-	// before the drop.
+	// dbt renames the object to a backup name just before the drop. A grant on the original name does not cover the backup name, so
+	// authorize under the original name.
 	last.Path = path
 	return successor, nil
 }

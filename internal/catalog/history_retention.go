@@ -70,8 +70,8 @@ func (h *History) forgetEnded(ctx context.Context) error {
 	}
 }
 
-// endDue removes one page of expired dropped objects. A purge needs the store. So after a purge fails, the other
-// purges of that warehouse wait for the next call, which leaves room in the page for other objects.
+// endDue removes one page of expired dropped objects. If a purge fails, the warehouse's store may be down. So endDue skips the other
+// purges of that warehouse until its next call, and continues with other objects.
 func (h *History) endDue(ctx context.Context) (failed error) {
 	now := binary.BigEndian.AppendUint64([]byte{byte(state.SpaceDroppedDue)}, h.ledger.NowMs())
 	failing, purgeIn := map[string]bool{}, map[string]string{}
@@ -124,8 +124,8 @@ func (h *History) endable(due state.KeyRange, test func(*state.View, *object) (b
 	return keys, rest, cmp.Or(failed, err)
 }
 
-// isOver reports whether the record of a dropped object expires now. If it also returns a hold, that hold cancels the
-// purge.
+// isOver reports whether the record of a dropped object expires now. If isOver returns true together with a hold, the record expires
+// and its purge is canceled.
 func (h *History) isOver(v *state.View, o *object) (*deletion.Hold, bool, error) {
 	hold, untilMs, err := purgeHold(v, o)
 	switch {

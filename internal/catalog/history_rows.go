@@ -17,8 +17,8 @@ func (c *Change) arrives() bool {
 	return c.Verb == "rename" || c.Verb == "undrop" || c.Verb == "register"
 }
 
-// describeArrival marks all branches as changed, because the name referred to different rows before, or to none.
-// A table without a snapshot has no branches, so it is described like a new table.
+// describeArrival marks all branches as changed, because the table is new under this name: readers of the name saw other rows before,
+// or none. A table without a snapshot has no branches, so it is described like a new table.
 func (c *Change) describeArrival(after *state.View) error {
 	t, err := metadata.ReadOutline(after, c.event.Id, nil)
 	if err == nil {

@@ -36,8 +36,7 @@ type HistoryStatus struct {
 	MaxAge          time.Duration
 	// Shortened has the warehouses whose history begins after Oldest, by name.
 	Shortened []state.History
-	// Reach is the age of the oldest point in time that can be read in all warehouses. Cut is true if the size limit
-	// keeps Reach below MaxAge.
+	// Reach is how far back the history of all warehouses can be read. Cut is true if Reach is below MaxAge because of the size limit.
 	Reach time.Duration
 	Cut   bool
 	// PurgesOnHold is true from a restore, a recovery or a revert until an operator releases the purges.
@@ -127,8 +126,8 @@ func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistor
 	return res.Index, err
 }
 
-// Forget erases the history before a point in time, and the objects dropped before it, except for tables that wait for
-// their purge. If before is empty, it erases everything. It takes several transactions, and can be repeated.
+// Forget erases the history before a point in time, and the objects that were dropped before that time. It keeps the tables that wait
+// for their purge. If the point in time is empty, Forget erases everything. It uses several transactions, and is safe to retry.
 func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTime) error {
 	ch.Key = ""
 	through, err := h.forgetThrough(ctx, before)

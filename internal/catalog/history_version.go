@@ -15,12 +15,12 @@ import (
 type ObjectVersion struct {
 	Kind      ObjectKind
 	Warehouse string
-	// Names starts with the name that the object had in this version. Its latest name follows if the name or the labels
-	// may differ.
+	// Names begins with the name that the object had in this version. If the object's name or labels may have changed since, its
+	// latest name follows.
 	Names []LabelledName
 	// Dropped is true if the object does not exist today.
 	Dropped bool
-	// DroppedBy is the id of the principal that has dropped it, or "" if that is unknown.
+	// DroppedBy is the id of the principal that has dropped the object, or "" if the principal is unknown.
 	DroppedBy string
 	// Rebuilt is true if dbt has dropped the object and replaced it with a new build. See NoteRebuild.
 	Rebuilt bool
@@ -69,8 +69,8 @@ func LookupAt(then *state.View, warehouse string, kind ObjectKind, path Path) (*
 	return s, s.addLaterLabels(then.Present())
 }
 
-// addLaterLabels adds the labels that were set on the last name of a dropped table or view after the drop, so that they
-// also restrict access to it.
+// addLaterLabels adds the labels that were set on the last name of a table or view after the object was dropped. These labels then
+// also restrict access to the dropped object.
 func (s *ObjectVersion) addLaterLabels(today *state.View) error {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil

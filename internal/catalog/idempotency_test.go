@@ -201,8 +201,8 @@ func TestChangedRightStopsTheChange(t *testing.T) {
 	wantKind(t, err, ledger.KindRevoked)
 	_, err = c.LoadNamespace(t.Context(), ledger.Read{}, "", Namespace{"b"})
 	wantKind(t, err, ledger.KindNoSuchNamespace)
-	// With an idempotency key, the revocation also takes precedence over other errors. The denial is not stored, so a
-	// later retry is evaluated again.
+	// With an idempotency key too, a request with a revoked permission fails with KindRevoked rather than with another error. The
+	// denial is not stored, so a later retry is evaluated again.
 	lost := keyed("k", "drop")
 	lost.Guards = ch.Guards
 	_, err = c.DropNamespace(t.Context(), lost, "", Namespace{"missing"})

@@ -23,8 +23,7 @@ type Labels struct {
 	Object map[string]string
 	// Fields has the labels of columns by field id.
 	Fields map[int32]map[string]string
-	// Absent holds the labels that are stored for column names that the table or view does not have, by case-folded
-	// path.
+	// Absent holds the stored labels of columns that the table or view currently lacks. The key is the column's case-folded path.
 	Absent map[string]map[string]string
 	// Vacant is true if no table or view has the name.
 	Vacant bool
@@ -214,7 +213,8 @@ func (p *plan) changeColumnLabels(rec *state.Labels, change LabelsChange, schema
 	return nil
 }
 
-// changeField changes the labels of a field under each name that it has had, unless another column has that name now.
+// changeField changes the labels of a field under its current name and under its former names. It refuses to change the labels under a
+// former name that another column has now.
 func changeField(rec *state.Labels, schemas *types.SchemaHistory, id int, change map[string]*string) error {
 	current := types.FoldName(schemas.CurrentPathOf(id))
 	for path, column := range rec.Columns {
@@ -259,8 +259,8 @@ func changeColumn[K comparable](columns map[K]*state.FieldLabels, column K, chan
 	return nil
 }
 
-// checkLabelsGrowth refuses a record that grows beyond the limit. The limit is higher for the change in which the
-// record's field ids are converted to paths.
+// checkLabelsGrowth refuses a record of labels that grows beyond the size limit. The limit is higher for the one change that converts
+// the record from field ids to column paths.
 func checkLabelsGrowth(before, after *state.Labels) error {
 	converts := len(before.GetFields()) > 0 && len(after.GetFields()) == 0
 	limit := max(maxLabelsBytes, proto.Size(before))

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// This file translates between the column paths of stored labels, and the field ids of the API and of older records.
+// Stored labels identify a column by its path, whereas the API and older records use field ids. This file translates between the two
+// forms.
 
 // columnName returns the case-folded path that a field has now, or had last. It is "" if no schema has the field.
 func columnName(schemas *types.SchemaHistory, id int) string {
@@ -32,9 +33,8 @@ func labelsByField(rec *state.Labels, schemas *types.SchemaHistory) map[int32]*s
 	return fields
 }
 
-// withColumnNames returns a copy of rec that stores column labels by name instead of by field id. Each field's labels
-// are also stored under its latest name. before and after are the schemas of two versions of one table, and may be
-// identical.
+// withColumnNames returns a copy of rec that stores column labels by name instead of by field id. Each field's labels are also stored
+// under the field's latest name. The parameters before and after are the schemas of two versions of one table, and may be identical.
 func withColumnNames(rec *state.Labels, before, after *types.SchemaHistory) *state.Labels {
 	out := state.MergeLabels(rec)
 	clear(out.Fields)
@@ -50,8 +50,8 @@ func withColumnNames(rec *state.Labels, before, after *types.SchemaHistory) *sta
 	return out
 }
 
-// byColumnNames returns rec with its column labels keyed by name instead of by field id, using the stored schemas of o.
-// So that a damaged object can still be dropped, unreadable schemas are an error only if labels would be lost.
+// byColumnNames returns rec with its column labels keyed by name instead of by field id, using the stored schemas of o. Unreadable
+// schemas cause an error only if labels would be lost, so that a damaged object can usually still be dropped.
 func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error) {
 	if !rec.HasColumns() {
 		return rec, nil
@@ -67,8 +67,8 @@ func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error
 	return rec, nil
 }
 
-// recordColumnNames stores the labels and masks of a table or view by column name. They then also cover the next
-// table or view with the same name, which lacks the field ids and old schemas.
+// recordColumnNames stores the labels and masks of a table or view by column name. A later table or view with the same name lacks the
+// old field ids and schemas, so only column names let these labels and masks apply to it.
 func (p *plan) recordColumnNames(o *object) error {
 	if !p.labelsStayWithNames() {
 		return nil

@@ -24,8 +24,8 @@ type plannedLabels struct {
 	written  bool
 }
 
-// labelsStayWithNames reports whether all cluster members retain the labels of a name after its table or view is gone,
-// and enforce labels that are stored by column path.
+// labelsStayWithNames reports whether all cluster members support two features: a name keeps its labels after its table or view is
+// gone, and labels that are stored by column path are enforced.
 func (p *plan) labelsStayWithNames() bool { return p.View.CommandVersion >= command.NameLabelsVersion }
 
 // labelsAt returns the labels of a name, and requires that no other transaction changes them.
@@ -60,8 +60,9 @@ func (p *plan) putLabels(labels *plannedLabels, rec *state.Labels) error {
 	return p.Put(labels.key, rec)
 }
 
-// leaveName updates the labels of a name whose table or view is dropped or renamed. The name keeps its labels and masks,
-// stored by column name. The labels are deleted if the name is one of dbt's temporary names, or if the upgrade is not final.
+// leaveName updates the labels of a name whose table or view is dropped or renamed. Normally the name keeps its labels and masks,
+// stored by column name. But the labels are deleted if the name is one of dbt's temporary names, or if labelsStayWithNames is still
+// false during an upgrade.
 func (p *plan) leaveName(o *object) error {
 	id := o.path.Identifier()
 	if p.labelsStayWithNames() && state.DbtModel(id.Name) == "" {
@@ -74,8 +75,8 @@ func (p *plan) leaveName(o *object) error {
 	return p.putLabels(labels, &state.Labels{})
 }
 
-// protectTemporaryName makes the labels and masks of a dbt model cover a table or view that gets one of the model's
-// temporary names. It does nothing for other names.
+// protectTemporaryName handles a table or view that gets a temporary dbt name, such as orders__dbt_tmp. It ensures that the labels and
+// masks of the dbt model (orders) also cover that object. It does nothing for other names.
 func (p *plan) protectTemporaryName(id Identifier) error {
 	model := Identifier{id.Namespace, state.DbtModel(id.Name)}
 	if model.Name == "" {
@@ -138,9 +139,11 @@ func (p *plan) bringLabels(o *object, to Identifier) error {
 	return p.putLabels(present, merged)
 }
 
-// arrivingLabels returns the labels that a table or view takes to a new name. If the object moves from a temporary
-// name of a dbt model to an unrelated name, the result includes the model's labels. If the object is undropped
-// under an unrelated name, the result includes the labels added to its old name since the drop.
+// arrivingLabels returns the labels that a table or view has when it moves to a new name. In two cases, a move to an unrelated name
+// adds more labels to the object's own:
+//
+//   - If the old name is a temporary name of a dbt model, the model's labels are added.
+//   - If the object is undropped, the labels that were set on its old name since the drop are added.
 func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
 	if !p.labelsStayWithNames() {
 		return o.labels, nil

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// checkLocalFiles refuses a snapshot whose manifest list is missing in the catalog's container. This happens if
-// the client has written the files to the warehouse's path on its own disk.
+// checkLocalFiles refuses a snapshot whose manifest list is missing in the catalog's container. This happens if the warehouse is a
+// local path that the client does not share with the container, so that the client writes the files to its own disk.
 func (p *plan) checkLocalFiles(ctx context.Context, updates []iceberg.Update) error {
 	if !p.core.opts.InContainer {
 		return nil

@@ -19,8 +19,8 @@ const PropMaintenance = inherit.Maintenance
 // MaintenancePrincipal is the author of scheduled runs and of their commits.
 const MaintenancePrincipal = "maintenance"
 
-// isMaintained reports whether maintenance is scheduled for a table. This includes a table with an invalid
-// setting or an erasure deadline, so that its maintenance runs can report the problem.
+// isMaintained reports whether maintenance is scheduled for a table. It also returns true if the table's setting is invalid, or if
+// maintenance is off but the table has an erasure deadline. The maintenance runs can then report the problem.
 func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
 	if !p.keepsHistory() || t.NextSnapshotOrdinal() == 0 {
 		return false, nil
@@ -76,7 +76,8 @@ func (p *plan) forgetMaintenance(tableID []byte, keepsUnused bool) error {
 	if erasure.GetWithinMs() == 0 {
 		return nil
 	}
-	// Keep the erasure deadline as long as the files exist. Deletes from before SinceMs are not waiting for erasure, so advance ThroughMs to SinceMs.
+	// Keep the erasure deadline as long as the files exist. The deadline does not apply to deletes from before SinceMs, so advance
+	// ThroughMs to SinceMs.
 	deadline := &state.Erasure{WithinMs: erasure.WithinMs, ThroughMs: max(erasure.SinceMs, erasure.ThroughMs)}
 	return p.Put(state.MaintenanceKey(tableID), &state.TableMaintenance{Erasure: deadline})
 }

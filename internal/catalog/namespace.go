@@ -30,8 +30,8 @@ func checkNamespace(path Namespace) error {
 	if len(path) == 0 {
 		return ledger.Refuse(ledger.KindInvalid, "Invalid namespace: it must have at least one level")
 	}
-	// A lookup may have one more level: clients look up TABLE.snapshots as a table of the namespace TABLE first, and
-	// expect "not found".
+	// Allow one level more than a namespace can have. To resolve TABLE.snapshots, clients first look for a table "snapshots" in a
+	// namespace TABLE, and they expect "not found" rather than "invalid".
 	if len(path) > maxNamespaceDepth+1 {
 		return tooDeep(path)
 	}
@@ -47,7 +47,8 @@ func tooDeep(path Namespace) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid namespace: %d levels, at most %d are possible", len(path), maxNamespaceDepth)
 }
 
-// checkName refuses only names that are certainly wrong: released clients send slashes, dots, spaces and percent signs.
+// checkName refuses only names that are certainly wrong. It allows slashes, dots, spaces and percent signs, because existing clients
+// send them.
 func checkName(what, name string) error {
 	if name == "" {
 		return ledger.Refuse(ledger.KindInvalid, "Invalid %s: it is empty", what)
@@ -336,8 +337,8 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	return done, p.Put(key, rec)
 }
 
-// requireMayRelocate refuses a new location for a namespace unless the caller may read the namespace's future tables. The reason
-// is that the caller may still hold vended credentials for that location, from a table that it has staged or dropped there.
+// requireMayRelocate refuses a new location for a namespace unless the caller may read the namespace's future tables. The caller may
+// have staged or dropped a table at the new location, and may still hold vended credentials that would cover those future tables.
 func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	if before.Location == after.Location {
 		return nil

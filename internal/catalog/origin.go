@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Origin has the facts by which an import decides whether it may replace or remove a table or a view.
+// Origin describes where a table or a view came from. An import uses this to decide whether it may replace or remove the object.
 type Origin struct {
 	MetadataLocation string
 	// Unmarked is true for a table that a client has registered, and that is neither marked as imported nor adopted.

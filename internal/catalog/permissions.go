@@ -10,20 +10,20 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Permissions authorizes access to the objects that a request does not name, and that only the catalog finds. Nil
-// denies everything. An error fails the whole request; it never just hides an object.
+// Permissions authorizes access to objects that the catalog finds while it serves a request, but that the request does not name. A nil
+// Permissions denies everything. If a method returns an error, the whole request fails; the error never just hides an object.
 type Permissions interface {
 	ledger.Permissions
 	// Sees returns how much the caller may see of a past version of an object.
 	Sees(ObjectVersion) (Visibility, error)
-	// Prefilter returns a Prefilter for a single scan of a state that is already open. It does not notice later changes
-	// of permissions.
+	// Prefilter returns a Prefilter for a single scan of a state.View that is already open. The Prefilter does not notice later
+	// changes of permissions.
 	Prefilter(warehouse string) Prefilter
 	// TopNamespaces returns the sorted top-level namespaces in which the caller might see objects. all is true if the
 	// caller is not limited to certain namespaces.
 	TopNamespaces(warehouse string) (names []string, all bool, err error)
-	// Loads reports whether the caller's current permissions allow loading the object under Names[0], possibly with row
-	// filters or masks.
+	// Loads reports whether the caller's current permissions allow loading the object under its past name, Names[0]. Row filters or
+	// masks may still apply.
 	Loads(ObjectVersion) (bool, error)
 	// UndoDenial returns why the caller may not perform a step of an undo, or "" if it may.
 	UndoDenial(*UndoStep) (string, error)
@@ -47,9 +47,9 @@ const (
 // Outline returns the outline that a restricted table has at this level.
 func (v Visibility) Outline() iceberg.Outline { return iceberg.Outline{Counts: v >= WithoutFiles} }
 
-// Prefilter returns false if the caller can see no object under a name, whatever its labels and its other names. A
-// result of true does not grant access. It costs one authorization decision for each namespace. droppedBy is the
-// principal that has dropped the object, if that is known.
+// Prefilter is a fast check by name. It returns false if the caller can't see any object with the given path, regardless of the
+// object's labels and other names. A result of true does not grant access. The check costs one authorization decision for each
+// namespace. droppedBy is the principal that has dropped the object, if known.
 type Prefilter func(kind ObjectKind, path Path, droppedBy string) (bool, error)
 
 // Unfiltered is the Prefilter that rules out nothing.

@@ -14,8 +14,9 @@ type plan struct {
 	*ledger.Plan
 	wh      *WarehouseInfo
 	folders *folders.Index
-	// An undo changes objects that depend on each other. vacated has the keys of the names that the plan frees. restored has the
-	// namespaces that the plan brings back, by key. PreviewRegister also uses restored, to pretend that its namespace exists.
+	// These two maps let the steps of an undo build on each other. vacated has the keys of the names that the plan frees. restored has
+	// the namespaces that the plan brings back, by key. PreviewRegister also adds its namespace to the second map, to pretend that the
+	// namespace exists.
 	vacated  map[string]bool
 	restored map[string]*state.Namespace
 	// namespaces caches the records that chain has read, by key.
@@ -74,8 +75,9 @@ func (wh *WarehouseInfo) requireWritable(v *state.View) error {
 	return nil
 }
 
-// WithoutConflict converts KindCommitFailed into KindUnavailable. Use it for a request without requirements, which gets a conflict
-// only if other changes came first too often. Except on a commit, clients would take a conflict to mean that the name is taken.
+// WithoutConflict converts KindCommitFailed into KindUnavailable. Use it for a request without requirements. Such a request gets a
+// conflict only if it has lost the race against other changes too often. Clients would misread the conflict as "the name is taken",
+// unless the request is a commit.
 func WithoutConflict(id Identifier, err error) error {
 	if ledger.KindOf(err) != ledger.KindCommitFailed {
 		return err

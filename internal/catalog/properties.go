@@ -63,7 +63,8 @@ func (p *plan) resolveProperties(d *draft) (err error) {
 	return d.properties.Check(p.View, inherit.SetIn(d.base, d.table))
 }
 
-// passDown validates the properties that a request has set in the record of a namespace, and lets the namespace's tables inherit those properties.
+// passDown validates the properties that a request has set on a namespace. It also marks them in the namespace's record, so that the
+// namespace's tables inherit them.
 func (p *plan) passDown(rec *state.Namespace, updates map[string]string) error {
 	set := slices.Sorted(maps.Keys(updates))
 	rec.Inherited = slices.DeleteFunc(rec.Inherited, func(name string) bool { _, stays := rec.Properties[name]; return !stays })

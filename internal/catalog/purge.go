@@ -62,8 +62,8 @@ func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
 	return p.erase(o, true)
 }
 
-// checkPurge returns the hold that blocks a table's purge, or nil. Only a purge that is due reads the store. force
-// skips the holds that are specific to the table.
+// checkPurge returns the hold that blocks a table's purge, or nil. It reads the object store only if the purge is due. If force is
+// set, it ignores the holds that are specific to the table.
 func (p *plan) checkPurge(ctx context.Context, o *object, due, force bool) (*deletion.Hold, error) {
 	req, rec := deletion.Request{Warehouse: p.wh.Name}, o.asTable().record
 	// The plan must fail if the cluster is restored or the table is adopted in the meantime.
@@ -194,8 +194,8 @@ type PurgeResult struct {
 	Emptied []string
 }
 
-// EndPurge records the result of a purge. If no retry is needed, it deletes the table's tombstone and its claims on the
-// emptied directories. Otherwise it schedules a new purge task, provided that the table has a tombstone.
+// EndPurge records the result of a purge. If no retry is needed, it deletes the table's tombstone, and the table's claims on the
+// emptied directories. If a retry is needed and the table has a tombstone, it schedules a new purge task.
 func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	p, work := tx.plan, task.GetPurge()
 	tombstone, err := p.requireTombstone(task.Warehouse, work.TableId)
@@ -237,8 +237,9 @@ func (p *plan) inheritsKeptData(o *object) (bool, error) {
 	return err != nil || !c.Get(inherit.GCEnabled).IsTrue(), nil //nolint:nilerr // a damaged table can still be dropped
 }
 
-// ReleasePurge implements tasks.Kind.Release. It removes the records that block the registration of tables in the
-// folders of a purge. The records of the table's unused files are deleted with its tombstone, or here if it has none.
+// ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the purged directories.
+// If the table has no tombstone, ReleasePurge also deletes the records of the table's unused files. Otherwise those records are
+// deleted together with the tombstone.
 func ReleasePurge(task *state.Task, busyUntilMs uint64) []*command.Write {
 	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
 	if id := task.GetPurge().GetTableId(); len(id) > 0 && !task.GetPurge().GetHasTombstone() {

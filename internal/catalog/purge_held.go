@@ -18,8 +18,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// dueEntry returns the write that stores a dropped object's entry in SpaceDroppedDue. If a hold with TableScope blocks the
-// purge, the entry's value is "CODE: REASON". This avoids another search of the store, and lets the status report the table.
+// dueEntry returns the write that stores a dropped object's entry in SpaceDroppedDue. If a hold with TableScope blocks the purge, the
+// entry's value records the hold as "CODE: REASON". Recording the hold avoids another search of the store, and lets the status list
+// the table.
 func dueEntry(key []byte, rec *state.Dropped, hold *deletion.Hold) *command.Write {
 	var reason []byte
 	if hold != nil && hold.Scope() == deletion.TableScope {
@@ -43,8 +44,9 @@ func recordedHold(v *state.View, o *object) (*deletion.Hold, error) {
 	return &deletion.Hold{Code: deletion.OtherCatalog, Reason: string(entry.Data)}, nil // Release 0.5 stored only the reason.
 }
 
-// purgeHold returns the known hold on a dropped object's purge, and the time at which the object's record expires. A hold with TableScope extends
-// the record by the maximum age of history, after which the purge is canceled. Any other hold keeps the record until the hold is released.
+// purgeHold returns the known hold on a dropped object's purge, and the time at which the object's record expires. A hold with
+// TableScope postpones the expiry by the maximum age of history; if the hold still exists then, the purge is canceled. With any other
+// hold, the record stays until the hold is released.
 func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, err error) {
 	untilMs = keptUntil(v, o.dropped)
 	if waits, err := claims.PurgeWaits(v, o.dropped); err != nil || !waits {
@@ -93,9 +95,10 @@ func explainHold(rec *state.Dropped, hold *deletion.Hold, untilMs uint64) string
 }
 
 const (
-	// maxHeldShown bounds the tables that HeldPurges names for each kind of warning, and maxTasksRead the tasks that it reads.
+	// maxHeldShown limits how many tables HeldPurges names for each kind of warning. maxTasksRead limits how many tasks HeldPurges
+	// reads.
 	maxHeldShown, maxTasksRead = 5, 1000
-	// failingAfter is the number of failed attempts after which a purge task is reported. That many attempts take about a minute.
+	// failingAfter is the number of failed attempts after which a purge task is reported. The attempts take about a minute in total.
 	failingAfter = 5
 )
 
@@ -191,7 +194,8 @@ func (h *History) latePurges(v *state.View) (problems []health.Problem, _ error)
 	return problems, errors.Join(err, unreadable)
 }
 
-// whyOverdue returns why a late purge has not begun, or "" if it waits for backups as usual.
+// whyOverdue returns why a late purge has not begun. It returns "" if the purge is only waiting for backups to expire, which is
+// normal.
 func (h *History) whyOverdue(v *state.View, rec *state.Dropped, late time.Duration) string {
 	if needed, _ := h.backupsNeed(v, rec); needed {
 		return h.whyBackupsRemain(late)

@@ -15,9 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// purgeOnDrop returns the implied purge for an object that is dropped without a purge request, and its delay. The delay
-// is 0 if the files are not to be purged. An error in a check also means no purge, because the drop itself must not
-// fail.
+// purgeOnDrop applies the property floeberg.purge-on-drop to an object that is dropped without a purge request. It returns the
+// resulting purge and its delay. The delay is 0 if the files are not to be purged. If a check fails with an error, there is no purge
+// either, because the drop itself must not fail.
 func (p *plan) purgeOnDrop(o *object) (_ purgeOptions, delayMs uint64) {
 	if o.kind != TableObject {
 		return purgeOptions{}, 0
@@ -68,8 +68,8 @@ type backupHorizon struct {
 	failure error
 }
 
-// waitsForBackups reports whether backups delay a purge. A configured delete delay replaces this wait, as it does for
-// expired files.
+// waitsForBackups reports whether a purge must wait until older backups have expired. If the maintenance settings have a delete delay,
+// that delay applies instead, as it does for the files of expired snapshots.
 func waitsForBackups(v *state.View, rec *state.Dropped) (bool, error) {
 	if !rec.PurgeImplied {
 		return false, nil
@@ -96,7 +96,8 @@ func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
 	return needed, nil
 }
 
-// whyBackupsRemain returns why a due purge has waited for backups longer than backups should be kept, or "".
+// whyBackupsRemain explains why a due purge is still waiting for backups that should have expired by now. It returns "" if the wait is
+// still normal.
 func (h *History) whyBackupsRemain(late time.Duration) string {
 	b, span := &h.backups, h.opts.BackupSpan
 	b.mu.Lock()
@@ -127,8 +128,8 @@ func (h *History) listBackups(ctx context.Context) error {
 	oldest, err := h.opts.OldestBackup(ctx)
 	var unchanged error
 	if err == nil && !oldest.IsZero() && h.opts.BackupSpan > 0 {
-		// Only a change causes a new backup, and only a new backup deletes an old one. Without this write, a quiet
-		// catalog would never purge.
+		// Make a dummy change. An old backup is deleted only after a new one is written, and a new one is written only after a change.
+		// Without this write, an idle catalog would never purge.
 		_, unchanged = h.ledger.Apply(ctx, &command.Transaction{Writes: []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}})
 	}
 	b.mu.Lock()

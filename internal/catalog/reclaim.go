@@ -70,9 +70,9 @@ func eachTombstone(v *state.View, warehouse string, visit func(state.Entry[*stat
 	return nil
 }
 
-// AsReclaimable describes a table if it is reclaimable, and returns nil otherwise. It checks no permissions. It is
-// meant for totals: it does not set Age and Undroppable, and does not read the columns, so each mask or filter on the
-// name hides the table.
+// AsReclaimable describes a table if it is reclaimable, and returns nil otherwise. It checks no permissions. It is meant for computing
+// totals, so it does not set Age and Undroppable, and does not read the columns. Without columns, a later permission check assumes
+// that every mask or filter on the name applies, and hides the table.
 func (tx *Tx) AsReclaimable(tombstone *state.Tombstone) (*Dropped, error) {
 	if ok, err := IsReclaimable(tx.View, tombstone); err != nil || !ok {
 		return nil, err
@@ -94,8 +94,8 @@ func isReclaimableBelow(v *state.View, tombstone *state.Tombstone, below Path, w
 	return IsReclaimable(v, tombstone)
 }
 
-// IsTrinoDrop reports whether a dropped table is treated as unregistered because a principal with "trino" in its name
-// dropped it. Trino sends the same request for a drop and for unregister_table.
+// IsTrinoDrop reports whether a dropped table is treated as unregistered because Trino may have dropped it, that is, a principal with
+// "trino" in its name. Trino sends the same request for a drop and for unregister_table, so the table may now be in another catalog.
 func IsTrinoDrop(tombstone *state.Tombstone) bool {
 	left := tombstone.Dropped
 	wasDropped := left.UntilMs > left.DroppedMs // An unregistered table has no undrop period.
@@ -148,8 +148,8 @@ func visibleTombstone(v *state.View, key []byte, tombstone *state.Tombstone, cal
 	return d, err
 }
 
-// FindEnded is like FindDropped, but finds tables that can't be undropped and still have files. It finds an
-// unregistered table only by its id or UUID.
+// FindEnded is like FindDropped, but finds tables that can't be undropped and still have files. To find an unregistered table, the
+// caller must pass its id or UUID; the name is not enough.
 func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id string, may Permissions) (newest *Dropped, _ error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
@@ -202,7 +202,7 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 		return cmp.Or(err, refuseHeld(o, hold))
 	})
 	if hold != nil && hold.Code == deletion.OtherCatalog {
-		// Ignore an error: its only effect is that the table is still listed as reclaimable.
+		// Ignore an error. If this change fails, the table merely remains listed as reclaimable.
 		_, _ = h.changeDropped(ctx, ledger.Change{}, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error {
 			tombstone, err := p.requireTombstone(p.wh.Name, o.dropped.Id)
 			if p.Nothing = tombstone == nil; p.Nothing {
@@ -215,8 +215,9 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 	return index, err
 }
 
-// SettleTombstone stores the size of a table's files after a listing, or deletes its tombstone if forget is set. It
-// skips a table that has changed since the given revision, can be undropped, or is being purged.
+// SettleTombstone stores the total size of a table's files in the table's tombstone. If forget is set, it deletes the tombstone
+// instead. It does nothing if the tombstone has changed since the given revision. It also skips a table that can be undropped or is
+// being purged.
 func (tx *Tx) SettleTombstone(tableID []byte, revision uint64, size int64, forget bool) error {
 	tombstone, current, err := readTombstone(tx.View, tx.Warehouse.Name, tableID)
 	if err != nil || current != revision {

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// A warehouse is reported if tables that were dropped at least forgottenDays ago still occupy forgottenBytes. forgottenDays
-// is high enough that a weekly reclaim, with its default age of 30 days, can fail once without causing a warning.
+// A warehouse gets a warning if tables that were dropped at least forgottenDays ago still occupy forgottenBytes. By default, reclaim
+// purges tables that were dropped 30 days ago. With 45 days, a weekly reclaim can fail once without causing a warning.
 const forgottenDays, forgottenBytes = 45, 10_000_000_000
 
 var kindUnreclaimed = health.Register(health.Kind{

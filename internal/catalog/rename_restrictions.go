@@ -26,8 +26,8 @@ func liftModeOf(ch ledger.Change) liftMode {
 	return liftNone
 }
 
-// checkRestrictionsFollow refuses a rename if a mask, a row filter or a policy that forbids reads would no longer apply
-// under the new name, unless mode allows that. The status is 400, because Trino would hide the message of a 403.
+// checkRestrictionsFollow refuses a rename that would lift a restriction: a mask, a row filter, or a policy that forbids reads. The
+// argument mode can allow exceptions. The HTTP status is 400, because Trino would hide the message of a 403.
 func (p *plan) checkRestrictionsFollow(o *object, to Identifier, mode liftMode) error {
 	if slices.Equal(o.path, to.Path()) {
 		return nil

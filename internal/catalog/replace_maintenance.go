@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// renumberReplacement returns the updates of an iceberg.LateReplacement with numbers that fit the current table. The
-// replacement's files must all be new, so that they inherit their sequence numbers and row ids from the manifest list.
+// renumberReplacement returns the updates of an iceberg.LateReplacement, with a sequence number and row ids that fit the current
+// table. All files of the replacement must be new, because only new files inherit these numbers from the manifest list.
 func (p *plan) renumberReplacement(ctx context.Context, replacement *iceberg.Append, e *tableEntry, t *iceberg.Table) ([]iceberg.Update, error) {
 	a := &lateAppend{Append: replacement, plan: p, table: t, location: replacement.RebasedList(p.newUUID())}
 	ups, err := a.Renumber(t, a.location)

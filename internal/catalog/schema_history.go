@@ -79,8 +79,8 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	return rules, nil
 }
 
-// requireUsable refuses a new schema if a mask or filter on its columns would lock the caller out, so that the
-// caller could neither write to nor drop the table or view.
+// requireUsable refuses a new schema that would lock the caller out. This happens if a mask or filter applies to the new columns, and
+// leaves the caller unable to write or drop the table or view.
 func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasSchemaHistory) error {
 	return p.may.RequireUsable(id.Path(), kind == ViewObject, columnsOf(next))
 }
@@ -113,8 +113,8 @@ func (p *plan) protectViewColumns(id Identifier, base, next *iceberg.View) error
 	return p.followColumns(id, next, next)
 }
 
-// checkRulesStay refuses a change that removes an old column name by which a mask or filter still applies, unless the
-// new name has the same rule.
+// checkRulesStay refuses a change that would lift a mask or filter by removing old schemas. A rule may refer to a column's former
+// name, which only those schemas record. The change is allowed if the column's new name has the same rule.
 func (p *plan) checkRulesStay(id Identifier, base, next hasSchemaHistory) error {
 	rules, err := p.rulesOver(id)
 	if len(rules) == 0 {

@@ -14,8 +14,9 @@ import (
 // snapshotsPerPage is about how many snapshots fill a page in the listing of a metadata directory.
 const snapshotsPerPage = 500
 
-// discardSuperseded schedules the deletion of the metadata files that leave a table's metadata log, if a property enables that. Each deletion first
-// lists the directory. So the files of a large table are deleted in batches, which limits the cost to about one page of the listing per commit.
+// discardSuperseded schedules the deletion of the metadata files that a commit removes from the table's metadata log, if the table's
+// properties enable this. Each deletion must first list the directory, which takes many pages for a large table. So the files are
+// deleted in batches, which limits the cost to about one page per commit.
 func (p *plan) discardSuperseded(d *draft) {
 	if on, _ := strconv.ParseBool(d.properties.Get(inherit.DeleteOldMetadata).Value); !on || len(d.changes.DroppedMetadata) == 0 {
 		return
@@ -29,8 +30,8 @@ func (p *plan) discardSuperseded(d *draft) {
 	})
 }
 
-// listingDelay returns how long to delay the listing, so that the commits of one second can share it. There is a
-// delay only for a busy table whose listing costs more than a commit.
+// listingDelay returns how long to delay the listing of the metadata directory, so that the commits within one second can share one
+// listing. The delay is 0 unless the table is busy and has so many files that a listing costs more than a commit.
 func listingDelay(d *draft) time.Duration {
 	const delay, manyFiles = time.Second, 50
 	busy := d.base != nil && d.table.LastUpdatedMs()-d.base.LastUpdatedMs() < delay.Milliseconds()

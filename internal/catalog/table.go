@@ -51,9 +51,9 @@ func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier
 	return c.loadTable(ctx, warehouse, id, opts)
 }
 
-// StagedTable returns a table that was staged with these paths: its location, then the paths from its properties. The
-// result is only valid as an argument of Folders. Together, StagedTable and Folders refuse a name or a location that
-// the commit would refuse.
+// StagedTable returns a Table for a staged table. The first element of paths is the table's location, and the others are the paths
+// from its properties. The result is only valid as an argument of Folders. If the later commit would refuse the name or the location,
+// then StagedTable or Folders refuses it too.
 func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, id Identifier, paths []string, may Permissions) (*Table, error) {
 	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
@@ -216,8 +216,8 @@ func (c *Catalog) changeTable(
 	return made, nil
 }
 
-// removeTable plans the permanent removal of a table from the catalog. It deletes neither the files nor the labels,
-// which pass to a table that replaces this one. unregisters is true if the table moves to another catalog.
+// removeTable plans the permanent removal of a table from the catalog. It does not delete the files. It also keeps the labels, which
+// pass to a table that replaces this one. The argument unregisters is true if the table moves to another catalog.
 func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error {
 	o := e.asObject(id)
 	p.release(o)

@@ -39,8 +39,8 @@ func (p *plan) commitTable(ctx context.Context, req CommitTable) (*Table, error)
 // request.
 var errAlreadyCommitted = errors.New("the table already contains the commit")
 
-// draft evaluates a commit. It returns no draft if there is nothing to change. In both cases, the plan requires
-// that the table's current entry, e, is unchanged.
+// draft evaluates a commit. It returns a nil draft if there is nothing to change. With or without a draft, the plan requires that the
+// table's current entry, e, is unchanged.
 func (p *plan) draft(ctx context.Context, req CommitTable) (d *draft, e *tableEntry, err error) {
 	if err := p.wh.ConfineAll(iceberg.Locations(req.Updates)); err != nil {
 		return nil, nil, err
@@ -171,10 +171,9 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 	return p.draftCreate(req.Identifier, t)
 }
 
-// checkGrowth refuses a commit that grows a table's metadata so much that the next such change would exceed the memory
-// limit of a request. Otherwise a series of small commits could make the table unchangeable. The estimate ignores
-// snapshots, so an append to an existing branch is not refused for its snapshot. It includes the full cost of old
-// schemas only if the commit changes the schema.
+// checkGrowth refuses a commit that makes a table's metadata too large to change again within the memory limit of a request. Otherwise
+// a series of small commits could make the table unchangeable. The memory estimate ignores snapshots, so an append to an existing
+// branch is not refused for its snapshot. Old schemas count with their full cost only if the commit changes the schema.
 func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Update) error {
 	if cost := t.ChangeCost(ups); budget.Of(ctx).Check(cost) != nil && cost > base.ChangeCost(ups) {
 		return ledger.Refuse(ledger.KindTooLarge, "The table would have too many schemas, properties or references: a change of it would need %d MB, and --memory-mb leaves %d MB "+

@@ -97,9 +97,9 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	}, nil
 }
 
-// makeStagedFolder makes the folder for the metadata of a staged table. The state has no record of a staged table, so
-// the purge of an earlier table could remove the folder while it is empty. A marker in the store prevents that, and
-// must be created before the folder.
+// makeStagedFolder creates the metadata directory of a staged table. The state has no record of a staged table, so the purge of an
+// earlier table could remove the new directory while it is empty. A storage.KeepMarker in each purged directory prevents this, and
+// must be created first.
 func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
 	canonical, err := storepath.Canonical(folder)
 	if err != nil {

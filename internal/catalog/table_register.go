@@ -102,8 +102,8 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		oldRecord = old.record
 	}
 	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), p.may.MayWrite); err != nil {
-		// Report a missing permission first. Otherwise an import would remove the conflicting table, and then still be
-		// refused.
+		// If a permission is missing too, report that instead of the conflict. Otherwise an import would remove the conflicting table,
+		// and then still be refused.
 		return nil, cmp.Or(p.folders.RequireInArea(file), err)
 	}
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {

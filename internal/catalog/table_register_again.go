@@ -70,8 +70,8 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 		}
 		maintained.OutsideFile = cmp.Or(maintained.OutsideFile, earlier.OutsideFile)
 	}
-	// Request a search of the whole table for claims. The parts of a large table are stored before its record, so the
-	// search would otherwise skip them as already read.
+	// Ask the background search for claims to read the whole table. The search normally skips parts that are older than its last run.
+	// It could thus miss the parts of a large table, which are stored before the table's record.
 	p.Write(command.PutValue(state.UnsearchedKey(p.wh.Name, rec.Id), nil))
 	if maintained.OutsideFile == "" {
 		return nil
@@ -80,7 +80,8 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 }
 
 // requireNotPurged refuses to register a table whose purge was requested or has begun. Otherwise a tool that finds and registers the
-// table's metadata files would bring the dropped rows back. An import may replace an earlier import, whose rows belong to the source.
+// table's metadata files would bring the dropped rows back. As an exception, an import may replace an earlier import whose purge has
+// not begun, because the source catalog still has those rows.
 func (r *registration) requireNotPurged(p *plan, earlier *state.Tombstone) error {
 	left := earlier.Dropped
 	switch purging, err := isPurging(p.View, earlier); {

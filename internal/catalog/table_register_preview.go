@@ -61,7 +61,8 @@ func (c *Catalog) PreviewRegister(ctx context.Context, read ledger.Read, warehou
 			return nil, err
 		}
 	}
-	// If the table replaces another one, the state still has its folders under the id of the replaced table.
+	// If the table replaces another one, look up the directories under the id of the replaced table, because the state still stores
+	// them there.
 	rec := &state.Table{Id: planned.record.Id, Location: planned.record.Location, Folders: planned.record.Folders}
 	if planned.old != nil {
 		rec.Id = planned.old.record.Id

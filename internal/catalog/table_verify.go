@@ -49,8 +49,8 @@ func (c *Catalog) VerifyTable(ctx context.Context, read ledger.Read, warehouse s
 	return found, metadata.Compare(v, e.record.Id, file, found)
 }
 
-// RebuildTable replaces a table's metadata in the catalog with that of the table's
-// metadata file, and returns how the two differed.
+// RebuildTable replaces a table's metadata in the catalog with the content of the table's metadata file. It returns the differences
+// that it has found between the two.
 func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (*metadata.Verification, error) {
 	var before *metadata.Verification
 	res, err := tables.change(ctx, c.core, ch, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {

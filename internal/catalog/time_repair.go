@@ -24,8 +24,8 @@ func (p *plan) requestTimeRepair(t *iceberg.Table) {
 	}
 }
 
-// RepairTableTimes commits the present time to all tables whose last update is in the future, and returns the
-// number of repaired tables. If one table fails, it continues with the others.
+// RepairTableTimes finds all tables whose last update is in the future, and moves their timestamps back to the present with a commit.
+// It returns the number of repaired tables. If one table fails, it continues with the others.
 func (c *Catalog) RepairTableTimes(ctx context.Context) (repaired int, failed error) {
 	var keys [][]byte
 	_, err := ledger.RepairTimes(ctx, c.ledger, state.SpaceRange(state.SpaceTable), func(p *ledger.Plan, e state.Entry[*state.Table], now uint64) error {

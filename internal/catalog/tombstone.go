@@ -140,8 +140,8 @@ func (tx *Tx) ForgetTombstone(tableID []byte) {
 	tx.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.UnsearchedKey(tx.Warehouse.Name, tableID)))
 }
 
-// hasEnded reports whether an object is a table that findLeft has read from its tombstone, and that can't be undropped.
-// The state lacks its metadata.
+// hasEnded reports whether an object is a table of which only the tombstone remains (see findLeft). Such a table can't be undropped,
+// and the state lacks its metadata.
 func (o *object) hasEnded() bool { return state.Space(o.key[0]) == state.SpaceTombstone }
 
 // findLeft returns the removed object that is stored under key, or nil. The key may identify a drop record or a table's

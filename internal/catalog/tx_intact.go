@@ -26,8 +26,9 @@ type EarlierState struct {
 	Empty bool
 }
 
-// NewestState searches a table's history backwards, and calls accept with the snapshots at the heads of each state's branches and tags.
-// It returns the first accepted state, or nil. The search stops at a rename, because undoing a rename can change other tables too.
+// NewestState searches a table's history backwards for an acceptable state. For each past state, it calls accept with the head
+// snapshots of all branches and tags. It returns the first accepted state, or nil. The search stops at a rename, because undoing a
+// rename can change other tables too.
 func (tx *Tx) NewestState(ctx context.Context, table *StoredTable, accept func(heads []iceberg.Snapshot) (bool, error)) (*EarlierState, error) {
 	v, err := ledger.InWarehouse(tx.View, tx.Warehouse.Name)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Unsearched is a table, in the catalog or not, that may have added files of other tables since the last search for
-// claims.
+// Unsearched is a table that the search for claims (see package claims) must read, because the table may have added files of other
+// tables since the last search. The table may have left the catalog.
 type Unsearched struct {
 	Name   Identifier
 	Record *state.Table

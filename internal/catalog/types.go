@@ -114,7 +114,7 @@ type RegisterTable struct {
 	MetadataLocation string
 	// Overwrite replaces a table with the same name.
 	Overwrite bool
-	// Imported says that another catalog still has the table. None of its files is deleted until it is adopted.
+	// Imported is true if another catalog still has the table. None of the table's files is deleted until the table is adopted.
 	Imported bool
 	// AddFolders are added to a new table, as by Catalog.AddFolders.
 	AddFolders []string

@@ -15,9 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Undo applies the next steps of a plan in one transaction. It refuses if one of the plan's objects was changed after
-// the revision unchangedSince. Unless partial is set, it also refuses if an object can't be reverted. The result has no
-// revision if nothing was left to do.
+// Undo applies the next steps of a plan in one transaction. It refuses if one of the plan's objects was changed after the revision
+// unchangedSince. It also refuses if an object can't be reverted, unless the argument partial is true. The result has no revision if
+// nothing was left to do.
 func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error) {
 	steps, _ := undo.NextSteps()
 	return h.transact(ctx, ch, undo.warehouse, func(ctx context.Context, p *plan) error {
@@ -219,7 +219,7 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	return u.check(d)
 }
 
-// revertedTable returns a draft, without a record, that restores a table's earlier content. It returns nil if the table
+// revertedTable returns a draft that restores a table's earlier content. The draft's record is not set. The draft is nil if the table
 // already has that content.
 func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	e := s.today.asTable()
@@ -275,8 +275,8 @@ func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	}, nil
 }
 
-// revertedView returns the current view as base, and a version with its earlier content. That version is nil if the
-// view already has that content.
+// revertedView returns two versions of a view: base is the current one, and view is a new one with the earlier content. The second
+// result is nil if the current version already has that content.
 func (u *undoing) revertedView(s *UndoStep) (base, view *iceberg.View, err error) {
 	rec := s.today.asView().record
 	base, err = iceberg.ParseView(rec.Metadata)

@@ -38,8 +38,8 @@ type finder struct {
 	// vacated holds the names outside of Path that a step would leave without an object. parents holds the missing
 	// namespaces that a step needs. The undo also restores the objects that had these names.
 	vacated, parents map[string]bool
-	// unsearched lists the names in the undo's scope whose changes were not read yet. known holds the subjects that
-	// were found under the names that were already searched.
+	// unsearched lists the names in the undo's scope whose changes were not read yet. known holds the objects that the search has
+	// found so far, keyed by Change.subject.
 	unsearched []Path
 	known      map[string]bool
 	// hiddenDrops is true if an object that the caller could load was dropped or renamed, and is now hidden from the
@@ -115,8 +115,8 @@ func (f *finder) add(subject string, t *trail) error {
 	return f.coverNamesFor(s)
 }
 
-// coverNamesFor extends the undo to the name that a step vacates, and to the parent namespace of the restored name if
-// that namespace is missing.
+// coverNamesFor adds up to two names to the scope of the undo. One is the name that a step leaves without an object. The other is the
+// parent namespace of the restored name, if that namespace is missing.
 func (f *finder) coverNamesFor(s *UndoStep) error {
 	if s.vacates() && !s.Today.Within(f.Path) {
 		f.vacated[nameOf(s.Today)], f.unsearched = true, append(f.unsearched, s.Today)

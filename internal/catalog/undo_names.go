@@ -6,8 +6,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// This file enforces one rule: if a name had a table or view at the target point in time and has one now, then it has
-// one after each transaction of the undo.
+// This file enforces one rule: an undo never leaves a name empty, even between two of its transactions, if the name has a table or
+// view now and also had one at the target point in time.
 
 // nameOf returns a path as the key of a map.
 func nameOf(p Path) string { return string(state.NamespaceKey("", p)) }
@@ -26,8 +26,8 @@ func vacatedBy(steps []*UndoStep) map[string]bool {
 	return vacated
 }
 
-// keepNamesFilled skips each step that would free a name without restoring the table or view that had this name at the
-// target point in time. It reports whether it has skipped a step.
+// keepNamesFilled skips the steps that would leave a name empty. A step is skipped if it frees a name that had a table or view at the
+// target point in time, and no other step brings that object back. The result is true if a step was skipped.
 func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 	filled := map[string]bool{}
 	for _, s := range possible {
@@ -52,8 +52,8 @@ func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 	return found, nil
 }
 
-// withUndrops returns the steps of the argument next, extended by undrops from the argument later. It adds each
-// undrop that restores a name which those steps free, so that both happen in the same transaction.
+// withUndrops extends next, the steps of the next transaction, with undrops from later, the remaining steps. If a step in next frees a
+// name, the undrop that restores this name is added, so that both happen in the same transaction.
 func withUndrops(next, later []*UndoStep) []*UndoStep {
 	vacated := vacatedBy(next)
 	for _, s := range later {

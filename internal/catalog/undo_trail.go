@@ -21,11 +21,11 @@ type trail struct {
 	id          []byte
 	first, path Path // the object's name before the first change, and its name after the last change
 	last        uint64
-	// asked is true if the principal Undo.By has changed the object, or if By is empty. others is the first revision in
-	// which another principal has changed it, or 0.
+	// asked is true if the principal in Undo.By has changed the object, or if Undo.By is empty. others is the first revision in which
+	// another principal has changed the object, or 0.
 	asked  bool
 	others uint64
-	// authored is false if all changes came from the catalog's maintenance, and none of them removed rows.
+	// authored is true if a principal has changed the object, or if the catalog's maintenance has removed rows from it.
 	authored bool
 }
 
@@ -48,8 +48,8 @@ func keysOfSubjects[T any](subjects map[string]T) (keys []indexKey) {
 	return keys
 }
 
-// newSubjects searches the changes at or below paths, and returns the subjects of the changed objects whose names the
-// undo covers. It omits subjects that an earlier call has returned.
+// newSubjects searches the changes at or below paths. It returns the changed objects whose names the undo covers, keyed by
+// Change.subject. It omits objects that an earlier call has returned.
 func (f *finder) newSubjects(ctx context.Context, paths []Path) (map[string]bool, error) {
 	keys, subjects := make([]indexKey, len(paths)), map[string]bool{}
 	for i, path := range paths {
@@ -111,8 +111,8 @@ func (t *trail) addAuthor(v *state.View, c *Change, asked bool) error {
 	return err
 }
 
-// onlyMaintains reports whether a change is an engine's compaction or expiry. A writer can fake such a commit. So use
-// the result only to revert a change along with others, and never to exempt a change from an undo.
+// onlyMaintains reports whether a change is an engine's compaction or expiry. A writer can fake such a commit. So a true result may
+// justify reverting the change along with others, but must never protect the change from an undo.
 func (c *Change) onlyMaintains(v *state.View) (bool, error) {
 	if c.Kind != TableObject || c.Verb != "commit" {
 		return false, nil

@@ -11,25 +11,26 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// InvokerView says whether Trino may have planned a query while a name belonged to an invoker view. An invoker view that is read
-// by a definer view runs as the definer view's owner. So anyone who can write the invoker view could read anything as that owner.
+// InvokerView says whether a name belongs, or recently belonged, to an invoker view: a Trino view with SECURITY INVOKER. If a view
+// with SECURITY DEFINER (a definer view) reads an invoker view, Trino runs both as the definer view's owner. So anyone who can write
+// the invoker view could read anything as that owner.
 type InvokerView uint8
 
 // The results of FindInvokerView.
 const (
 	NoInvokerView InvokerView = iota
 	CurrentInvokerView
-	// RecentInvokerView means that the name belonged to an invoker view within the last hour. This matters because
-	// Trino asks for permissions only after it has planned a query.
+	// RecentInvokerView means that the name belonged to an invoker view within the last hour. Trino asks for permissions only after it
+	// has planned a query, so a query may still use that view.
 	RecentInvokerView
 )
 
 // longestPlanningMs is how long Trino is assumed to plan a query at most. It is six times Trino's default limit for planning a query.
 const longestPlanningMs = 60 * 60 * 1000
 
-// FindInvokerView reports whether id names an invoker view now, or did so recently. Such a view would run as the
-// given user if one of that user's definer views read it. It ignores an invoker view that the same user has since
-// recreated as a definer view with the same query and columns, because both return the same rows.
+// FindInvokerView reports whether id names an invoker view now, or named one recently. An invoker view would run as the given user if
+// one of the user's definer views read it. FindInvokerView ignores a past invoker view that the user has since recreated as a definer
+// view with the same query and columns, because both views return the same rows.
 func FindInvokerView(ctx context.Context, v *state.View, warehouse string, id Identifier, user string) (InvokerView, error) {
 	since, err := v.RevisionAt(v.TimeMs - min(longestPlanningMs, v.TimeMs))
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 // ViewOwnerProperty names the user with whose permissions Trino reads the tables of a view.
 const ViewOwnerProperty = "trino.run-as-owner"
 
-// checkOwner refuses a view that would run as a user, unless the caller is trusted to name that user.
+// checkOwner refuses a view that would run with the permissions of a user (ViewOwnerProperty), unless the caller is trusted to choose
+// that user.
 func (p *plan) checkOwner(view *iceberg.View) error {
 	owner, runsAsOwner := view.Property(ViewOwnerProperty)
 	if !runsAsOwner {
@@ -38,8 +39,9 @@ func (p *plan) checkStoredOwner(o *object, name Identifier) error {
 	return p.checkRestoredOwner(view, o, name)
 }
 
-// checkRestoredOwner is like checkOwner, for a view version that the catalog has already stored. The caller chooses
-// neither the query nor the run-as user, so owning the view under its old and its new name is also sufficient.
+// checkRestoredOwner is like checkOwner, for a view version that the catalog has already stored. The caller chooses neither the query
+// nor the user that the view runs as. So the check also passes for an untrusted caller that owns the view under both its old and its
+// new name.
 func (p *plan) checkRestoredOwner(view *iceberg.View, o *object, name Identifier) error {
 	if err := p.checkOwner(view); ledger.KindOf(err) != ledger.KindViewOwner {
 		return err
@@ -61,10 +63,10 @@ func (p *plan) checkRestoredOwner(view *iceberg.View, o *object, name Identifier
 // lastTrinoThatMovesViews is the newest version that is known to give a replaced view a new location.
 const lastTrinoThatMovesViews = 476
 
-// applyToView applies a request to a view, and checks the user that the result runs as.
+// applyToView applies a request to a view, and checks the user that the resulting view runs as (ViewOwnerProperty).
 //
-// Trino names that user whenever it replaces a view with SECURITY DEFINER. For SECURITY INVOKER it names no user,
-// but does not remove the old one. So applyToView removes ViewOwnerProperty if a replacement names no user.
+// When Trino replaces a view with SECURITY DEFINER, it always sets that property. With SECURITY INVOKER, Trino neither sets the
+// property nor removes the old value. So applyToView removes the property if a replacement does not set it.
 func (p *plan) applyToView(ctx context.Context, env iceberg.Env, base *iceberg.View, req ReplaceView) (*iceberg.View, bool, error) {
 	view, changed, err := iceberg.ApplyView(ctx, env, base, req.Requirements, req.Updates)
 	if err != nil {
@@ -82,8 +84,8 @@ func (p *plan) applyToView(ctx context.Context, env iceberg.Env, base *iceberg.V
 	if mayInherit, err := p.may.MayOwnViews(true); mayInherit || err != nil {
 		return view, changed, err
 	}
-	// Newer Trino versions send no updates when they replace a view by the same query with SECURITY INVOKER. They also
-	// send none for an unchanged column comment, so the intent of an empty request is unknown.
+	// With newer Trino versions, a request without updates is ambiguous. Trino sends one to switch a view to SECURITY INVOKER while
+	// keeping its query, but also to set a column comment to its current value.
 	if version, _ := strconv.Atoi(base.EngineVersion()); len(req.Updates) == 0 && version > lastTrinoThatMovesViews {
 		return nil, false, ledger.Refuse(ledger.KindViewOwner, "Forbidden: the request changes nothing, so the view would still run as %q. "+
 			"For SECURITY INVOKER, drop the view and create it again", user)

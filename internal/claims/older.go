@@ -9,8 +9,8 @@ import (
 // This file reads the keys with which releases before command version 7 mark a waiting purge. After the upgrade,
 // package catalog converts the drops and deletes these keys.
 
-// waitingPurges returns a claim for each waiting-purge key that corresponds to the given ranges of claims. It
-// scans all drops only if it finds such a key, which happens only during an upgrade.
+// waitingPurges finds the waiting-purge keys of older releases for the given key ranges, and returns each key as a claim. Only if it
+// finds a key does it scan all drops, so this scan happens only during an upgrade.
 func waitingPurges(v *state.View, ranges []state.KeyRange) (found []Claim, _ error) {
 	if none, err := v.Empty(state.SpaceRange(state.SpaceWaitingPurge)); err != nil || none {
 		return nil, err

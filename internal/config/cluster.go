@@ -15,10 +15,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// ClusterSettings is a version of the settings in the replicated state. Never log it. Each node keeps a copy of
-// the version that it runs with, because the node needs the settings before it has a state or a leader.
+// ClusterSettings is one version of the settings that are stored in the replicated state. Never log it. Each node keeps a local copy
+// of the version that it runs with, because a starting node needs the settings before it has a state or a leader.
 type ClusterSettings struct {
-	// ID and Version are zero if an installation has written these settings locally and they are not in the state yet.
+	// ID and Version are zero if the installer has written these settings to the local copy, and the settings are not in the
+	// replicated state yet.
 	ID      string `json:"id"`
 	Version uint64 `json:"version"`
 	// Values maps setting names to values. The value of a File setting is the text of the file.

@@ -9,13 +9,14 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 )
 
-// incompleteID is the ID of the unencrypted part of a copy, which lacks the secrets. It matches no version in the replicated
-// state, so a node that can read only this part reloads the settings from the state.
+// incompleteID is the ID of the unencrypted part of a node's local copy, which lacks the secrets. The ID matches no version in the
+// replicated state. So a node that can't decrypt the other part sees its settings as outdated, and reloads them from the state.
 const incompleteID = "without-secrets"
 
 // storedCopy is the format of a node's copy of the cluster settings.
 type storedCopy struct {
-	// ClusterSettings lacks the secrets if Encrypted is set. Release 0.6 reads only this part, and so does a node with a different secret key.
+	// ClusterSettings is the unencrypted part, and lacks the secrets if Encrypted is set. Release 0.6 reads only this part, and so
+	// does a node whose secret key can't decrypt the other part.
 	ClusterSettings
 	// Encrypted has the complete ClusterSettings.
 	Encrypted []byte `json:"encrypted,omitempty"`
@@ -73,8 +74,8 @@ func (s ClusterSettings) plainValues() map[string]string {
 }
 
 // SaveCluster writes the node's copy of its cluster settings, unless the file is up to date. It encrypts the secrets only if the
-// secret key is local, so that the next start can decrypt them without a network. It does not encrypt them with ManualUpgrade,
-// because the operator may want to downgrade.
+// secret key is local, so that the next start can decrypt them without a network. If ManualUpgrade is set, it does not encrypt them,
+// because the operator may downgrade to a release that can't decrypt them.
 func (c *Config) SaveCluster() error {
 	directory := ClusterDirectory(c.DataDir)
 	plain := c.cluster.plainValues()

@@ -55,8 +55,8 @@ type Config struct {
 	// WarehouseMaintenance is the validated maintenance setting with which the default warehouse is created; ""
 	// disables maintenance.
 	WarehouseMaintenance string
-	// WarehouseClientEndpoint is the S3 endpoint for clients with which the default warehouse is created. If it is
-	// empty, clients use the same endpoint as the nodes.
+	// WarehouseClientEndpoint is the S3 endpoint that clients of the default warehouse use. It is applied when that warehouse is
+	// created. If it is empty, clients use the same endpoint as the nodes.
 	WarehouseClientEndpoint string
 	// AllowLocations lists additional storage prefixes that tables of the default warehouse may use.
 	AllowLocations []string
@@ -140,9 +140,8 @@ type Config struct {
 	// RaftHeartbeatTimeout is how long a follower waits for its leader. RaftElectionTimeout is how long a candidate
 	// waits for votes; if it is 0, it is derived from RaftHeartbeatTimeout.
 	RaftHeartbeatTimeout, RaftElectionTimeout time.Duration
-	// RaftSnapshotThreshold is the number of new log entries after which a node takes a
-	// Raft snapshot and truncates its log. It checks every RaftSnapshotInterval, and
-	// keeps RaftTrailingLogs entries.
+	// RaftSnapshotThreshold is the number of new log entries after which a node takes a Raft snapshot and truncates its log. The node
+	// checks the threshold every RaftSnapshotInterval. A truncation keeps the last RaftTrailingLogs entries.
 	RaftSnapshotThreshold int
 	RaftSnapshotInterval  time.Duration
 	RaftTrailingLogs      int

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/datadir"
 )
 
-// imageMarker is set by the container image. The image doesn't set its defaults as variables, because those would
-// override a configuration file.
+// imageMarker is an environment variable that the container image sets, so that the node can apply the image's defaults. The image
+// can't set the defaults themselves as variables, because variables would override a configuration file.
 const imageMarker = "FLOEBERG_IN_IMAGE=true"
 
 // InImage reports whether the node runs in floeberg's container image.
@@ -27,8 +27,8 @@ func applyImageDefaults(cfg *Config) {
 		_, port, _ := net.SplitHostPort(cfg.HTTP.Listen) // it was checked
 		cfg.HTTP.Advertise = net.JoinHostPort("127.0.0.1", port)
 	}
-	// Each container has a new host name, so take the node id from the data directory. This is not done outside of
-	// containers, where a new host name may mean a cloned disk, which must be refused.
+	// Each container has a new host name, so take the node id from the data directory. Outside of containers, a new host name may mean
+	// a cloned disk, so the node must refuse the directory instead.
 	if cfg.NodeID == "" {
 		cfg.NodeID, _ = datadir.OwnerOf(cfg.DataDir) // the node reports an error when it claims the directory
 	}

@@ -15,8 +15,8 @@ type Limits struct {
 	ForwardedHeader ForwardedHeader
 	// TrustMembers adds the IP addresses of the cluster's members to TrustedProxies.
 	TrustMembers bool
-	// PublicURL is the address at which browsers reach the catalog, without a slash at the end; nil
-	// if each request determines it.
+	// PublicURL is the address at which browsers reach the catalog, without a trailing slash. If it is nil, the address is derived
+	// from each request.
 	PublicURL *url.URL
 	// CORSOrigins is the web origins whose pages may call the node from a browser.
 	CORSOrigins []string
@@ -25,8 +25,8 @@ type Limits struct {
 	MaxConnections, MaxConnectionsPerAddress int
 	// TLSMinVersion is the oldest accepted version of TLS.
 	TLSMinVersion TLSVersion
-	// PrincipalRate and AddressRate limit requests per second in the whole cluster, and
-	// FailureRate failed authentications per second from one address; 0 disables a limit.
+	// PrincipalRate and AddressRate limit the requests per second in the whole cluster. FailureRate limits the failed authentications
+	// per second from one address. A value of 0 disables a limit.
 	PrincipalRate, AddressRate, FailureRate int
 }
 
@@ -121,8 +121,8 @@ func trustedProxies(c *Config, value string) error {
 
 var errNotABlock = errors.New("expected the word members, addresses or blocks of them, such as 10.0.0.5,10.1.0.0/16,fd00::/8")
 
-// block parses a CIDR block or a single address. IPv4 addresses in IPv6 form become
-// IPv4, as in the addresses of connections.
+// block parses a CIDR block or a single address. It converts IPv4-mapped IPv6 addresses to IPv4, so that they match the addresses of
+// connections, which are converted too.
 func block(text string) (netip.Prefix, error) {
 	if !strings.Contains(text, "/") {
 		a, err := netip.ParseAddr(text)

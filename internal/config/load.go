@@ -76,7 +76,8 @@ func Load(from Sources) (*Config, error) {
 	return l.build(from, cluster, directory, complete)
 }
 
-// build makes the configuration from the node's own values, and from cluster settings whose files are in a directory.
+// build combines the node's own values and the cluster settings into a configuration. The argument directory holds the files of the
+// cluster's File settings.
 func (l *loader) build(from Sources, cluster ClusterSettings, directory string, complete bool) (*Config, error) {
 	cfg := &Config{values: make(map[string]string), own: maps.Clone(l.values), cluster: cluster, from: from}
 	for _, s := range l.settings {
@@ -154,7 +155,7 @@ func (l *loader) override(given map[string]sourced) {
 // apply parses the value of a setting. An invalid value leaves the default, so that the other settings can be checked.
 func (l *loader) apply(cfg *Config, s Setting) {
 	given, ok := l.values[s.Name]
-	// If a setting has no default, an empty value unsets it, so that a flag can override the file.
+	// An empty value unsets a setting that has no default. This lets an empty flag cancel a value in the configuration file.
 	if !ok || given.value == "" && s.Default == "" {
 		return
 	}
@@ -184,8 +185,8 @@ func (l *loader) apply(cfg *Config, s Setting) {
 	}
 }
 
-// pastedAround refuses a value that begins or ends with a character such as a curly quote. Many settings would take
-// the character as a part of a name.
+// pastedAround refuses a value that begins or ends with a character that only looks like ASCII, such as a pasted curly quote. Many
+// settings would otherwise accept the character as part of a name.
 func pastedAround(s Setting, value string) error {
 	items := []string{value}
 	switch {
@@ -204,8 +205,8 @@ func pastedAround(s Setting, value string) error {
 	return nil
 }
 
-// follows reports whether a problem names a setting whose value could not be read, and so may be only a consequence of
-// that error.
+// follows reports whether a problem mentions a setting whose value could not be read. Such a problem may be only a consequence of the
+// unreadable value.
 func (l *loader) follows(p *Problem) bool {
 	named := flagName.FindAllString("--"+p.Source+" "+p.Reason, -1)
 	return slices.ContainsFunc(l.lost, func(name string) bool { return slices.Contains(named, "--"+name) })
@@ -242,9 +243,9 @@ func filePath(from Sources) (path, source string) {
 	return "", ""
 }
 
-// otherVariables matches variables that have the prefix and are not settings: those of
-// client commands, the image and test tools, and those that Kubernetes adds for a service named
-// floeberg. Any other unknown variable is a misspelling, so it stops the start.
+// otherVariables matches the FLOEBERG_ variables that are not settings. They belong to client commands, the container image or test
+// tools, or Kubernetes adds them for a service named floeberg. Any other unknown FLOEBERG_ variable counts as a misspelling, and the
+// node refuses to start.
 var otherVariables = regexp.MustCompile(`^FLOEBERG_(CONFIG|ADDR|KEY|CREDENTIAL|OUTPUT|SOURCE_TOKEN|SOURCE_CREDENTIAL|TOOLS(_.*)?|BIN(_.*)?|TEST(_.*)?|BENCH(_.*)?|` +
 	`IN_IMAGE|(.*_)?SERVICE_(HOST|PORT)(_.*)?|PORT|(.*_)?PORT_[0-9]+_(TCP|UDP)(_.*)?|.+_PORT)$`)
 
@@ -300,7 +301,8 @@ func (l *loader) nearest(name string, spell func(Setting) string) (best []Settin
 	return best
 }
 
-// advice returns a suffix for an error message. It suggests meant[0], or uses the text in other if meant is empty.
+// advice returns a suffix for an error message about an unknown setting. The suffix suggests the first candidate in meant. If there
+// are no candidates, the suffix is the fallback text in the argument other.
 func advice(meant []Setting, spell func(Setting) string, other string) string {
 	if len(meant) == 0 {
 		return "; " + other

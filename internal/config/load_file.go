@@ -52,7 +52,7 @@ func (l *loader) readFile(path, source string) bool {
 	return ok
 }
 
-// KeyLines returns the number of the line on which each key of a valid TOML file begins, by its dotted path.
+// KeyLines maps the dotted path of each key in a valid TOML file to the number of the line on which the key begins.
 func KeyLines(text []byte) map[string]int {
 	lines, section := make(map[string]int), ""
 	var parser unstable.Parser
@@ -100,7 +100,8 @@ func (l *loader) parseFile(path, text string) (tree map[string]any, ok bool) {
 	return tree, err == nil
 }
 
-// parseTOML returns the keys of a file, or an error and its line, which is 0 if it is unknown.
+// parseTOML returns the keys of a file. On failure, it returns the error and the line number of the error, or 0 if the line is
+// unknown.
 func parseTOML(lines []string) (tree map[string]any, row int, err error) {
 	if err = toml.Unmarshal([]byte(strings.Join(lines, "\n")), &tree); err == nil {
 		return tree, 0, nil
@@ -154,8 +155,9 @@ func (l *loader) misplaced(key string) (meant []Setting) {
 	return meant
 }
 
-// abbreviated returns the settings that key may be short for: they are in the same section, and their names contain all words of
-// key. For example, s3.secret-key may mean s3.secret-access-key, and not only a misplaced secret-key.
+// abbreviated returns the settings of which key may be an abbreviation. Such a setting is in the same section, and its name contains
+// all words of key. For example, s3.secret-key may be short for s3.secret-access-key, besides being the setting secret-key in the
+// wrong section.
 func (l *loader) abbreviated(key string) (meant []Setting) {
 	section, name, _ := strings.Cut(key, ".")
 	for _, s := range l.settings {

@@ -52,8 +52,8 @@ func MemoryLimitMB() int {
 // 100, a node under load needs 30 MB more memory and 3 % less CPU time.
 const heapGrowth = 60
 
-// LimitMemory makes the garbage collector keep the heap small, especially near the memory limit of the process. GOGC and
-// GOMEMLIMIT override that. A quarter of the memory is left for the binary and the Raft log, which are memory-mapped.
+// LimitMemory makes the garbage collector keep the heap small, especially near the memory limit of the process. The variables GOGC and
+// GOMEMLIMIT take precedence. A quarter of the memory is left for the binary and the Raft log, which are memory-mapped.
 func (c *Config) LimitMemory() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(heapGrowth)

@@ -15,14 +15,15 @@ type OIDC struct {
 	Issuers, Audiences []string
 	// CAFile holds the CAs for issuers' certificates; if empty, the system's apply.
 	CAFile string
-	// ClientID and ClientSecret identify the web console at the first issuer. Without an ID it
-	// offers no sign-in there.
+	// ClientID and ClientSecret identify the web console at the first issuer. If ClientID is empty, the console offers no single
+	// sign-on.
 	ClientID, ClientSecret string
 	// Scopes lists the scopes that the console requests instead of the default ones.
 	Scopes []string
 	// TenantClaim and GroupsClaim are the claims with tenant and groups, if any.
 	TenantClaim, GroupsClaim string
-	// NameClaim is the claim by which grants name people, if it is not the verified email address.
+	// NameClaim is the token claim that holds the name by which grants refer to a person. If it is empty, grants use the verified
+	// email address.
 	NameClaim string
 	// TypeClaim is the claim that distinguishes people from services, if any.
 	TypeClaim string

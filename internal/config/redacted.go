@@ -17,7 +17,7 @@ type RedactedSetting struct {
 // Hidden replaces the value of a secret.
 const Hidden = "(hidden)"
 
-// userInfo matches the user name and password in a URL. They end at the last @ before the path, as in net/url.
+// userInfo matches the user name and password in a URL. As in net/url, the match ends at the last @ before the path.
 var userInfo = regexp.MustCompile(`//[^/\s]*@`)
 
 // userWithPassword is like userInfo, but needs a password. So it does not match the container in an Azure location.

@@ -385,7 +385,7 @@ func StoreSettings() []Setting {
 }
 
 const (
-	// maxVoters is already more voters than a cluster should have, because each write waits for a quorum.
+	// maxVoters is a generous limit. A cluster should have fewer voters, because each write waits for a quorum.
 	maxVoters = 9
 	// maxEntries keeps the Raft log from filling the disk.
 	maxEntries = 100_000_000

@@ -20,7 +20,8 @@ type Tracing struct {
 	Ratio float64
 	// Service is the name of the service in the traces.
 	Service string
-	// DisabledBy is the variable of OpenTelemetry that turns tracing off in spite of Endpoint, if there is one.
+	// DisabledBy names the OpenTelemetry variable that disables tracing although Endpoint is set. It is empty if there is no such
+	// variable.
 	DisabledBy string
 	// Ignored are the variables of OpenTelemetry whose values are invalid or not supported.
 	Ignored []string

@@ -8,9 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// validate refuses combinations of settings that are unsafe or have no effect. A problem must name each setting that
-// could fix it, as its source or as a flag. Load omits the problem if the value of one of those settings could not be
-// read.
+// validate refuses combinations of settings that are unsafe or have no effect. Each Problem must name every setting that could fix it,
+// either in its Source or as a --flag in its Reason. Load uses these names to omit the Problem if the value of one of those settings
+// could not be read.
 func (c *Config) validate() Problems {
 	return slices.Concat(checkAdvertised(c), checkAuth(c), checkCombinations(c), checkClusterTLS(c), checkFiles(c))
 }

@@ -56,7 +56,8 @@ var (
 type Dir struct {
 	path string
 	lock *os.File // nil if the directory is only read and has no lock file
-	// version is the second line of the format file; "" if this process does not write that file.
+	// version is the binary's version, which goes on the second line of the format file. It is "" if this process does not write that
+	// file.
 	version string
 }
 
@@ -93,7 +94,8 @@ func lockFolder(path string) (*Dir, error) {
 	if err := lock(file, exclusive); err != nil {
 		return nil, lockError(err, file, path)
 	}
-	// The process id is only for the message of lockError. The kernel holds the lock itself, and releases it when the process ends.
+	// Write the process id only so that lockError can show it. The lock does not depend on the file's content: the kernel holds the
+	// lock, and releases it when the process ends.
 	if err := file.Truncate(0); err == nil {
 		_, err = fmt.Fprintf(file, "%d\n", os.Getpid())
 		if err != nil {
@@ -216,14 +218,15 @@ func (d *Dir) Close() error {
 		return nil
 	}
 	if _, err := os.Lstat(d.Join(journalFile)); errors.Is(err, fs.ErrNotExist) && d.version != "" {
-		// If this fails, as on a full disk, the only effect is that the previous release refuses the directory.
+		// Ignore an error, for example from a full disk. The directory then keeps the newer format, which only prevents a downgrade to
+		// the previous release.
 		_ = disk.Replace(d.Join(formatFile), d.format(withoutJournal))
 	}
 	return d.lock.Close()
 }
 
-// Claim records the node that owns the directory. It returns ErrOtherNode if another node does: a log and a vote belong
-// to the id under which they were written.
+// Claim records the node that owns the directory. It returns ErrOtherNode if another node already owns the directory, because a Raft
+// log and a vote are valid only for the node id under which they were written.
 func (d *Dir) Claim(nodeID string) error {
 	owner, err := d.Owner()
 	if err != nil {

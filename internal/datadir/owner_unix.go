@@ -54,8 +54,8 @@ func CheckUser(path string) error {
 		ErrOtherUser, path, theirs, ours)
 }
 
-// createsFilesAs reports whether new files in a folder belong to the user uid. They may, even if this process runs
-// as another user, because a network share may map all users to one account.
+// createsFilesAs reports whether the files that this process creates in a directory belong to the user uid. This can be true even if
+// the process runs as another user, because a network share may map all users to one account.
 func createsFilesAs(path string, uid int) bool {
 	file, err := os.CreateTemp(path, ".owner-")
 	if err != nil {
@@ -65,8 +65,8 @@ func createsFilesAs(path string, uid int) bool {
 	return errors.Join(err, file.Close(), os.Remove(file.Name())) == nil && accountOf(info).uid == uid
 }
 
-// SwitchToOwner permanently switches this process from root to the owner of a data directory. It does nothing unless the process
-// runs as root. Unlike a chown afterwards, this leaves no root-owned files if the process is interrupted.
+// SwitchToOwner permanently switches this process from root to the owner of a data directory. It does nothing unless the process runs
+// as root. The alternative, running chown at the end, would leave root-owned files if the process is interrupted.
 func SwitchToOwner(path string) error {
 	owner, ok := ownerOf(path)
 	if !ok || owner.uid == 0 || os.Geteuid() != 0 {

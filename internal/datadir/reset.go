@@ -81,8 +81,7 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 	if err != nil {
 		return "", err
 	}
-	// Move the log first. After an interruption, even an older binary then refuses to start, because the state has no
-	// log.
+	// Move the Raft log first. If the reset is then interrupted, the state has no log, so even an older binary refuses to start.
 	names := []string{Raft, State, Recovering, nodeIDFile, formatFile, SeenKeys, AdminKey + PendingSuffix}
 	if mayBootstrap {
 		names = append(names, AdminKey) // a new cluster would overwrite the old admin key
@@ -97,8 +96,8 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 		return "", nil
 	}
 	collected := r.dir.Join(resetFolder)
-	// An older binary may have created new files after an interrupted reset. Finish that reset first, so that the new
-	// files don't overwrite those that were already moved.
+	// If an earlier reset was interrupted, an older binary may have created new files since. Finish the earlier reset first, so that
+	// the new files don't overwrite the files that it has already moved.
 	if slices.ContainsFunc(names, func(name string) bool { return exists(filepath.Join(collected, name)) }) {
 		if _, err := r.finish(now); err != nil {
 			return "", err

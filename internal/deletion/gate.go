@@ -21,11 +21,12 @@ type Request struct {
 	Table *state.Table
 	// Maintenance is true for all kinds of maintenance, and false if a client has asked for the deletion.
 	Maintenance bool
-	// Cleanup is true for expiry and orphan removal, which take away the older files that a repair needs.
+	// Cleanup is true for snapshot expiry and orphan removal. Both delete older files, which may be needed to repair a damaged table.
 	Cleanup bool
 	// Registered makes the table count as imported. Maintenance sets it for each table that was not created here.
 	Registered bool
-	// ForeignCommit returns the metadata file of another catalog's commit to the table, or "". It lists the store, so it is called last.
+	// ForeignCommit returns the metadata file of another catalog's commit to the table, or "". It has to list files in the store, so
+	// Check calls it last.
 	ForeignCommit func() (string, error)
 	// Files must be canonical locations inside Directories. Directories are those that the table shares with no other table.
 	Files, Directories []string
@@ -131,8 +132,8 @@ func (req Request) owns(file string) bool {
 	return canonical == file && isInside
 }
 
-// NeedsAdoption reports whether a table was imported, and nobody has confirmed that its source no longer uses it. registered is
-// Request.Registered.
+// NeedsAdoption reports whether a table was imported and not yet adopted. Adoption confirms that the source catalog no longer uses the
+// table. The argument registered has the same meaning as Request.Registered.
 func NeedsAdoption(v *state.View, table *state.Table, registered bool) (bool, error) {
 	// Older versions don't record whether an import or a client has registered a table.
 	mayBeImported := table.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED && table.Imported == nil

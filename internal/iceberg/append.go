@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// propRebaseAppends is the property that allows the catalog to rebase the appends of all writers of a table. The
-// table must opt in, because a request does not show whether its rows depend on rows that the client has read.
+// propRebaseAppends is the table property that allows the catalog to rebase the appends of all writers. The table must opt in, because
+// a rebase is unsafe if the appended rows depend on rows that the client has read, and the catalog can't see this in a request.
 const propRebaseAppends = "floeberg.rebase-appends"
 
 // RebasesAppends reports whether the table allows the catalog to rebase a late append onto the current snapshot.
@@ -94,8 +94,8 @@ func (t *Table) Numbers() (sequence, firstRowID int64) {
 	return t.lastSequenceNumber + 1, t.nextRowID
 }
 
-// Rebase returns the commit that appends the snapshot to the current one of its branch, with a new
-// manifest list. It returns false if the table changed in a way that the client must know of.
+// Rebase returns a commit that appends the snapshot on top of the current head of its branch, with a new manifest list. It returns
+// false if the table has changed in a way that the client must know of, such as a new schema.
 func (a *Append) Rebase(t *Table, manifestList string) ([]Requirement, []Update, bool) {
 	i, ok := findRef(t.refs, a.branch.name)
 	if !ok || a.SchemaID != nil && *a.SchemaID != t.currentSchemaID {
@@ -156,8 +156,8 @@ var summaryTotals = map[string][2]string{
 	"total-equality-deletes": {"added-equality-deletes", "removed-equality-deletes"},
 }
 
-// rebasedSummary returns the summary raw with its totals recomputed from those of the new parent. It omits each
-// total that either summary lacks. It also omits the entry manifests-kept.
+// rebasedSummary returns a copy of the snapshot summary in raw, with the totals recomputed from the new parent's totals. It omits a
+// total that is missing from raw or from the parent's summary. It also omits the entry manifests-kept.
 func rebasedSummary(raw []byte, parent *jsonread.Reader) []byte {
 	r := &jsonread.Reader{}
 	own, before := r.ToStringMap("summary", raw), map[string]string{}

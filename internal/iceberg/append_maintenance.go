@@ -10,15 +10,17 @@ import (
 // value names the kind of work.
 const MaintenanceKey = "floeberg.maintenance"
 
-// DeletesWork is the value of MaintenanceKey in a snapshot that replaces delete files by others that hide the same rows. The snapshot's
-// operation may be overwrite, because a compaction by Iceberg's Java library looks for new delete files only in overwrites and deletes.
+// DeletesWork is the value of MaintenanceKey in a snapshot that replaces delete files by others that hide the same rows. Such a
+// snapshot may have the operation "overwrite" although it changes no rows. A concurrent compaction by Iceberg's Java library must
+// notice the new delete files, and it looks for them only in "overwrite" and "delete" snapshots.
 const DeletesWork = "deletes"
 
 // maxAppends bounds the snapshots of a commit that is rebased, because each one needs a new manifest list.
 const maxAppends = 100
 
-// SplitAppends splits a commit into a chain of appends to one branch. A transaction with several inserts produces such a commit. It also
-// accepts a single overwrite or delete, because only its manifests can show whether it merely adds files. It returns nil for any other commit.
+// SplitAppends splits a commit into a chain of appends to one branch. A transaction with several inserts produces such a commit.
+// SplitAppends also accepts a single overwrite or delete, because that snapshot may merely add files; the caller must check this in
+// the manifests. It returns nil for any other commit.
 func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	if a, ok := NewAppend(reqs, ups); ok {
 		return []*Append{a}
@@ -51,8 +53,8 @@ func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	return appends
 }
 
-// newMaintenance returns the result of ReplaceCommit as an append. The updates after the first two move other
-// branches and set statistics, and a rebase does not change those updates.
+// newMaintenance converts a commit that ReplaceCommit has built to an Append. The first two updates add the snapshot and move main.
+// Any further updates move other branches and set statistics; a rebase leaves these unchanged.
 func newMaintenance(reqs []Requirement, ups []Update) (*Append, bool) {
 	own := min(len(ups), 2)
 	a, ok := newBranchCommit(reqs, ups[:own])
@@ -65,8 +67,9 @@ func newMaintenance(reqs []Requirement, ups []Update) (*Append, bool) {
 	return a, true
 }
 
-// IsLate reports whether other snapshots were committed since the append was prepared, and the table lacks the append's snapshot. It
-// is false for a snapshot of format version 1, even after an upgrade, because that snapshot's manifests can't get a sequence number.
+// IsLate reports whether other snapshots were committed since the append was prepared. It is false if the table already has the
+// append's snapshot. It is also false for a snapshot of format version 1, even if the table has since been upgraded, because that
+// snapshot's manifests can't get a sequence number.
 func (a *Append) IsLate(t *Table) bool {
 	if a.SequenceNumber > t.lastSequenceNumber || a.SequenceNumber == 0 {
 		return false
@@ -100,9 +103,10 @@ func (s *Snapshot) ChangesRows() bool {
 	return s.Operation != "replace" && !s.Maintenance || s.IsRetention()
 }
 
-// MissedOnlyMaintenance reports whether the append changes rows and is late only because of the catalog's maintenance.
-// The append's branch then still has the rows that the client has read, except expired ones. Maintenance moves only main
-// and the branches that equal main. But it uses up a sequence number, which makes appends to other branches late, too.
+// MissedOnlyMaintenance reports whether the append changes rows and is late only because of the catalog's maintenance. The append's
+// branch then still has the rows that the client has read, except expired ones. Maintenance moves only main and the branches that
+// point to the same snapshot. But an append to any other branch can be late too, because maintenance has taken the append's sequence
+// number.
 func (a *Append) MissedOnlyMaintenance(t *Table) bool {
 	// Require decreasing sequence numbers. This also ends the loop if damaged metadata has a cycle of parents.
 	id, before, head := t.currentSnapshotID, t.lastSequenceNumber+1, a.Head(t)

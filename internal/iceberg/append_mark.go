@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// A mark is a part of a snapshot's summary by which a writer recognizes its own earlier commits. Such a writer searches the table for the mark before
-// each attempt, so the catalog must not rebase its append past that mark: only a conflict keeps the writer from committing the same rows twice.
+// A mark is a part of a snapshot's summary by which a writer recognizes its own earlier commits. Before each attempt, such a writer
+// searches the table for its mark, to avoid committing the same rows twice. So the catalog must not rebase an append over a snapshot
+// with the same mark. The writer must get a conflict, so that it searches again.
 type mark struct{ kind, value string }
 
 // The keys of a summary that name the stream that has committed the snapshot.
@@ -24,8 +25,8 @@ func isKafkaOffsets(key string) bool {
 // markWords identify the marks of writers that marksOf does not know: a summary key that contains one of these words is a mark.
 var markWords = []string{"batch", "checkpoint", "commit", "epoch", "idempoten", "offset", "transaction", "txn"}
 
-// marksOf returns the marks of a snapshot. The mark of a stream names the stream and not its checkpoint or offset,
-// because a commit may contain the rows of earlier checkpoints.
+// marksOf returns the marks of a snapshot. For a streaming writer, the mark identifies the stream and not the checkpoint or offset.
+// Two commits with different checkpoints can still contain the same rows, because a commit may include earlier checkpoints.
 func marksOf(snapshot []byte) (marks []mark) {
 	summary := summaryOf(snapshot)
 	for key, value := range summary {
@@ -50,8 +51,9 @@ func marksOf(snapshot []byte) (marks []mark) {
 	return marks
 }
 
-// mayRepeat reports whether the append may repeat a snapshot that was committed to its branch after its parent.
-// That is the case if such a snapshot shares a mark with the append, or was removed and so can't be checked.
+// mayRepeat reports whether the append may duplicate a snapshot that was committed to the branch after the append's parent. It returns
+// true if one of these snapshots shares a mark with the append. It also returns true if one of them was removed, and so can't be
+// checked.
 func (a *Append) mayRepeat(t *Table) bool {
 	own := marksOf(a.json)
 	if len(own) == 0 {

@@ -31,8 +31,8 @@ type Env struct {
 	SmallHead bool
 }
 
-// Changes lists the parts that differ between the base and the new version. A commit
-// stores these and the new head.
+// Changes lists the parts (see Part) that differ between the base and the new version. A commit stores only these parts and the new
+// head (see Table.Head).
 type Changes struct {
 	// Empty is true if the commit changed nothing. The result is the base, and no new
 	// document is needed.
@@ -153,9 +153,9 @@ func (b *builder) index() map[int64]struct{} {
 	return b.known
 }
 
-// now returns the timestamp of the new version. It is never before the base's timestamp, so that a slow clock does not
-// block commits. It is also never before the timestamp of a new snapshot, or readers that search the metadata log by
-// time would miss that snapshot.
+// now returns the timestamp of the new version. The result is never before the base's timestamp, so that a slow clock does not block
+// commits. It is also never before the timestamp of a new snapshot. Otherwise readers that search the metadata log by time would miss
+// that snapshot.
 func (b *builder) now() int64 {
 	return max(b.env.NowMs, b.addedMs, b.baseMs)
 }
@@ -172,8 +172,8 @@ func (b *builder) build() (*Table, Changes, error) {
 		b.uuid = b.env.NewUUID()
 	}
 	if b.base == nil {
-		// head.check does not notice a missing schema, because the default ids of schema, spec and sort order are valid
-		// ids.
+		// Check this here because head.check would not notice a missing schema: the default values of the schema, spec and sort order
+		// ids look like valid ids.
 		if len(b.schemas) == 0 {
 			return nil, Changes{}, formaterr.Invalidf("Cannot create a table without a schema")
 		}
@@ -240,8 +240,8 @@ func (b *builder) logMetadata() error {
 	return nil
 }
 
-// pruneSnapshotLog removes the log entries of snapshots that were current only within this commit. It also removes
-// all entries up to the entry of a removed snapshot.
+// pruneSnapshotLog removes the log entries of snapshots that were current only within this commit. If the commit removes a snapshot,
+// pruneSnapshotLog also removes that snapshot's entry and all earlier entries.
 func (b *builder) pruneSnapshotLog() error {
 	passing := map[int64]struct{}{}
 	for _, id := range b.addedToMain {

@@ -22,8 +22,8 @@ func (b *builder) addSnapshot(s *Snapshot, stored []byte) error {
 		return formaterr.Invalidf("Snapshot already exists for id: %d", s.ID)
 	}
 	if now := max(b.env.NowMs, b.env.LatestMs); s.TimestampMs > now && s.TimestampMs-now > oneMinute {
-		// Readers reject a document with a snapshot log entry after last-updated-ms, so every commit before the snapshot's
-		// timestamp would produce an unreadable document.
+		// Readers reject a document whose snapshot log has an entry later than last-updated-ms. If the catalog accepted this future
+		// snapshot, each commit until the snapshot's timestamp would produce such a document.
 		return formaterr.Invalidf("Cannot add snapshot %d: its timestamp %d is more than one minute after the catalog's time %d",
 			s.ID, s.TimestampMs, now)
 	}
@@ -197,8 +197,9 @@ func (b *builder) dropStatistics(l List, gone map[int64]struct{}) error {
 	return err
 }
 
-// replaceStatistics replaces the first entry for any of the given snapshots with first, and removes their other entries.
-// The format allows one statistics file for each snapshot, but older documents may list more.
+// replaceStatistics edits the entries of list l that belong to the given set of snapshots. It replaces the first such entry with the
+// JSON in the argument first, and removes the others. The format allows one statistics file for each snapshot, but older documents may
+// list more.
 func (b *builder) replaceStatistics(l List, of map[int64]struct{}, first []byte) (found bool, failed error) {
 	b.lists[l].edit(func(it item) []byte {
 		id, err := storedLong(it.raw, "snapshot-id")

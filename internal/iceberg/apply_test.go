@@ -501,7 +501,7 @@ func TestLastAddedIsForgottenWhenRemoved(t *testing.T) {
 
 func TestDroppedColumnOfVoidField(t *testing.T) {
 	t.Parallel()
-	// Format version 1 can't remove a partition field. Its transform becomes void instead, and its source column can
+	// Format version 1 can't remove a partition field. The field's transform becomes void instead, and the field's source column can
 	// then be dropped.
 	table, _ := commit(t, testEnv(testNow), newTable(t, "1", nil), list(
 		`{"action":"add-spec","spec":{"fields":[{"source-id":2,"field-id":1000,"name":"p","transform":"void"}]}}`, `{"action":"set-default-spec","spec-id":-1}`,

@@ -2,9 +2,9 @@ package iceberg
 
 import "github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 
-// MoveTimesBack returns an update for a table whose last update time is in the future.
-// It moves all future timestamps of snapshots and log entries back to the present.
-// Iceberg's Java client can't commit to such a table, and DuckDB does not see its newest snapshots.
+// MoveTimesBack returns an update that repairs a table whose last update time is in the future. Iceberg's Java client can't commit to
+// such a table, and DuckDB does not see the table's newest snapshots. The update moves all future timestamps of snapshots and log
+// entries back to the present.
 func MoveTimesBack() Update { return Update{table: (*builder).moveTimesBack} }
 
 func (b *builder) moveTimesBack() error {

@@ -16,8 +16,8 @@ type assembler struct {
 	closing string // what ends the current list
 }
 
-// JoinParts returns the document of a stored head and its parts, which must be in order. It
-// parses neither, which makes loads of small tables fast.
+// JoinParts assembles a document from a stored head and its parts, which must be in order. It parses neither the head nor the parts,
+// which makes loads of small tables fast.
 func JoinParts(storedHead []byte, parts iter.Seq[Part]) ([]byte, error) {
 	_, members, ok := splitHead(storedHead)
 	if !ok {
@@ -46,8 +46,7 @@ func (h *head) referencedSnapshots() map[int64]struct{} {
 	return wanted
 }
 
-// end ends the current list. All lists up to l are in the document then, even if they are
-// empty.
+// end closes the current list. It then adds an empty list for each list that is still missing, up to and including l.
 func (a *assembler) end(l List) []byte {
 	a.dst, a.closing = append(a.dst, a.closing...), ""
 	for a.list < l {

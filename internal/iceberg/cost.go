@@ -5,8 +5,9 @@ import "bytes"
 // The memory for a text is estimated before the text is parsed, so that a node can refuse the text in time.
 // TestCostsCoverTheHeap compares the estimates with the real heap.
 const (
-	// BodyCopies is how many times a node holds the text of a commit: as body, compacted, decoded, in the document and in the transaction.
-	// Half of the copies are for the Raft log and the state, which also receive the commits of other nodes.
+	// BodyCopies is how many copies of a commit's text a node holds. They include the request body, its compacted and decoded forms,
+	// the document and the transaction. Half of the copies are in the Raft log and the state, which also receive the commits of other
+	// nodes.
 	BodyCopies = 16
 	// FileCopies is the same for a metadata file, which passes through the log in small parts.
 	FileCopies = 3
@@ -31,15 +32,16 @@ func FileCost(text []byte) int64 {
 // shape has the properties of a JSON text, besides its length, that decide the memory for decoding it.
 type shape struct {
 	values int64
-	// paths estimates the total length of all field paths, each of which repeats the names of the enclosing fields.
-	// For each object, it adds the length of the object's longest string times the number of objects nested in it.
+	// paths estimates the total length of all field paths. The path of a nested field repeats the names of the enclosing fields. So
+	// each JSON object contributes the length of its longest string, multiplied by the number of objects nested in it.
 	paths int64
 }
 
 func (s shape) cost(perValue int64) int64 { return perValue*s.values + pathCopies*s.paths }
 
-// measure scans a text without validating it. With history set, the elements of a table's history count as one value each,
-// except for the largest one. The reason is that the elements are parsed one after the other, and only their text is kept.
+// measure scans a text without validating it. If history is true, measure counts each element of a table's history lists (snapshots,
+// logs and statistics) as one value, and only the largest element in full. These elements need little memory, because they are parsed
+// one after the other, and only their text is kept.
 func measure(text []byte, history bool) (s shape) {
 	type object struct{ longest, objectsBefore int64 }
 	var (

@@ -46,8 +46,8 @@ func valued(name string, value any) jsonread.Member {
 	return jsonread.Member{Name: name, Raw: raw}
 }
 
-// TableDelta compares two versions of a table; before is nil for a new one. Both may lack the snapshots that they share,
-// and their logs.
+// TableDelta compares two versions of a table. For a new table, the argument before is nil. The caller may omit the logs from both
+// versions, and the snapshots that the versions share.
 func TableDelta(before, after *Table) Delta {
 	if before == nil {
 		d := TableDelta(&Table{head: head{currentSchemaID: lastAdded, defaultSpecID: lastAdded, defaultSortOrderID: lastAdded, currentSnapshotID: noSnapshot}}, after)

@@ -15,8 +15,8 @@ const (
 	propEncryptionKey = "encryption.key-id"
 )
 
-// isReplacement reports whether a commit replaces a table that has no data.
-// In such a commit, Java clients require that no column was added meanwhile, but they don't require an unchanged schema id.
+// isReplacement reports whether a commit replaces a table that has no data. It recognizes such a commit by the requirements that Java
+// clients send: they assert the last assigned field id, but not the current schema id.
 func isReplacement(base *Table, reqs []Requirement) bool {
 	has := func(kind string) bool {
 		return slices.ContainsFunc(reqs, func(r Requirement) bool { return r.kind == kind })
@@ -41,7 +41,7 @@ func (b *builder) checkEvolution() error {
 	return b.checkColumns()
 }
 
-// checkPartitionNames refuses a column name that an earlier partition spec uses for a field with a different source column.
+// checkPartitionNames refuses a column that has the same name as a field of an earlier partition spec but is not the field's source.
 // Java clients could no longer load such a table.
 func (b *builder) checkPartitionNames() error {
 	after, err := b.currentSchema().Index()
@@ -95,8 +95,8 @@ func (b *builder) checkColumns() error {
 	return nil
 }
 
-// checkReturned checks a field that the base's current schema lacks. If its id was assigned before, the field must
-// be the same column as before, because old files store that column's values under the id.
+// checkReturned checks a field that is in the new schema but not in the base's current schema. If a dropped column had the same id,
+// the field must be that same column, because old files store the column's values under the id.
 func (b *builder) checkReturned(f *types.IndexedField) error {
 	if f.ID > b.base.lastColumnID {
 		return nil

@@ -30,8 +30,9 @@ type Expiry struct {
 	// Snapshots are in the order of the document. Refs are names of branches and tags.
 	Snapshots []Snapshot
 	Refs      []string
-	// Held counts the snapshots that are retained only because a writer may have stored its position (a checkpoint or an offset) in their summaries,
-	// or in an earlier snapshot. HeldBy lists the summary keys that cause this. Naming a key in PropIgnoreSummaryKeys lets its snapshots expire.
+	// Held counts the snapshots that are retained only for the sake of a writer's position (a checkpoint or an offset). The position
+	// may be in the summary of such a snapshot, or in an earlier snapshot that the writer reaches through it. HeldBy lists the summary
+	// keys that may hold these positions. To let the snapshots expire, name their key in PropIgnoreSummaryKeys.
 	Held   int
 	HeldBy []string
 	// Stalled is true if a writer's position also blocks the expiry of later snapshots of other writers. These
@@ -43,8 +44,8 @@ type Expiry struct {
 	// HeldForReaders counts the additional snapshots that are retained only because a streaming reader may resume from
 	// them.
 	HeldForReaders int
-	// BlocksUpserts is true if a snapshot still names an expired parent, and this blocks Flink's upserts. Any expiry
-	// commit removes the parent id.
+	// BlocksUpserts is true if Flink's upserts are blocked because a snapshot still has the id of an expired parent. Any expiry commit
+	// removes that id.
 	BlocksUpserts bool
 	// NextMs is the earliest time at which further snapshots or references may expire without a commit, or math.MaxInt64.
 	NextMs int64
@@ -194,8 +195,9 @@ func (e *expirer) ancestors(s Snapshot) (line []Snapshot) {
 	return line
 }
 
-// keepBranch retains all snapshots of a branch from its head back to the oldest one within the maximum age. It leaves
-// no gaps, although timestamps may be out of order because the clocks of writers differ.
+// keepBranch retains all snapshots of a branch from its head back to the oldest one within the maximum age. Timestamps may be out of
+// order because the clocks of writers differ. A snapshot in that range is retained even if it seems too old, so that the branch has no
+// gaps.
 func (e *expirer) keepBranch(line []Snapshot, maxAgeMs int64, minKept int) {
 	last := len(line) - 1
 	for last >= minKept && !e.young(max(line[last].TimestampMs, line[last-1].TimestampMs), maxAgeMs) {
@@ -229,9 +231,9 @@ func (e *expirer) keep(snapshots []Snapshot) (added int) {
 	return added
 }
 
-// backToReaders returns the snapshots of a branch from its head back to the oldest append at which a streaming reader
-// may be waiting. Spark's reader does not advance to a compaction, and fails permanently if its last append expires. So
-// the age of that append is measured from the next snapshot that changes rows.
+// backToReaders returns the snapshots of a branch from its head back to the oldest append at which a streaming reader may be waiting.
+// Spark's reader stays at an append while only compactions follow, and fails permanently if that append expires. So the age of such an
+// append is measured from the next snapshot that changes rows.
 func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
 	last, changedMs := 0, int64(math.MaxInt64)
 	for i, s := range line {

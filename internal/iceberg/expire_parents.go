@@ -65,7 +65,8 @@ func (t *Table) blockingUpserts() map[int64]bool {
 	return blocking
 }
 
-// mayBlockUpserts reports whether a commit may leave a parent id that blocks upserts. Only then is it worth searching all snapshots.
+// mayBlockUpserts reports whether a commit may leave a parent id that blocks upserts. It is a cheap check, which lets most commits
+// skip the search of all snapshots.
 func (b *builder) mayBlockUpserts() bool {
 	if b.base == nil || b.formatVersion < 3 {
 		return false

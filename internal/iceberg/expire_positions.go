@@ -36,14 +36,14 @@ func namesPosition(key string) bool {
 	return isStreamKey(key) || slices.ContainsFunc(positionWords, func(word string) bool { return strings.Contains(lower, word) })
 }
 
-// keepPositions retains the snapshots whose summaries may store a writer's position, such as a checkpoint or an
-// offset. A writer that can't find its position writes its rows again. keepPositions compares only summary keys,
-// not values. Otherwise, each new job id would leave an old id behind, which would block expiry forever.
+// keepPositions retains the snapshots whose summaries may store a writer's position, such as a checkpoint or an offset. A writer that
+// can't find its position writes its rows again. keepPositions compares only summary keys, not values. If it compared values, it would
+// retain a snapshot for each past job id, and so block expiry forever. The rules are:
 //
-//   - The last snapshot with each unknown key stays.
-//   - A branch keeps its history back to such a snapshot if only compactions follow it, because writers search the ancestors.
-//   - A branch always keeps its history back to the last snapshot with the key of a stream or of a position. Other keys don't have
-//     this effect, because one commit with an informational key would block expiry forever.
+//   - For each summary key that writersKeys returns, the last snapshot with that key is retained.
+//   - If only compactions follow that snapshot on a branch, they are retained too, because writers search the ancestors of the head.
+//   - If the key names a stream or a position, all later snapshots of the branch are retained. Other keys don't have this effect,
+//     because one commit with an informational key would block expiry forever.
 func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
 	keys, keptBefore, holders := e.t.writersKeys(), maps.Clone(e.kept), map[string]bool{}
 	hold := func(snapshots []Snapshot, key string) {

@@ -42,8 +42,8 @@ type head struct {
 	extra              []jsonread.Member // unknown members
 }
 
-// headNames are the known members of a document. The members at the end of the list exist only in some format
-// versions. In other versions those members are dropped, because commits would not update them.
+// headNames are the known members of a document. The last four exist only in some format versions. In a document of another version
+// they are dropped, because commits would not keep them up to date.
 var headNames = []string{
 	"format-version", "table-uuid", "location", "last-updated-ms", "last-column-id",
 	"current-schema-id", "schemas", "default-spec-id", "partition-specs", "last-partition-id",
@@ -302,7 +302,8 @@ func (h *head) appendMembers(dst []byte) []byte {
 	return a.end(PartitionStatistics)
 }
 
-// elements returns the elements of one of the lists that are stored as parts only if the head is small. See Table.WithSmallHead.
+// elements returns the elements of l, which must be one of the lists that a small head stores as parts, such as the schemas. See
+// Table.WithSmallHead.
 func (h *head) elements(l List) [][]byte {
 	switch l {
 	case Schemas:

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
-// Removals returns the updates that remove snapshots and references. If that would remove main's statistics, the
-// statistics move to main's oldest remaining snapshot.
+// Removals returns the updates that remove snapshots and references. If main's statistics belong to a removed snapshot, the updates
+// move the statistics to main's oldest remaining snapshot.
 func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
 	ids := make([]int64, len(snapshots))
 	for i, s := range snapshots {
@@ -26,9 +26,9 @@ func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []strin
 	return OwnUpdates(ctx, append(updates, map[string]any{"action": "remove-snapshots", "snapshot-ids": ids})...)
 }
 
-// ReplaceCommit returns the commit that adds a maintenance snapshot, and moves main from that snapshot's parent to the snapshot.
-// If the snapshot changes no row, it takes over the statistics of main, and the branches that equal main move too.
-// This way main can still be fast-forwarded to those branches after their next commit.
+// ReplaceCommit returns the commit that adds a maintenance snapshot, and moves main from that snapshot's parent to the snapshot. If
+// the snapshot changes no row, it takes over the statistics of main. In that case the commit also moves the other branches that point
+// to the parent. Otherwise those branches would diverge from main, and main could no longer be fast-forwarded to them.
 func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requirement, []Update, error) {
 	s, err := parseSnapshot(snapshot)
 	if err != nil {
@@ -63,9 +63,9 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	return []Requirement{refRequirement(MainBranch, s.ParentID)}, updates, nil
 }
 
-// BranchesAtMain returns the names of the other branches that point at main's snapshot and can move together with main.
-// It returns nil if the schema has changed since that snapshot: clients read a branch with the schema of its snapshot, and new files lack dropped
-// columns.
+// BranchesAtMain returns the names of the other branches that point at main's snapshot and can move together with main. It returns nil
+// if the schema has changed since that snapshot. Clients read a branch with the schema of the branch's snapshot, so they may expect
+// dropped columns that rewritten files no longer have.
 func (t *Table) BranchesAtMain() (names []string) {
 	if main, ok := t.Snapshot(t.currentSnapshotID); !ok || len(t.schemas) > 1 && valueOr(main.SchemaID, -1) != t.Schema(nil).ID() {
 		return nil
@@ -119,7 +119,7 @@ func (t *Table) OwnsFiles() bool {
 	return !given || strings.EqualFold(enabled, "true")
 }
 
-// PropNameMapping maps column names to field ids. Engines set it when a table takes in files that it has not written.
+// PropNameMapping is the table property that maps column names to field ids. Engines set it when they add existing files to a table.
 const PropNameMapping = "schema.name-mapping.default"
 
 // StatisticsFiles returns the locations of the table's statistics and partition statistics.
@@ -144,8 +144,8 @@ func (t *Table) DataFileTotals() map[int64]int64 {
 	return totals
 }
 
-// OldestMetadataVersion returns the lowest version among a table's current metadata file and those of its log, or -1 if
-// one of them has no version in its name.
+// OldestMetadataVersion returns the lowest version number among a table's current metadata file and the files in its metadata log. It
+// returns -1 if the name of any of these files has no version number.
 func (t *Table) OldestMetadataVersion(current string) int {
 	oldest := MetadataVersion(current)
 	for _, e := range t.MetadataLog() {

@@ -19,8 +19,8 @@ var (
 type Limits struct {
 	// Total is the memory for all requests.
 	Total int64
-	// Request is the limit for a single request. Default: two thirds of Total. A request that needs more than two
-	// thirds of Total is charged only that much, which is enough to block other large requests.
+	// Request is the limit for a single request. Default: two thirds of Total. If the limit is higher, a request is still charged at
+	// most two thirds of Total. This charge is enough to block other large requests.
 	Request int64
 }
 
@@ -32,8 +32,8 @@ var Unlimited = Limits{Total: 768 << 20, Request: 4 << 30}
 type Memory struct {
 	limits Limits
 	pool   *Pool
-	// mostHeld is the most that one request is charged. It is below one owner's limit, so that a large request fits
-	// beside the same owner's small requests.
+	// mostHeld is the highest charge for one request. It is below the limit for one owner, so that an owner can run small requests
+	// together with a large one.
 	mostHeld int64
 
 	mu      sync.Mutex

@@ -18,9 +18,9 @@ func (p *piece) find(o Owner) int {
 	return slices.IndexFunc(p.holders, func(h holder) bool { return h.owner == o })
 }
 
-// HoldResponse charges the pieces of a response to the budget until release is called. Loads of the same table share
-// one buffer, so each piece is charged only once, to the owner that has held it longest. If there is no room,
-// HoldResponse returns ErrBusy, unless force is set. Set force for the response to a change, which must always be sent.
+// HoldResponse charges the pieces of a response to the budget until release is called. Loads of the same table share one buffer, so
+// each piece is charged only once: to the owner that has held the piece longest. If the budget is full, HoldResponse returns ErrBusy,
+// unless force is set. Set force when responding to a change, because such a response must always be sent.
 func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release func(), err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -29,8 +29,8 @@ func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release fun
 	switch {
 	case force:
 		m.pool.add(o, added)
-	// An owner that is over its limit may not share another owner's piece. Otherwise it would inherit the charge when the other
-	// owner releases the piece, and its total could grow without bound.
+	// An owner that is over its limit may not share another owner's piece. The charge for a shared piece moves to the next owner when
+	// the first one releases the piece, so the total of an owner over its limit could otherwise grow without bound.
 	case joins && m.pool.overdrawn(o), added > 0 && !m.pool.Acquire(o, added):
 		return nil, m.busy()
 	}

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// renewBefore is how long before its expiry a certificate is renewed: well before the warning at 30 days.
+// renewBefore is the remaining lifetime at which a certificate is renewed. It is well above the 30 days at which the expiry warning
+// begins.
 const renewBefore = 90 * 24 * time.Hour
 
 // ErrOtherIssuer is returned if a certificate is due for renewal, but another CA has signed it.

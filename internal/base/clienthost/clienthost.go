@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Placeholder stands for the host name at which the client reaches the catalog. It is valid in the client setting that Setting names.
+// Placeholder stands for the host name at which the client reaches the catalog. It may appear only in s3.endpoint (see Setting).
 const Placeholder = "{host}"
 
 // Setting is the client setting with the address of an S3 store.

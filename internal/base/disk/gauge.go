@@ -24,8 +24,8 @@ type reading struct {
 	done chan struct{}
 }
 
-// Get returns the result of read. If read takes longer than timeout, Get returns the previous result. Further calls
-// then return that result at once, until read has finished.
+// Get calls the function read and returns its result. If the call takes longer than timeout, Get returns the result of the previous
+// call. Until the slow call has finished, Get returns that previous result without waiting.
 func (g *Gauge[T]) Get(timeout time.Duration, read func() (T, error)) (T, error) {
 	g.mu.Lock()
 	if g.reading == nil {

@@ -20,7 +20,8 @@ const (
 // Access is a call that waits for the disk.
 type Access struct {
 	Part Part
-	// Bytes is how much the access writes or syncs. It extends the allowed time, which matters only for megabytes.
+	// Bytes is how much the access writes or syncs. A larger access is allowed more time, but the difference is noticeable only for
+	// megabytes.
 	Bytes int64
 	// Timeout is how long the access may take on a healthy disk. It is 0 for an access that should finish at once.
 	Timeout time.Duration
@@ -68,8 +69,8 @@ func (w *Watch) end(a *access) {
 	}
 }
 
-// Overdue returns, for each part, how long its slowest pending access has exceeded the expected duration. The time that
-// a large write needs is excluded, both for that write and for concurrent accesses. Overdue never waits for the disk.
+// Overdue returns, for each Part, how late its slowest pending access is. While a large write is within its allowed time, no access
+// counts as late, because other accesses may have to wait for that write. Overdue never waits for the disk.
 func (w *Watch) Overdue() map[Part]time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

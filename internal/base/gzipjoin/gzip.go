@@ -1,5 +1,5 @@
-// Package gzipjoin builds a gzip stream from pieces, and caches the compressed form of each piece. Versions of a large document
-// share most of their pieces in memory, so those are compressed only once.
+// Package gzipjoin builds a gzip stream from pieces, and caches the compressed form of each piece. Versions of a large document share
+// most of their pieces in memory, so the shared pieces are compressed only once.
 package gzipjoin
 
 import (

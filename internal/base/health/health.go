@@ -35,8 +35,8 @@ type Kind struct {
 	Summary string `json:"Summary"`
 	// Runbook is a heading of the manual, such as "maintenance.md#workers".
 	Runbook string `json:"Runbook"`
-	// Alert names a dedicated Prometheus alert for the same cause, if there is one. While that alert is active, it
-	// suppresses the generic alert for this severity.
+	// Alert names a dedicated Prometheus alert for the same cause, if there is one. While the dedicated alert is active, Prometheus
+	// does not also raise the generic alert for this severity.
 	Alert string `json:"Alert"`
 }
 
@@ -89,8 +89,8 @@ func (k *Kind) Problems(messages ...string) []Problem {
 	return problems
 }
 
-// manualURL is the directory in which the packages install the manual. The Makefile replaces it with SOURCE_URL if that
-// variable is set.
+// manualURL is the directory in which the installation packages put the manual. If the variable SOURCE_URL is set, the Makefile uses
+// that URL instead.
 var manualURL = "file:///usr/share/doc/floeberg"
 
 // RunbookURL returns the address of the runbook in the manual.

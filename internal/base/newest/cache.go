@@ -13,8 +13,8 @@ type Cache[T any] struct {
 	generations bounded.Cache[string, generation]
 }
 
-// generation is a cache entry. Its value is untyped, because a type parameter would instantiate the otter library for
-// each type, which adds 250 kB to the binary each time.
+// generation is a cache entry. Its value is untyped, because a type parameter would compile a copy of the otter cache library for each
+// type. Each copy adds 250 kB to the binary.
 type generation struct {
 	revision uint64
 	value    any

@@ -12,15 +12,15 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
-// Limit limits how many goroutines Each starts in addition to its caller's. Several loops can share one Limit.
+// Limit limits how many extra goroutines the function Each starts, besides the calling goroutine. Several loops can share one Limit.
 type Limit struct{ helpers *semaphore.Weighted }
 
 // AtOnce returns a limit with which a loop makes up to n calls at a time.
 func AtOnce(n int) Limit { return Limit{semaphore.NewWeighted(int64(max(n, 1) - 1))} }
 
-// Each calls do for each item, and returns when all calls have ended. The calling goroutine processes items too, so Each never
-// waits for a shared limit. After the first error, Each cancels the context of the running calls, starts no new calls, and
-// returns that error. A panic counts as an error.
+// Each calls the function do for every item, and returns when all calls have ended. The calling goroutine processes items too, so the
+// loop makes progress even if other loops have used up a shared limit. After the first error, Each cancels the context of the running
+// calls, starts no new calls, and returns that error. A panic counts as an error.
 func Each[T any](ctx context.Context, limit Limit, items []T, do func(ctx context.Context, i int, item T) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -6,9 +6,11 @@ import "strconv"
 // Estimate is the number of rows that a query of a snapshot finds.
 type Estimate struct {
 	Count int64
-	// Exact is false if there are delete files. A position delete hides no row if it is repeated, or if its data file is gone.
+	// Exact is false if there are delete files, because not every delete hides a row. A position delete may be a duplicate, or its
+	// data file may be gone.
 	Exact bool
-	// AtMost is true if the summary gives only an upper bound. An equality delete hides any number of rows.
+	// AtMost is true if the summary gives only an upper bound. This happens with equality deletes, because each may hide any number of
+	// rows.
 	AtMost bool
 }
 

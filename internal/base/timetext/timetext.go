@@ -18,8 +18,8 @@ const Day = 24 * time.Hour
 // withDays matches a duration that begins with days: the sign, the days, and the rest.
 var withDays = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([-+]?)([0-9.]+)d([0-9.].*[^0-9])?$`) })
 
-// ParseDuration parses a duration as time.ParseDuration does, with days before the other units:
-// 90d, 1d12h, 0.5d. The caller checks the range; the result may be negative.
+// ParseDuration is like time.ParseDuration, but also accepts days, which must come before the other units: 90d, 1d12h, 0.5d. The
+// caller checks the range; the result may be negative.
 func ParseDuration(text string) (time.Duration, error) {
 	if d, ok := parseDuration(text); ok {
 		return d, nil

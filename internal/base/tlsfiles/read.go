@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// ReadPEM returns the text of a PEM file. It removes byte-order marks, which concatenated files can also have in the
-// middle. The PEM parser would silently skip the block after each mark.
+// ReadPEM returns the text of a PEM file without byte-order marks, because the PEM parser would silently skip the block after each
+// mark. A file that was concatenated from several files can have marks in the middle too.
 func ReadPEM(path string) ([]byte, error) {
 	text, err := usertext.ReadFile(path)
 	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err

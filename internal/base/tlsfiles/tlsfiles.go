@@ -53,8 +53,8 @@ func stampsOf(files Files) (out stamps) {
 	return out
 }
 
-// New reads the files with parse. reloaded is called after each later attempt to read them,
-// with the new content or the error.
+// New returns a Reloader, and calls the function parse to read the files for the first time. After each later attempt to read the
+// files, the Reloader calls the function reloaded with the new content or the error.
 func New[T any](files Files, parse func(Files) (*T, error), reloaded func(*T, error)) (*Reloader[T], error) {
 	r := &Reloader[T]{parse: parse, reloaded: reloaded, files: files, read: stampsOf(files)}
 	r.seen = r.read
@@ -76,8 +76,7 @@ func (r *Reloader[T]) Reload(files Files) error {
 	return r.load(files, stampsOf(files))
 }
 
-// Watch reloads the files when they change, until the context ends. It calls polled after
-// each check.
+// Watch reloads the files when they change, until the context ends. After each check for changes, it calls the function polled.
 func (r *Reloader[T]) Watch(ctx context.Context, polled func()) {
 	for {
 		select {

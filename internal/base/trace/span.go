@@ -24,8 +24,8 @@ const (
 	statusError  = 2
 )
 
-// Span is a timed part of a traced request, as the OpenTelemetry protocol writes it. Its methods do nothing if it is nil,
-// because the request is not traced then.
+// Span is a timed part of a traced request, in the format of the OpenTelemetry protocol. A request that is not traced has a nil Span,
+// whose methods do nothing.
 type Span struct {
 	TraceID           string           `json:"traceId"`
 	SpanID            string           `json:"spanId"`
@@ -72,8 +72,8 @@ func (t *Tracer) Begin(name, parentHeader string) *Span {
 	return s
 }
 
-// inShare reports whether a trace belongs to the share that is traced. It depends only on the ID, so that all nodes
-// agree. W3C Trace Context puts the random part of an ID into its last 7 bytes.
+// inShare reports whether a trace is sampled, if ratio is the fraction of traces to sample. For a given ratio, the result depends only
+// on the trace ID, so that all nodes agree. It uses the last 7 bytes of the ID, which W3C Trace Context defines as random.
 func inShare(traceID string, ratio float64) bool {
 	random, err := strconv.ParseUint(traceID[len(traceID)-14:], 16, 56)
 	return err == nil && random >= uint64((1-ratio)*(1<<56))

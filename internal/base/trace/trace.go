@@ -61,7 +61,7 @@ type Wait struct {
 	begun   time.Time
 }
 
-// Begin begins a wait of the request in the context. The detail is added to the name of the span.
+// Begin starts to measure how long the request in ctx waits in phase p. The strings in detail are appended to the name of the span.
 func Begin(ctx context.Context, p Phase, detail ...string) Wait {
 	w := Wait{phase: p, begun: time.Now()}
 	if w.request, _ = ctx.Value(key{}).(*Request); w.request != nil && w.request.Span != nil {

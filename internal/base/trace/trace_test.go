@@ -121,8 +121,8 @@ func TestWhoDecidesWhetherARequestIsTraced(t *testing.T) {
 	}
 }
 
-// The samplers of OpenTelemetry without "parentbased" continue the caller's trace, but make their own sampling decision
-// from the trace ID.
+// An OpenTelemetry sampler whose name lacks "parentbased" continues the caller's trace, but makes its own sampling decision from the
+// trace ID.
 func TestIgnoringTheCallersDecision(t *testing.T) {
 	t.Parallel()
 	const requests = 4000

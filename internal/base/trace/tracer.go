@@ -27,7 +27,8 @@ type Options struct {
 	Ratio float64
 	// IgnoreCaller applies Ratio also to requests whose caller has already made a sampling decision.
 	IgnoreCaller bool
-	// RetryFor limits how long a batch is sent again after temporary failures. Default: 30 seconds, in which a collector can restart.
+	// RetryFor limits how long a batch is retried after temporary failures. The default of 30 seconds gives a collector time to
+	// restart.
 	RetryFor time.Duration
 	// Resource describes this node.
 	Resource []slog.Attr

@@ -16,8 +16,9 @@ var lookalikes = []struct{ characters, name, plain, fix string }{
 	{"\u2010\u2011–—−", "a typographic dash", "-", "type a hyphen (-)"},
 }
 
-// Lookalike searches text for a character that looks like ASCII but is not. It returns an error that names the first such
-// character, or nil. The message is worded to follow the name of the input. It does not quote the text, which may be a secret.
+// Lookalike searches text for a character that looks like ASCII but is not. It returns an error that names the first such character,
+// or nil. The caller should put the name of the input before the error's message. The message does not quote the text, which may be a
+// secret.
 func Lookalike(text string) error {
 	for _, r := range text {
 		for _, l := range lookalikes {

@@ -37,8 +37,8 @@ func Location(text string) string {
 	return text
 }
 
-// LocalLocation is Location for a text that was typed on this machine. It also resolves a path that begins with "./"
-// or "../". Other relative paths stay unchanged: lake/sales may be a bucket without its scheme.
+// LocalLocation is like Location, for text that a user typed on this machine. It also resolves a path that begins with "./" or "../".
+// Other relative paths stay unchanged, because "lake/sales" may be a bucket location that lacks its scheme.
 func LocalLocation(text string) string {
 	if first, _, _ := strings.Cut(text, "/"); text != "" && (first == "" || first == "." || first == "..") {
 		if path, err := filepath.Abs(text); err == nil {

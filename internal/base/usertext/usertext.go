@@ -8,8 +8,8 @@ import (
 	"os"
 )
 
-// Decode returns text without the byte-order mark that editors on Windows write, and with "\n" in place of the "\r"
-// that ends a line on old Macs. It may change raw. It refuses UTF-16, which PowerShell writes, and binary certificates and keys.
+// Decode normalizes the text in raw, and may modify raw. It removes the byte-order mark that Windows editors write, and converts old
+// Mac line endings ("\r") to "\n". It refuses UTF-16 text, which PowerShell writes. It also refuses binary certificates and keys.
 func Decode(raw []byte) ([]byte, error) {
 	if err := refuseDER(raw); err != nil {
 		return nil, err

@@ -33,9 +33,9 @@ type cached struct {
 	renew time.Time
 }
 
-// Period returns the number of the current period for a table's credentials, which are reused within a period. A
-// period lasts at most half of the credentials' lifetime, so clients always get at least the other half. All nodes
-// compute the same number. Tables change their periods at different times, to spread the calls to the store.
+// Period returns the number of the current time period for a table. The table's vended credentials are reused within one period. A
+// period lasts at most half of the credentials' lifetime, so credentials have at least half of their lifetime left when a client gets
+// them. All nodes compute the same number. Each table's periods begin at different times, to spread the calls to the store.
 func (o *Offer) Period(location string) int64 {
 	half := o.Store.Issuer.Lifetime() / 2 / time.Second
 	if half == 0 {
@@ -46,9 +46,10 @@ func (o *Offer) Period(location string) int64 {
 	return (time.Now().Unix() + int64(crc32.ChecksumIEEE([]byte(location)))) / length
 }
 
-// Credentials returns vended credentials for g.Locations. The first location must be the table's own. If the store can't limit
-// credentials to g.Locations[i], Credentials omits that location, or fails if i < needed. Concurrent calls with the same g and
-// needed share one request to the store.
+// Credentials returns vended credentials for g.Locations, which must begin with the table's own location. The parameter needed is the
+// number of leading locations that are mandatory. If the store can't limit credentials to a mandatory location, the call fails. If the
+// store can't limit them to a later location, that location is omitted. Concurrent calls with equal arguments share one request to the
+// store.
 func (o *Offer) Credentials(ctx context.Context, g storage.Grant, needed int) (Credentials, error) {
 	if o.Store.Config.IsReadOnly() {
 		if o.Store.Issuer.Lifetime() == 0 { // These are the store's own credentials, which no grant limits.

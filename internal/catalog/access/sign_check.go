@@ -17,8 +17,8 @@ import (
 // tableFiles are the files of a table in an S3 store.
 type tableFiles struct {
 	endpoints []string
-	// hostNames is true if the store accepts the bucket in the host name. Other stores would read the first segment of
-	// the key as the bucket.
+	// hostNames is true if the store accepts the bucket in the host name. Any other store ignores the bucket in the host name, and
+	// would treat the first segment of the key as the bucket.
 	hostNames bool
 	// folders are the bucket and the key of each location, with a slash at the end.
 	folders []string
@@ -204,7 +204,8 @@ func (f *tableFiles) has(file string) bool {
 	if _, err := storepath.CanonicalFile("s3://" + strings.TrimRight(file, "/")); err != nil {
 		return false
 	}
-	// Names of partitions contain encoded characters. The store does not decode them, but a proxy in front of the store may decode the path again.
+	// Partition names contain percent-encoded characters. The store does not decode them, but a proxy in front of the store may decode
+	// the path again. So decode the path fully before checking for "." and "..".
 	for again := decodePath.Replace(file); again != file; again = decodePath.Replace(file) {
 		file = again
 	}

@@ -172,7 +172,7 @@ func TestRefusedRequests(t *testing.T) {
 		{uri: "//store:9000/lake/wh/sales/orders/a", why: "endpoint"},
 		{uri: files + "a#b", why: "URI is not valid"},
 		{uri: "%", why: "URI is not valid"},
-		// A store without buckets in host names takes the first part of the key for the bucket.
+		// This store does not support buckets in host names, so it would treat the first segment of the key as the bucket.
 		{uri: "http://lake.store:9000/wh/sales/orders/a", why: "endpoint"},
 		{access: ofAWS, uri: "https://other.s3.eu-central-1.amazonaws.com/wh/sales/orders/a", why: "not below"},
 		{access: ofAWS, uri: "https://lake.s3.us-east-1.amazonaws.com/wh/sales/orders/a", why: "endpoint"},

@@ -72,7 +72,8 @@ func isRefusal(err error) bool {
 	return slices.Contains([]ledger.Kind{ledger.KindInvalid, ledger.KindForbiddenLocation, ledger.KindAlreadyExists, ledger.KindUnsupported}, ledger.KindOf(err))
 }
 
-// promote clears the Added flag of each folder that lies within one of the paths to which the table writes new files.
+// promote clears the Added flag of each directory that lies within one of paths. These are the paths to which the table writes new
+// files.
 func (s *Set) promote(paths []iceberg.NamedLocation) {
 	for _, n := range paths {
 		path, err := storepath.CanonicalFile(n.Location)
@@ -84,8 +85,8 @@ func (s *Set) promote(paths []iceberg.NamedLocation) {
 	}
 }
 
-// requireAddedApart refuses a location that contains an added folder: maintenance would treat other clients' files
-// there as orphans.
+// requireAddedApart refuses a table location that contains an added directory (see Add). Other clients may have files in that
+// directory, and maintenance would delete them as orphans.
 func (s *Set) requireAddedApart(folders []*state.Folder) error {
 	for _, f := range folders {
 		if f.Added && Contains(s.record.Location, f.Location) {
@@ -96,8 +97,8 @@ func (s *Set) requireAddedApart(folders []*state.Folder) error {
 	return nil
 }
 
-// WithoutReleased returns a table's earlier folders (then), omitting any added folder that is missing from its current
-// folders (today). Such a folder was released, and contains files of other clients.
+// WithoutReleased takes a table's directories at an earlier time (then) and now (today). It returns the earlier ones, except each
+// added directory that the table no longer has. Such a directory was released, and contains files of other clients.
 func WithoutReleased(then, today []*state.Folder) []*state.Folder {
 	return slices.DeleteFunc(slices.Clone(then), func(f *state.Folder) bool { return f.Added && !hasFolder(today, f.Location) })
 }

@@ -15,8 +15,9 @@ func (x *Index) SetPermissions(may ledger.Permissions) { x.may = may }
 // AllowAnyArea disables RequireInArea. Use it for an object that only gets its former directories back.
 func (x *Index) AllowAnyArea() { x.anyArea = true }
 
-// RequireInArea checks that the caller may use a canonical folder. It finds the nearest namespace location that contains the folder,
-// and requires permission to choose directories there. It also refuses a folder that equals or contains a namespace's location.
+// RequireInArea checks that the caller may use a canonical directory. It finds the namespace whose location most closely encloses the
+// directory. The caller needs permission to choose directories in that namespace. RequireInArea also refuses a directory that equals
+// or contains a namespace's location.
 func (x *Index) RequireInArea(folder string) error {
 	if x.may == nil {
 		return outsideArea(folder)

@@ -21,9 +21,9 @@ const (
 	earlierAtOnce = 8
 )
 
-// EarlierPaths returns the paths that a table has used for its files and has not released since, the oldest
-// first. It finds them in the table's older metadata files, and derives more from the locations of its manifest
-// lists. It ignores the files that manifests name, because they may belong to another table.
+// EarlierPaths returns the paths that a table has used for its files and has not released since, the oldest first. It takes the paths
+// from the table's older metadata files, and from the locations of the table's manifest lists. It ignores the locations of the files
+// listed in manifests, because those files may belong to another table.
 func EarlierPaths(ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceberg.Table) ([]iceberg.NamedLocation, error) {
 	var found []iceberg.NamedLocation
 	var known Folders // also the released ones
@@ -91,8 +91,8 @@ func pathsOfVersion(old, current *iceberg.Table) (paths []earlierPath) {
 	return paths
 }
 
-// pathsInLog reads the files in the metadata log of t, and returns the paths that each one names. fileBytes is
-// the estimated size of one file. oldest is the table in the oldest file, or nil if that file can't be used.
+// pathsInLog reads the files in the metadata log of t, and returns the paths that each file names. fileBytes is the estimated size of
+// one file. The result oldest is the parsed content of the oldest file, or nil if that file can't be used.
 func pathsInLog(
 	ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceberg.Table, fileBytes int, current *iceberg.Table,
 ) (versions [][]earlierPath, oldest *iceberg.Table, err error) {

@@ -23,8 +23,8 @@ type Folder struct {
 	Added bool
 }
 
-// Folders are the folders of a table: its location, then the other current ones, then the earlier
-// ones, the newest first.
+// Folders lists the directories of a table in this order: the table's location, its other current directories, and its earlier
+// directories from newest to oldest.
 type Folders []Folder
 
 // Own returns the folders that contain only this table's files. It omits a folder that lies inside one that is

@@ -56,9 +56,9 @@ func tableName(namespace []string, name string) string {
 	return strings.Join(namespace, ".") + "." + name
 }
 
-// eachNeighbour calls visit for each index entry above, at and below a canonical folder, until visit returns an
-// error. It skips the entries of the table or view with the id own. The plan applies only if no such entry is
-// added meanwhile. The cost grows with the folder's depth and its neighbours, not with the number of tables.
+// eachNeighbour calls visit for each index entry above, at and below a canonical directory, until visit returns an error. It skips the
+// table or view whose id is the argument own. It adds the precondition that no overlapping entry is added before the plan applies. The
+// cost grows with the directory's depth and its number of neighbours, not with the number of tables.
 func (x *Index) eachNeighbour(folder string, own []byte, visit func(neighbour) error) error {
 	folder = claims.Indexed(folder)
 	root, _ := x.wh.rootOf(folder)
@@ -186,16 +186,16 @@ func (x *Index) claim(canonical string, id, old []byte) error {
 	if err := x.RequireTakeable(canonical, id); err != nil {
 		return err
 	}
-	// Vended credentials outlast a staged or dropped table. If the location contained a namespace, they would give
-	// access to the namespace's future tables.
+	// Vended credentials stay valid after a staged table is abandoned or a table is dropped. If the location contained a namespace,
+	// those credentials would give access to the namespace's future tables.
 	if common, err := x.ContainsNamespace(canonical); err != nil || common {
 		return cmp.Or(err, reservedForNamespace(canonical))
 	}
 	return x.plan.Put(state.LocationKey(canonical), &state.LocationOwner{Id: id})
 }
 
-// claimInPlan records a folder that the plan assigns, because the state does not have it yet. It
-// refuses an overlap with another entry of the plan, unless neither is a current location.
+// claimInPlan remembers a directory that the plan assigns, because the state does not have the assignment yet. Two directories that
+// one plan assigns to different objects may overlap only if neither is the current location of its object.
 func (x *Index) claimInPlan(folder string, id []byte, isLocation bool) (shared bool, err error) {
 	folder = claims.Indexed(folder)
 	for _, other := range x.claimed {
@@ -217,8 +217,9 @@ func Contains(folder, location string) bool {
 	return ok && (rest == "" || rest[0] == '/')
 }
 
-// RequireUnclaimed refuses a canonical file that lies in a folder of any table or view except own, regardless of the file's
-// content. It makes an exception if the caller may write the other table, and the folder is not that table's current location.
+// RequireUnclaimed refuses a canonical file that lies in a directory of another table or view, regardless of the file's content. The
+// argument own is the id of the object to ignore. As an exception, the file is accepted if the caller may write the other table, and
+// the directory is not that table's current location.
 func (x *Index) RequireUnclaimed(file string, own []byte, mayWrite func(*state.LocationOwner) bool) error {
 	return x.eachNeighbour(file, own, func(n neighbour) error {
 		if n.isLocation || !mayWrite(n.LocationOwner) {

@@ -20,8 +20,8 @@ const (
 	maxCounted = 1 << 18
 	// maxTallied bounds the folders of a Tally. Some layouts have a folder for each file.
 	maxTallied = 10_000
-	// One vended credential covers at most credentialFolders folders. In S3, their locations must also fit into the
-	// session policy, which names each location twice.
+	// credentialFolders limits the directories that one vended credential covers. credentialCharacters limits the total length of
+	// their locations, which must fit into an S3 session policy. The policy names each location twice.
 	credentialFolders, credentialCharacters = 10, 700
 )
 
@@ -127,8 +127,8 @@ func fitCredential(folders []string) bool {
 	return len(folders) <= credentialFolders
 }
 
-// merge replaces folders by a common ancestor, the deepest first, until fewEnough returns true. A folder that lies
-// in another is always merged into the outer folder.
+// merge replaces directories by a common ancestor until the callback fewEnough returns true. It begins with the deepest ancestors. A
+// directory that lies in another tallied directory is merged into the outer one regardless of fewEnough.
 func (t *Tally) merge(allowed func(folder string) bool, fewEnough func() bool) {
 	deepest := 0
 	for _, folder := range slices.Sorted(maps.Keys(t.files)) {
@@ -175,8 +175,8 @@ func foldersAbove(folder string) func(yield func(string) bool) {
 	}
 }
 
-// mayJoin reports whether the tallied subfolders of folder may be merged into it. It rules out ancestors of the table's
-// location and Hive database folders, which probably contain tables that this catalog does not know yet.
+// mayJoin reports whether the tallied subdirectories of a directory may be merged into that directory. It returns false for a Hive
+// database directory, and for an ancestor of the table's location. Both probably contain tables that this catalog does not know yet.
 func (t *Tally) mayJoin(folder string) bool {
 	wh := t.set.index.wh
 	return !isHiveDatabase(folder) && strings.Count(folder, "/") > len("//") &&

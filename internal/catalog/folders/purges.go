@@ -13,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// RequireNoPurges refuses a table if a running purge overlaps one of its folders, or covers another location that its metadata names.
-// Otherwise old metadata could bring back a table whose files are being deleted. Each named location must also pass RequireTakeable.
+// RequireNoPurges refuses a table whose files a running purge may delete. Otherwise old metadata could bring back a table whose files
+// are being deleted. No purge may overlap one of the table's directories, or cover a location in the argument named. Each of these
+// locations must also pass RequireTakeable.
 func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation) error {
 	checked := map[string]bool{}
 	checkAbove := func(location string) error {
@@ -64,20 +65,21 @@ func (x *Index) requireNoPurge(purges state.KeyRange, location string) error {
 	}
 	x.plan.Require(command.RangeEmpty(purges.Start, purges.End))
 	if version := x.plan.View.CommandVersion; version >= command.HistoryVersion && version < command.ClaimsVersion {
-		// An older leader would delete the table's files, so cancel the purges that are waiting at this location.
+		// Cancel the purges that are waiting at this location. Otherwise a leader of an older release would later run them, and delete
+		// the new table's files.
 		waiting := state.WaitingPurges(purges)
 		x.plan.Write(command.DeleteKeys(waiting.Start, waiting.End))
 	}
 	return nil
 }
 
-// RequireNoPurgeEnds adds the precondition that no purge ends before the plan applies. This is needed because a
-// whole purge may run between two checks. The returned number changes each time that a purge ends.
+// RequireNoPurgeEnds adds the precondition that no purge ends before the plan applies. Checking for running purges is not enough,
+// because a purge may start and end between two checks. The returned number changes each time that a purge ends.
 func (x *Index) RequireNoPurgeEnds() (ended uint64, err error) {
 	return x.plan.RequireUnchanged(state.PurgesEndedKey())
 }
 
-// PurgesAbove returns the folders in which a purge is running or may begin, among the given canonical folder and its ancestors.
+// PurgesAbove checks the given canonical directory and its ancestors, and returns those in which a purge is running or may begin.
 func (x *Index) PurgesAbove(folder string) (purged []string, _ error) {
 	root, _ := x.wh.rootOf(folder)
 	for _, above := range append(storepath.Ancestors(root, folder), folder) {

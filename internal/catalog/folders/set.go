@@ -15,8 +15,9 @@ import (
 // maxFolders bounds the folders of a table besides its location, because each commit rewrites the list of folders.
 const maxFolders = 100
 
-// PropReleased is the prefix of the table properties that record released folders, so that a later registration does
-// not find them again. The rest of the property's name is the folder, and its value is the time of the release.
+// PropReleased is the prefix of the table properties that record released directories. If the table is registered again, these
+// properties keep it from getting those directories back. The directory follows the prefix in the property's name, and the value is
+// the time of the release.
 const PropReleased = "floeberg.released."
 
 // Set changes the folders of one table, in its record and in the index of locations.
@@ -27,7 +28,7 @@ type Set struct {
 	record    *state.Table
 	// own is the id under which the current state stores the table. If the table replaces another one, it is the replaced table's id.
 	own []byte
-	// registered is true if the table has its files already, so that it can't choose other folders.
+	// registered is true if the table is being registered. Its files already exist, so it can't choose other directories.
 	registered bool
 }
 
@@ -36,8 +37,8 @@ func (x *Index) SetOf(namespace []string, name string, rec *state.Table) *Set {
 	return &Set{index: x, namespace: namespace, name: name, record: rec, own: rec.Id}
 }
 
-// keepsFolders reports whether all members of the cluster keep the folders of tables. Until then a
-// change is checked against the index, but adds no folder to it.
+// keepsFolders reports whether all members of the cluster support recording the directories of tables. Until they do, a change is
+// checked against the index, but adds no directory to the index.
 func (x *Index) keepsFolders() bool { return x.plan.View.CommandVersion >= command.FoldersVersion }
 
 // Create claims the folders of a new table.
@@ -48,9 +49,12 @@ func (s *Set) Create(t *iceberg.Table) error {
 	return s.claim(t.Paths()[1:])
 }
 
-// Register claims the folders of a table whose files already exist. old is the table that it replaces, or nil. If
-// both have the same UUID, the new table keeps the folders of old. earlier returns the result of EarlierPaths. had
-// lists the added folders that the table had when it left the catalog. added lists further folders to pass to Add.
+// Register claims the directories of a table whose files already exist. The parameters are:
+//
+//   - old: the table that t replaces, or nil. If both have the same UUID, t keeps the directories of the replaced table.
+//   - earlier: a function that returns the result of EarlierPaths.
+//   - had: the added directories that the table had when it left the catalog.
+//   - added: further directories to pass to Add.
 func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]iceberg.NamedLocation, error), had, added []string) error {
 	if s.registered = true; old != nil {
 		s.own = old.Id
@@ -138,7 +142,8 @@ func (s *Set) claimLocation(t *iceberg.Table) (err error) {
 	}
 	s.record.FoldersComplete = x.keepsFolders()
 	if !s.record.FoldersComplete {
-		// Require that the folder upgrade has not begun, because the upgrade could miss a table that is created afterwards.
+		// This table's directories are not recorded yet, and the Upgrade that records them could miss a table that is created after it
+		// has begun. So require that it has not begun.
 		x.plan.Require(command.KeyAbsent(state.FolderUpgradeKey()))
 	}
 	return nil
@@ -230,9 +235,12 @@ func (s *Set) claim(paths []iceberg.NamedLocation) error {
 	return nil
 }
 
-// check refuses a folder that overlaps the location of another table or view. If the folder overlaps other folders, the
-// caller must be allowed to write the tables that own them, because the clients of those tables lose access to the overlapped
-// folders. Only a registered table may have a folder that contains a namespace. check sets Common on such a folder.
+// check refuses a directory in three cases:
+//
+//   - It overlaps the location of another table or view.
+//   - It overlaps another directory of a table that the caller may not write. The permission is needed because that table's clients
+//     lose access to the overlapped directory.
+//   - It contains a namespace, and the table is not being registered. For a registered table, check sets f.Common instead.
 func (s *Set) check(f *state.Folder) (err error) {
 	if f.Common, err = s.index.ContainsNamespace(f.Location); err != nil {
 		return err

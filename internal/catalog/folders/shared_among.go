@@ -29,8 +29,8 @@ func (x *Index) SharedAmong(folders []string) (shared map[string]bool, err error
 	return shared, nil
 }
 
-// withEntriesNearby returns those folders for which the index has an entry: for the folder itself, an ancestor or a
-// descendant.
+// withEntriesNearby filters the given directories. It keeps a directory if the index has an entry for the directory itself, an
+// ancestor or a descendant.
 func (x *Index) withEntriesNearby(folders []string) (found []string, _ error) {
 	var keys []string
 	err := x.plan.View.Scan(state.SpaceRange(state.SpaceLocation), func(key []byte, _ state.Value) bool {

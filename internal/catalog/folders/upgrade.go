@@ -181,8 +181,8 @@ func (u *Upgrade) pathsEver(ctx context.Context, t *olderTable) ([]byte, []icebe
 	if err != nil || table == nil {
 		return nil, nil, err
 	}
-	// Check first that the store is accessible. EarlierPaths skips files that the store refuses, so with wrong
-	// credentials its empty result would be recorded permanently.
+	// Check first that the store is accessible. EarlierPaths skips files that the store refuses to read. With wrong credentials it
+	// would thus find no paths, and the upgrade would record that result permanently.
 	if _, inside := wh.rootOf(rec.Location); inside && len(table.MetadataLog()) > 0 {
 		if err := u.Files.CheckExists(ctx, wh.Name, rec.MetadataLocation); ledger.KindOf(err) == ledger.KindUnavailable {
 			return nil, nil, err

@@ -79,8 +79,8 @@ func (wh *Warehouse) CheckInside(id fmt.Stringer, canonical string) error {
 	return ledger.Refuse(ledger.KindForbiddenLocation, "%s is at %q, which the locations of the warehouse no longer include", id, usertext.Excerpt(canonical))
 }
 
-// rootOf returns the outermost of the warehouse's roots that a canonical location is
-// strictly below. Roots may contain each other, and so may the tables below them.
+// rootOf returns the outermost warehouse root that strictly contains a canonical location. Roots may be nested, so a table in an outer
+// root may enclose a table in an inner root.
 func (wh *Warehouse) rootOf(canonical string) (outermost string, ok bool) {
 	for _, root := range append([]string{wh.Root}, wh.AllowedRoots...) {
 		if canonical == root || !storepath.Within(root, canonical) {
@@ -112,8 +112,9 @@ func (wh *Warehouse) MetadataFolder(m version) (string, error) {
 	return strings.TrimSuffix(path, "/"), err
 }
 
-// ViewFolder is like MetadataFolder, for a view. A view has no folders besides its location, so ViewFolder refuses a metadata
-// path outside of the location. If base was already registered with that path, it returns the default folder instead.
+// ViewFolder is like MetadataFolder, for a view. A view has no directories besides its location, so ViewFolder refuses a metadata path
+// outside of the location. The exception is a path that the previous version, base, already has from its registration. ViewFolder then
+// returns the default directory.
 func (wh *Warehouse) ViewFolder(base, view *iceberg.View) (string, error) {
 	folder, err := wh.MetadataFolder(view)
 	own, _ := storepath.Canonical(view.Location())

@@ -25,13 +25,14 @@ type Cache struct {
 	named     *newest.Cache[[]iceberg.NamedLocation]
 	lookup    func(hit bool) // may be nil
 
-	// A table may be too large for the cache. To avoid one copy per request, concurrent requests share a copy, and
-	// only one large table is decoded at a time.
+	// A table may be too large for the cache. The next two fields keep each request from making its own copy: concurrent requests
+	// share one copy, and only one large table is decoded at a time.
 	shared   singleflight.Group
 	decoding sync.Mutex
 	// joining limits the documents that are read from the state at once.
 	joining chan struct{}
-	// lent limits the memory that commits borrow for the text of tables when their own memory accounts are full; see ReserveText.
+	// lent limits the extra memory that commits may borrow to hold the text of tables. A commit borrows when its own memory account is
+	// full; see ReserveText.
 	lent *semaphore.Weighted
 }
 
@@ -122,7 +123,8 @@ func (c *Cache) joinStored(v *state.View, id []byte) (joined []byte, size int, e
 	return readStored(v, id, maxCachedDocument, iceberg.JoinParts)
 }
 
-// maxCachedDocument limits the size of a cached document. A larger document is quickly assembled from the decoded table, and shares its memory.
+// maxCachedDocument limits the size of a cached document. A larger document needs no cache entry: it can be assembled quickly from the
+// decoded table, and then shares the table's memory.
 const maxCachedDocument = 1 << 20
 
 // PutDocument caches the whole document of a new table version.
@@ -157,7 +159,8 @@ func (c *Cache) Outline(v *state.View, id []byte, revision uint64) (*iceberg.Tab
 	return ReadOutline(v, id, nil)
 }
 
-// Carry keeps the decoded metadata of a table whose record has got a new revision, but no new metadata.
+// Carry moves a table's decoded metadata in the cache from one revision to another. Use it if the table's record has changed but its
+// metadata has not.
 func (c *Cache) Carry(id []byte, from, to uint64) {
 	if t, _ := c.tables.Get(string(id), from); t != nil {
 		c.PutTable(id, to, t, int(t.TextBytes()))

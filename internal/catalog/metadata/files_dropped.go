@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// CheckComplete refuses a dropped table with KindUnprocessable if its metadata file or its manifest list is
-// missing, or if it has a newer metadata file. Engines may delete the files of a table themselves, or keep using
-// the table in another catalog. The manifest list is that of the snapshot that is current in the argument wanted.
+// CheckComplete refuses a dropped table with KindUnprocessable if its metadata file or its manifest list is missing, or if a newer
+// metadata file exists. After a drop, engines may delete the table's files themselves, or keep using the table in another catalog.
+// Only one manifest list is checked: the list of wanted's current snapshot.
 func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse string, rec *state.Table, t, wanted *iceberg.Table) error {
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
@@ -58,7 +58,8 @@ const comparedFiles = 16
 // a metadata file that this catalog has not written. dropped is nil for a table in the catalog.
 func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table, dropped *state.Dropped, load func() (*iceberg.Table, error)) (string, error) {
 	own, listed, err := f.list(ctx, v, warehouse, rec)
-	// If the drop was restored from a backup, that backup's cluster may have undropped the table, and may still run.
+	// A drop from before own.Inherited came from another cluster's backup. The other cluster may have undropped the table and may
+	// still run, so count all its files as foreign.
 	if dropped != nil && state.Time(dropped.DroppedMs).Before(own.Inherited) {
 		own.Inherited = time.Time{}
 	}
@@ -85,8 +86,8 @@ func (f *Files) firstForeign(ctx context.Context, warehouse string, history *pro
 	return f.firstMatch(ctx, warehouse, append(higher, others...), history.IsForeign)
 }
 
-// LaterCommit returns the newest metadata file of a table that is newer than the file in rec, or "". It considers only
-// files written by this cluster, or by a cluster from which this one was recovered or restored. It works even if the
+// LaterCommit searches for metadata files of a table that are newer than the file in rec. It returns the newest one, or "". It
+// considers only files written by this cluster, or by a cluster from which this one was recovered or restored. It works even if the
 // state has no record of the table.
 func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (string, error) {
 	own, listed, err := f.listNewer(ctx, v, warehouse, rec)
@@ -97,9 +98,9 @@ func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string
 	return f.firstMatch(ctx, warehouse, listed, func(_ storage.Object, t *iceberg.Table) bool { return t == nil || t.UUID() == rec.Uuid })
 }
 
-// IsAsRegistered reports whether a table has certainly had no commit in this catalog. Older releases put no provenance
-// mark into file names. So if such a release has registered the table, the metadata file must also be older than the
-// table's record.
+// IsAsRegistered reports whether a table has certainly had no commit since it was registered in this catalog. A commit normally leaves
+// a provenance.Mark in the name of the metadata file, but older releases wrote no marks. So for a table that an older release has
+// registered, the metadata file must also be older than the table's record.
 func IsAsRegistered(v *state.View, rec *state.Table, file *iceberg.Table) (bool, error) {
 	own, err := provenance.OwnOf(v, rec)
 	if err != nil {

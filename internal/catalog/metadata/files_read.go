@@ -43,9 +43,9 @@ func (f *Files) read(ctx context.Context, warehouse string, location string, max
 // files.
 const usualDocument, smallDocument = 512 << 10, 8 << 20
 
-// readInSteps is like read, for a file that a client names. The file's size is unknown, so it retries with increasing
-// size limits, and reserves that much memory during each attempt. Large files are read one at a time, under a lock that
-// leave releases.
+// readInSteps is like the method read, for a file that a client names. The file's size is unknown, so readInSteps tries increasing
+// size limits, and reserves memory for the current limit during each attempt. Large files are read one at a time, under a lock. The
+// caller releases the lock by calling the returned function leave.
 func (f *Files) readInSteps(ctx context.Context, warehouse string, location string, maxBytes int64) (doc []byte, leave func(), err error) {
 	account := budget.Of(ctx)
 	fits := min(maxBytes, account.Limit()/iceberg.FileCopies)
@@ -82,7 +82,7 @@ func (f *Files) ReadOld(ctx context.Context, warehouse string, location string, 
 		err = reserveStored(ctx, int64(len(doc)))
 		leave()
 	}
-	// Replace the error kinds from which the client would wrongly conclude that the change was not applied.
+	// The change was applied earlier. The following error kinds would suggest to the client that it was not, so replace them.
 	switch ledger.KindOf(err) {
 	case ledger.KindNotFound, ledger.KindInvalid:
 		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The change was made before; its result has been deleted since")
@@ -109,8 +109,9 @@ func (f *Files) CheckExists(ctx context.Context, warehouse, location string) err
 	return nil
 }
 
-// ReadTable reads and parses a metadata file; see readInSteps for leave. Old files of version 1 have no UUID: such a
-// table is assigned uuid, because clients assert the table's UUID in each commit.
+// ReadTable reads and parses a metadata file. The caller must call the returned function leave, as for readInSteps. Old files of
+// format version 1 have no UUID. Such a table gets the UUID in the argument uuid, because clients assert the table's UUID in each
+// commit.
 func (f *Files) ReadTable(ctx context.Context, warehouse string, location, uuid string) (t *iceberg.Table, leave func(), err error) {
 	doc, leave, err := f.readInSteps(ctx, warehouse, location, f.opts.MaxBytes)
 	if err != nil {

@@ -24,7 +24,7 @@ func reserveStored(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// CheckMemory refuses an amount of memory that exceeds the limit for a single request. The parameter what is the start of the refusal's message.
+// CheckMemory refuses an amount of memory that exceeds the limit for a single request. The error message begins with the given text.
 func CheckMemory(ctx context.Context, what string, bytes int64) error {
 	if err := budget.Of(ctx).Check(bytes); err != nil {
 		return ledger.RefuseBecause(ledger.KindTooLarge, budget.ErrTooLarge, "%s: %v", what, err)
@@ -41,8 +41,9 @@ func ReserveFor(ctx context.Context, p *ledger.Plan, bytes int64) error {
 	return nil
 }
 
-// ReserveText is like ReserveFor, for the text of a stored table. A commit does not copy the text, but keeps it in memory even if the
-// cache evicts it. So if the client's account is full, the commit borrows from a shared allowance that is as large as the table cache.
+// ReserveText is like ReserveFor, for the text of a stored table. A commit shares the text with the cache, but keeps the text in
+// memory even if the cache evicts it. The text thus usually costs no extra memory. So if the client's account is full, the commit may
+// borrow from a shared allowance that is as large as the table cache.
 func (c *Cache) ReserveText(ctx context.Context, p *ledger.Plan, bytes int64) error {
 	err := ReserveFor(ctx, p, bytes)
 	if err == nil || !c.lent.TryAcquire(bytes) {

@@ -179,8 +179,9 @@ func ReadWithoutHistory(v *state.View, id []byte) (*iceberg.Table, error) {
 	return iceberg.TableFromParts(head, slices.Values(parts))
 }
 
-// ReadSnapshotsAfter returns in newer the snapshots of a table that were stored after a revision. For each consecutive run of newer snapshots,
-// older has the snapshot that is stored just before the run, which is usually the parent. The cost hardly depends on the number of other snapshots.
+// ReadSnapshotsAfter reads the snapshots of a table that were stored after a revision, and returns them as the result newer. The
+// result older has one snapshot for each consecutive run of newer snapshots: the one that is stored just before the run, which is
+// usually the run's parent. The cost hardly depends on the number of other snapshots.
 func ReadSnapshotsAfter(v *state.View, id []byte, revision uint64) (t *iceberg.Table, newer, older []iceberg.Snapshot, err error) {
 	var ranges []state.KeyRange
 	var isNew []bool

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// These limits bound the files that wait in memory for deletion. Snapshot expiry deletes the files that don't fit, or that a restart has forgotten.
+// These limits bound the files that wait in memory for deletion. If a file does not fit, or if the node restarts, snapshot expiry
+// deletes the file later.
 const maxBacklogs, maxBacklogFiles = 256, 256
 
 // Filter selects the files that may be deleted now. If decided is false, all files wait until a later commit.

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// maxPartsAtOnce bounds the bytes of a new table's parts in one transaction. A larger table uploads its parts first. The
-	// limit is needed because every node holds several copies of a log entry in memory, and the log waits while an entry is sent.
+	// maxPartsAtOnce bounds the total size of the parts that one transaction stores for a new table. The parts of a larger table are
+	// uploaded first (see Upload). The limit is needed because every node holds several copies of a log entry in memory, and because a
+	// large entry blocks the log while it is sent.
 	maxPartsAtOnce = 4 << 20
 	// uploadChunk is the size of one transaction of an upload.
 	uploadChunk = 1 << 20
@@ -24,8 +25,9 @@ const (
 	uploadLease = 30 * time.Minute
 )
 
-// Upload writes the parts of a large table into the state before the transaction that creates the table. Until then nothing
-// refers to the parts. One key records that they exist. A second key, which expires, shows that the upload is still running.
+// Upload writes the parts of a large table into the state before the transaction that creates the table. Until then nothing refers to
+// the parts, so two keys track the upload. One key records that the parts exist. The other key has an expiry time, and shows that the
+// upload is still running.
 type Upload struct {
 	ledger *ledger.Ledger
 	logger *slog.Logger
@@ -40,10 +42,11 @@ func NewUpload(l *ledger.Ledger, logger *slog.Logger, guards []ledger.Guard) *Up
 	return &Upload{ledger: l, logger: logger, guards: guards}
 }
 
-// ID returns the identity under which parts were uploaded, or nil. Each later attempt must use it.
+// ID returns the table id under which parts were uploaded, or nil. Each later attempt to create the table must use the same id.
 func (u *Upload) ID() []byte { return u.id }
 
-// WriteParts plans the metadata of a new table. It uploads the parts of a large table first, once for all attempts.
+// WriteParts plans the writes of a new table's metadata. For a large table, it first uploads the parts. Later attempts reuse that
+// upload.
 func (u *Upload) WriteParts(ctx context.Context, p *ledger.Plan, id []byte, t *iceberg.Table, parts []iceberg.Part) error {
 	if partsSize(parts) > maxPartsAtOnce {
 		if u.id == nil {
@@ -95,8 +98,8 @@ func (u *Upload) send(ctx context.Context, parts []iceberg.Part) error {
 	})
 }
 
-// propose proposes one transaction of the upload. Readers don't see uploaded parts, so even
-// an unknown outcome means that nothing was changed.
+// propose proposes one transaction of the upload. Readers don't see uploaded parts. So even if the outcome is unknown, the error can
+// say that nothing was changed.
 func (u *Upload) propose(ctx context.Context, tx *command.Transaction) error {
 	for _, g := range u.guards {
 		tx.Preconditions = append(tx.Preconditions, g.Precondition())

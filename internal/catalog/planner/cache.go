@@ -33,10 +33,11 @@ func newCache(bytes int64) (*cache, error) {
 	return &cache{entries: entries}, err
 }
 
-// errLeft is returned if the request that was reading a file on behalf of other requests has ended.
+// errLeft is returned to the requests that wait for a shared read, if the request that performed the read has ended.
 var errLeft = errors.New("the request that read the file has ended")
 
-// lacksRoom reports whether a read failed because its request reached a limit. The same read may succeed for another request.
+// lacksRoom reports whether a read failed because the reading request ran out of memory or hit another limit. The same read may
+// succeed for another request.
 func lacksRoom(err error) bool {
 	kind := ledger.KindOf(err)
 	return kind == ledger.KindBusy || kind == ledger.KindTooLarge

@@ -83,7 +83,7 @@ func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Man
 	})
 }
 
-// inherited returns a cache key for the values that a manifest's files inherit from its entry in the manifest list.
+// inherited returns a cache key for the values, such as the sequence number, that files inherit from the manifest list entry f.
 // Another snapshot or table may list the same manifest with different values.
 func inherited(f *manifest.File) string {
 	first := int64(-1)
@@ -93,8 +93,8 @@ func inherited(f *manifest.File) string {
 	return fmt.Sprint(f.SpecID, f.Deletes, f.SequenceNumber, f.SnapshotID, first)
 }
 
-// read returns the parsed content of a file, from the cache if possible. Variant distinguishes
-// results that depend on more than the file.
+// read returns the parsed content of a file, from the cache if possible. If the result depends on more than the file's content, pass
+// those other inputs as variant, which becomes part of the cache key.
 func read[T any](ctx context.Context, r *reader, location, variant string, encrypted bool, parse func(io.Reader) (T, int, error)) (T, error) {
 	var none T
 	path, err := r.table.confine(location)

@@ -29,8 +29,8 @@ const (
 	// quick limits the time that one request spends on reading data manifests. The remaining manifests are left to
 	// later requests.
 	quick = 500 * time.Millisecond
-	// stepFiles is the approximate number of data files that one request plans. stepManifests limits the manifests in
-	// the part for one follow-up request.
+	// stepFiles is the approximate number of data files that one request plans. stepManifests limits the manifests in each Part that
+	// is left to a follow-up request.
 	stepFiles, stepManifests = 5000, 64
 	// maxParts limits the follow-up requests among which a plan divides its remaining manifests. Each follow-up request can divide its share again.
 	maxParts = 256
@@ -118,8 +118,8 @@ func (p *Planner) Plan(ctx context.Context, t Table, s *scan.Scan, part Part) (*
 		return nil, err
 	}
 	forDeletes := r.reserved.Load()
-	// Each request repeats the work up to here, so continue for at least as long as that work took, and for at least
-	// one step.
+	// Each follow-up request must repeat the preparation above. To make that worthwhile, read data manifests for at least as long as
+	// the preparation took, and run the loop at least once.
 	end := time.Now().Add(max(quick, time.Since(begun)))
 	for more := true; more; more = len(data) > 0 && len(out.Tasks) < stepFiles && time.Now().Before(end) {
 		n := step(data, maxReads, stepFiles-len(out.Tasks))

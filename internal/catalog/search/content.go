@@ -57,8 +57,8 @@ func (k *known) add(m Match) uint32 {
 	return n
 }
 
-// update returns the content of another state. It reads only changed entries. After an error, the result still has
-// the entries that were read, so that the next call resumes where this one stopped.
+// update returns the content for the state v. It reads only changed entries. After an error, the result still has the entries that
+// were read, so that the next call resumes where this one stopped.
 func (c content) update(ctx context.Context, v *state.View, limit int64) (content, error) {
 	u := updater{View: v, limit: limit, old: c.entries, next: content{index: v.Index, revision: v.Revision, onlyNames: c.onlyNames, known: c.known}}
 	u.next.entries = make([]entry, 0, len(c.entries))
@@ -116,7 +116,8 @@ func (u *updater) scan(ctx context.Context) error {
 	return err
 }
 
-// readLabels reads all labels. Their keys differ from those of tables and views only in the first byte.
+// readLabels reads all labels into u.labels. The key of a name's labels differs from the key of its table or view only in the first
+// byte, so the map's keys omit that byte.
 func (u *updater) readLabels() error {
 	u.labels = map[string]state.Value{}
 	return u.Scan(state.SpaceRange(state.SpaceLabels), func(key []byte, value state.Value) bool {

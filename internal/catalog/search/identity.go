@@ -8,8 +8,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// identity is the UUID and the location of an entry. Both are unique, so storing them as ordinary texts would triple
-// the memory of the index. But most locations have the form FOLDER/NAME-RANDOM, and many entries share the folder.
+// identity stores the UUID and the location of an entry compactly. Both are unique, so storing them as ordinary texts would triple the
+// memory of the index. Most locations have the form DIRECTORY/NAME-RANDOM, so the directory is stored only once for many entries.
 type identity struct {
 	uuid   uuid.UUID // zero for a namespace
 	folder uint32    // the number of the text with which the location begins

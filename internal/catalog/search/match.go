@@ -61,8 +61,8 @@ func (c content) rank(e *entry, words []string, in []uint8) byte {
 	return worst
 }
 
-// addMatches adds the texts that contain a word of the query to a hit. It adds the location or the UUID only for a
-// word that is nowhere else, because a location usually repeats the name.
+// addMatches adds to a hit the texts that contain a word of the query. It adds the location or the UUID only for a word that matches
+// no other text, because a location usually repeats the name.
 func (c content) addMatches(hit *Hit, e *entry, words []string) {
 	missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(e.path, word) })
 	var first, more []Match // first has a match for each word, so that the limit cuts the others

@@ -14,8 +14,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Mark identifies the table and the cluster that have written a metadata file. It consists of hashes of the table's id and the cluster's id,
-// which form the first and last digits of the UUID in the file's name. A restore keeps the table's id; a registration assigns a new one.
+// Mark identifies the table and the cluster that have written a metadata file. The file's name contains a UUID, whose first digits are
+// a hash of the table's id, and whose last digits are a hash of the cluster's id. A restore keeps the table's id; a registration
+// assigns a new one.
 type Mark struct {
 	Table   string `json:"Table"`
 	Cluster string `json:"Cluster"`
@@ -79,8 +80,8 @@ func OwnOf(v *state.View, rec *state.Table) (Own, error) {
 	return own, err
 }
 
-// Wrote reports whether this catalog has written a file for the table. It is also true if the file's commit has
-// failed, or if a restore has removed that commit.
+// Wrote reports whether this catalog has written the file o for the table. The result is true even if the file's commit has failed, or
+// if a restore has removed that commit.
 func (own Own) Wrote(o storage.Object) bool {
 	mark := markIn(o.Location)
 	return mark == own.Mark || (mark.Table == own.Mark.Table && o.Modified.Before(own.Inherited))

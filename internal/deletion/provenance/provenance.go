@@ -31,7 +31,7 @@ type Store interface {
 	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
 }
 
-// List returns the metadata files in the directory of a table's current one, the highest version first.
+// List returns the metadata files that are in the same directory as the table's current metadata file, the highest version first.
 func List(ctx context.Context, store Store, current string) (files []storage.Object, _ error) {
 	for o, err := range store.List(ctx, current[:strings.LastIndexByte(current, '/')]) {
 		if err != nil {
@@ -80,10 +80,13 @@ func version(o storage.Object) int {
 
 func highestFirst(a, b storage.Object) int { return version(b) - version(a) }
 
-// Suspects returns the listed files that may be foreign commits and are worth reading, the newest first. It omits the
-// files that this catalog has written for the table, and all but the last file of each other table of this catalog. Of
-// the many files that have left the metadata log, it returns only the oldest, those whose version occurs twice, and
-// those that are about to be deleted. toDelete may be nil.
+// Suspects returns the listed files that may be another catalog's commits and are worth reading, the newest first. It narrows the list
+// as follows:
+//
+//   - It omits the files that this catalog has written for the table.
+//   - For each other table of this catalog, it returns only the last file.
+//   - Many files are older than the metadata log. It returns such a file only if it is the oldest one, if another file has the same
+//     version, or if toDelete returns true for it. toDelete may be nil.
 func (h *History) Suspects(toDelete func(storage.Object) bool) (suspects []storage.Object) {
 	versions, seen := map[int]int{}, map[Mark]bool{}
 	for _, o := range h.listed {
@@ -112,9 +115,9 @@ func (h *History) IsOfTable(other *iceberg.Table) bool {
 	return other.UUID() == "" || strings.EqualFold(other.UUID(), h.table.UUID())
 }
 
-// IsForeign reports whether the metadata file o seems to be another catalog's commit to the table. other is the parsed
-// file; if it is nil, only the file name is used. An earlier version is not foreign, nor is a commit that failed before
-// the table was registered in this catalog.
+// IsForeign reports whether the metadata file o seems to be another catalog's commit to the table. The argument other is the parsed
+// content of o; if it is nil, only the file name is used. The result is false for an earlier version of the table, and for a commit
+// that failed before the table was registered in this catalog.
 func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 	switch current := iceberg.MetadataVersion(h.current); {
 	case other != nil && !h.IsOfTable(other), h.wasOverwritten(o):
@@ -149,7 +152,8 @@ func (h *History) lacksHeadOf(other *iceberg.Table) bool {
 	return ok && hasParent && !hasHead
 }
 
-// wasOverwritten reports whether a registration has replaced this file, or one of its successors, with an older file.
+// wasOverwritten reports whether a registration with overwrite has discarded the file o. This is the case if the registration replaced
+// o, or a later version that descends from o, with an older file.
 func (h *History) wasOverwritten(o storage.Object) bool {
 	return slices.ContainsFunc(h.own.Overwritten, func(location string) bool {
 		return slices.ContainsFunc(h.listed, func(last storage.Object) bool {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// Every error of these packages, except that of a context, matches exactly one of these with
-// errors.Is. Its text can be sent to the client.
+// Every error from package iceberg and its subpackages matches exactly one of these classes with errors.Is. The only exception is a
+// context's error. The text of an error is safe to send to the client.
 var (
 	// ErrInvalid is returned if a document or a request violates the format. A retry
 	// fails again.

@@ -30,7 +30,8 @@ type listEntry struct {
 	firstRowID int64     // or -1
 }
 
-// These are the indexes in listEntry.numbers that an append changes or checks. Index 0 is the size of the manifest.
+// These constants are indexes into listEntry.numbers, for the fields that an append changes or checks. Index 0 is the size of the
+// manifest.
 const (
 	listSpec                                                 = 1
 	listContent, listSequence, listMinSequence, listSnapshot = 2, 3, 4, 5
@@ -47,9 +48,9 @@ func (e *listEntry) isEmpty() bool {
 	return e.numbers[listAddedFiles]+e.numbers[listExistingFiles] == 0
 }
 
-// listEntries reads a manifest list.
-// It returns ErrUnsupported unless the fields are in the order of the specification, which Iceberg's libraries use.
-// Only key_metadata may be missing, as in DuckDB's lists: the entries get a null for it. An entry is valid only until the next call of each.
+// listEntries reads a manifest list and calls the callback for every entry. An entry is valid only until the next call of the
+// callback. listEntries returns ErrUnsupported unless the fields are in the order of the specification, which Iceberg's libraries
+// follow. Only the field key_metadata may be missing, as in DuckDB's lists; it then reads as null.
 func listEntries(r io.Reader, version int, each func(e *listEntry) error) error {
 	var known *schema
 	var keyless bool
@@ -124,8 +125,9 @@ func (d *digest) add(e *listEntry) {
 	d.rows += e.rows()
 }
 
-// ReadAppended reads the manifest list of an append. It returns ErrUnsupported if the snapshot added delete files, or added no manifest.
-// It does the same if the new manifests are not numbered in the way that List.Append would number them.
+// ReadAppended reads the manifest list of an append. It returns ErrUnsupported if the snapshot added delete files, or added no
+// manifest. It also returns ErrUnsupported unless the new manifests have the sequence numbers and row ids that List.Append would
+// assign.
 func ReadAppended(body []byte, version int, snapshot, sequence, firstRowID int64) (*Appended, error) {
 	a := &Appended{}
 	err := listEntries(bytes.NewReader(body), version, func(e *listEntry) error {
@@ -284,9 +286,13 @@ func (l *List) Follows(snapshot int64) bool {
 	return s != nil
 }
 
-// Append rebases a snapshot that a client appended to parent. It returns the snapshot's new list, on top of all
-// snapshots that were committed after parent. It returns false if the client did not take over all rows of the
-// parent, if a later snapshot is not an append, or if a later snapshot added one of the same data files.
+// Append rebases a snapshot that a client has built on the snapshot with the id parent. It returns the snapshot's new list, on top of
+// all snapshots that were committed since. It returns false in these cases:
+//
+//   - The client did not keep all rows of the parent.
+//   - The history of l does not reach back to the parent.
+//   - A snapshot after the parent has added one of the same data files.
+//   - Both the client and a snapshot after the parent have rewritten manifests.
 func (l *List) Append(a *Appended, parent, snapshot, sequence, firstRowID int64) (*List, bool) {
 	seen, rewritten := l.listed, false
 	for ; seen != nil && seen.snapshot != parent; seen = seen.parent {
@@ -343,8 +349,8 @@ func (e *listEntry) appendNumbered(dst []byte, version int, sequence, firstRowID
 	return binary.AppendVarint(binary.AppendVarint(dst, 1), firstRowID)
 }
 
-// Add returns the list of a snapshot that adds a manifest with one data file. With merge, the manifest
-// replaces all others and has their files, too.
+// Add returns the list of a snapshot that adds a manifest with one data file. If merge is true, the new manifest replaces all other
+// manifests, and contains their files too.
 func (l *List) Add(path string, snapshot, sequence, firstRowID, rows int64, merge bool) *List {
 	e := listEntry{path: []byte(path), rest: []byte{0, 0}} // neither partitions nor key metadata
 	e.numbers[listSnapshot], e.numbers[listAddedFiles], e.numbers[listAddedRows] = snapshot, 1, rows

@@ -8,7 +8,7 @@ import (
 // A manifest is stored by column, because its files have similar values. All columns share
 // one string, so that the garbage collector has little to scan.
 
-// numbers is a column of integers. Value i is base + i*slope + a number of width bytes.
+// numbers is a column of integers. Value i is base + i*slope + offset, where offset is stored for each value and takes width bytes.
 type numbers struct {
 	base, slope int64
 	start       uint32

@@ -64,8 +64,9 @@ func (l *Layout) HasDisputedOrder(position int) bool {
 	return l.types[position].IsFloat() || l.types[position].Kind == types.KindUUID
 }
 
-// HidingField checks the partition summaries in listed against r, a file of that manifest. It returns the name of a partition
-// field whose summary wrongly excludes the file's value, or "". Clients take missing bounds to mean that all values are null.
+// HidingField checks that the partition summaries of a manifest, listed, cover the partition values of r, a file of that manifest. It
+// returns the name of a partition field whose summary wrongly excludes the file's value, or "". Missing bounds exclude every non-null
+// value, because clients take them to mean that all values are null.
 func (l *Layout) HidingField(listed *Listed, r *Record) string {
 	for i, s := range listed.summaries[:min(len(listed.summaries), len(r.Partition))] {
 		hides := !listed.MayHaveNull(i)
@@ -126,8 +127,8 @@ func optionalField(name string, id int, avro string) string {
 	return fmt.Sprintf(`{"name":"%s","type":["null",%s],"default":null,"field-id":%d}`, name, avro, id)
 }
 
-// mapField returns the Avro field for a map that is keyed by column id. The parameter key is the field id of
-// the map's keys. Its values have the next id.
+// mapField returns the Avro field for a map that is keyed by column id. The map's keys have the field id in the parameter key, and its
+// values have the field id key+1.
 func mapField(name string, id, key int, value string) string {
 	return optionalField(name, id, fmt.Sprintf(`{"type":"array","logicalType":"map","items":{"type":"record","name":"k%d_v%d","fields":[%s,%s]}}`,
 		key, key+1, requiredField("key", key, `"int"`), requiredField("value", key+1, value)))

@@ -9,7 +9,8 @@ import (
 	"slices"
 )
 
-// Listed is an entry of a manifest list with all its fields. File.Partitions is nil: the summaries are kept as they are stored.
+// Listed is an entry of a manifest list with all its fields. File.Partitions is always nil, because the field summaries keeps the
+// partition summaries in their stored form.
 type Listed struct {
 	File
 	MinSequenceNumber, DeletedFiles      int64
@@ -24,7 +25,7 @@ type storedSummary struct{ hasNull, hasNaN, lower, upper []byte }
 // Files returns the number of files in the manifest, without removed ones.
 func (l *Listed) Files() int64 { return l.AddedFiles + l.ExistingFiles }
 
-// MayHaveNull is false if the summaries rule out a null in the partition field at a position.
+// MayHaveNull reports whether the partition field at the given position may be null, according to the partition summaries.
 func (l *Listed) MayHaveNull(position int) bool {
 	return position >= len(l.summaries) || l.summaries[position].hasNull[0] != 0
 }
@@ -39,13 +40,15 @@ func (l *Listed) HasNaN() bool {
 	return slices.ContainsFunc(l.summaries, func(s storedSummary) bool { return s.hasNaN != nil && s.hasNaN[0] != 0 })
 }
 
-// CopySummaries replaces the summaries by those of another manifest of the spec, which must cover the same partitions.
+// CopySummaries replaces the partition summaries with those of another manifest. Both manifests must have the same partition spec and
+// cover the same partitions.
 func (l *Listed) CopySummaries(from *Listed) { l.summaries = from.summaries }
 
 // SummariesKey returns a text that is the same only for manifests with the same summaries.
 func (l *Listed) SummariesKey() string { return fmt.Sprintf("%#v", l.summaries) }
 
-// Renumber changes the entry of a new manifest for a snapshot that gets another sequence number and other row ids.
+// Renumber updates the entry of a new manifest after a rebase. It sets the snapshot's new sequence number, and clears the first row id
+// so that ListOf assigns a new one.
 func (l *Listed) Renumber(sequence int64) {
 	if l.MinSequenceNumber == l.SequenceNumber {
 		l.MinSequenceNumber = sequence
@@ -53,8 +56,8 @@ func (l *Listed) Renumber(sequence int64) {
 	l.SequenceNumber, l.FirstRowID = sequence, nil
 }
 
-// ReadListed reads a manifest list of any format version. It returns ErrUnsupported if [ListOf] could not copy an entry:
-// if it has a key or an unknown field, or if it lacks a count, as format version 1 allows.
+// ReadListed reads a manifest list of any format version. It returns ErrUnsupported for an entry that [ListOf] could not copy. Such an
+// entry has encryption key metadata or an unknown field, or lacks a count (which format version 1 allows).
 func ReadListed(r io.Reader) ([]Listed, error) {
 	var list []Listed
 	memory := 0

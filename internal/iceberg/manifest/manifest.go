@@ -53,13 +53,12 @@ type Summary struct {
 	// HasNull and HasNaN are false if there is no null and no NaN. They are true if this is
 	// unknown.
 	HasNull, HasNaN bool
-	// Lower and Upper are the bounds of the other values in the binary single-value form,
-	// or nil.
+	// Lower and Upper are the bounds of the values that are neither null nor NaN, in Iceberg's binary single-value form. They may be
+	// nil.
 	Lower, Upper []byte
 }
 
-// Embedded returns the entry of a manifest that a snapshot of format version 1 refers to
-// without a manifest list.
+// Embedded returns a File for a manifest that a snapshot lists directly, without a manifest list. Only format version 1 allows this.
 func Embedded(path string, snapshotID int64) File {
 	return File{Path: path, SnapshotID: snapshotID, AddedFiles: -1, ExistingFiles: -1}
 }
@@ -146,7 +145,8 @@ func (d *decoder) readSummary(s *schema) (Summary, error) {
 		err = d.readFields(s, fields{"contains_null": read(&null), "contains_nan": read(&nan), "lower_bound": read(&bounds[0]), "upper_bound": read(&bounds[1])})
 	}
 	if len(bounds[1]) == 0 {
-		// Some writers leave the bounds null or empty although there are values, but fill in the other fields. So treat such a summary as unknown.
+		// Some writers leave the bounds null or empty although the partition field has values, and still fill in the rest of the
+		// summary. So treat a summary without bounds as unknown.
 		return Summary{HasNull: true, HasNaN: true}, err
 	}
 	return Summary{HasNull: string(null) != no, HasNaN: string(nan) != no, Lower: bounds[0], Upper: bounds[1]}, err

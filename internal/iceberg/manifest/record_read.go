@@ -10,8 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Records yields the entries of a manifest of the layout's spec, without those of removed files, and stops after the first
-// error. The records have the ids and sequence numbers that they inherit from the entry of the manifest list.
+// Records yields the entries of a manifest, which must have the layout's partition spec. It skips the entries of removed files, and
+// stops after the first error. It fills in the ids and sequence numbers that the records inherit from f, the manifest's entry in the
+// manifest list.
 //
 // The error is ErrUnsupported if a copy of an entry would lose something, such as the value of an unknown field.
 func (l *Layout) Records(r io.Reader, f *File) iter.Seq2[*Record, error] {
@@ -34,7 +35,8 @@ func (l *Layout) Records(r io.Reader, f *File) iter.Seq2[*Record, error] {
 	}
 }
 
-// StoredRecords is Records for all entries as they are stored: they have -1 for the numbers that they inherit.
+// StoredRecords is like Records, but yields all entries exactly as they are stored. A number that an entry would inherit from the
+// manifest list is -1.
 func (l *Layout) StoredRecords(r io.Reader) iter.Seq2[*Record, error] {
 	return readObjects(r, l.newRecordReader().read)
 }

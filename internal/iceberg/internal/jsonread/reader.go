@@ -35,8 +35,8 @@ func Object(raw []byte, what string) *Reader {
 	return r
 }
 
-// commonNames holds the member names of snapshots and log entries, which occur thousands
-// of times in a document and can share one string.
+// commonNames interns the member names of snapshots and log entries. Each name occurs thousands of times in a document, and all
+// occurrences can share one string.
 var commonNames = func() map[string]string {
 	names := map[string]string{}
 	for _, name := range []string{
