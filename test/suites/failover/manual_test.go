@@ -59,7 +59,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	var written []func() // each function checks the records that one version wrote
 	useAndCheck := func() {
 		t.Helper()
-		written = append(written, useFeatures(t, c))
+		written = append(written, useFeatures(t, c, release))
 		for _, again := range written {
 			again()
 		}
@@ -141,7 +141,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 }
 
 // useFeatures writes records of many kinds, and returns a function that checks them.
-func useFeatures(t *testing.T, c *cluster.Cluster) (checkAll func()) {
+func useFeatures(t *testing.T, c *cluster.Cluster, release cluster.Release) (checkAll func()) {
 	t.Helper()
 	all := c.Client()
 	ns := check.Namespace(t, all)
@@ -162,13 +162,28 @@ func useFeatures(t *testing.T, c *cluster.Cluster) (checkAll func()) {
 		}
 		check.Do(t, all.With(func(o *client.Options) { o.Token = revoked.Key }), http.StatusUnauthorized, client.Get(all.TablePath(ns, table)))
 		check.Do(t, all, http.StatusNotFound, client.Get(all.TablePath(ns, purged)))
-		await.True(t, "the purge", func() bool {
-			_, err := os.Stat(strings.TrimPrefix(last.MetadataLocation, "file://"))
-			return errors.Is(err, fs.ErrNotExist)
-		})
+		awaitPurge(t, c, release, last.MetadataLocation)
 		run(t, c, "backup", "verify", backup.ID)
 		run(t, c, "audit", "verify")
 	}
+}
+
+// awaitPurge waits until a purge has deleted a metadata file, or is on hold for a valid reason.
+//
+// The test's tables have snapshots without manifest files, so they are unreadable. Before history, a cluster does not record whether
+// a table was created or registered. An unreadable table may then need any file, so this version must hold all purges and report it.
+func awaitPurge(t *testing.T, c *cluster.Cluster, release cluster.Release, metadataLocation string) {
+	t.Helper()
+	await.Success(t, "the purge", func() error {
+		_, err := os.Stat(strings.TrimPrefix(metadataLocation, "file://"))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if release.Version < command.HistoryVersion {
+			return findWarning(t, c, "it may need files of other tables because it was registered, or its origin is unknown")
+		}
+		return errors.New("the metadata file still exists")
+	})
 }
 
 // startWith starts a stopped node with a binary; "" is the binary under test.
@@ -193,14 +208,18 @@ func wantRefusal(t *testing.T, n *cluster.Node, released, reason string) {
 
 func awaitWarning(t *testing.T, c *cluster.Cluster, text string) {
 	t.Helper()
-	await.Success(t, "a warning in the cluster's status", func() error {
-		var status struct{ Warnings []string }
-		must(t, check.Do(t, c.At(0), http.StatusOK, client.Get("/management/v1/cluster")).Decode(&status))
-		if all := strings.Join(status.Warnings, "\n"); !strings.Contains(all, text) {
-			return fmt.Errorf("no %q in %q", text, all)
-		}
-		return nil
-	})
+	await.Success(t, "a warning in the cluster's status", func() error { return findWarning(t, c, text) })
+}
+
+// findWarning returns an error unless a warning in the cluster's status contains the text.
+func findWarning(t *testing.T, c *cluster.Cluster, text string) error {
+	t.Helper()
+	var status struct{ Warnings []string }
+	must(t, check.Do(t, c.At(0), http.StatusOK, client.Get("/management/v1/cluster")).Decode(&status))
+	if all := strings.Join(status.Warnings, "\n"); !strings.Contains(all, text) {
+		return fmt.Errorf("no %q in %q", text, all)
+	}
+	return nil
 }
 
 // run runs a command of the binary under test against the cluster, and returns its output.
