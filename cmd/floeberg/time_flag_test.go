@@ -33,7 +33,7 @@ func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 		case f.Value.Type() == "revision":
 			forms = []string{"r1234"}
 		case aboutTime.MatchString(f.Name + " " + f.Usage):
-			t.Errorf("%s --%s takes a time or a duration: use momentFlag or durationFlag", cmd.CommandPath(), f.Name)
+			t.Errorf("%s --%s takes a time or a duration: use cli.PastFlag, cli.TimeFlag or cli.DurationFlag", cmd.CommandPath(), f.Name)
 		}
 		for _, form := range forms {
 			if err := f.Value.Set(form); err != nil {
