@@ -14,9 +14,9 @@ const (
 	maxWaitingBytes = 1 << 20
 )
 
-// LogOutput keeps a hung log destination, such as a file on a hung disk, from blocking every goroutine that logs. Write
-// returns when the line is written or after outputTimeout. Further lines are then buffered, and dropped if the buffer
-// is full.
+// LogOutput wraps a log destination that may hang, such as a file on a failing disk. Without it, a hang would block every goroutine
+// that logs. Write returns when the line is written, or after outputTimeout. After a timeout, further lines are buffered, or
+// dropped if the buffer is full.
 type LogOutput struct {
 	// To is the output.
 	To io.Writer
@@ -27,7 +27,7 @@ type LogOutput struct {
 	waiting [][]byte
 	size    int
 	dropped int
-	// written is closed and set to nil once all buffered lines are written. due is the deadline for that.
+	// written is closed and set to nil once all buffered lines are written. due is the deadline for writing them.
 	written chan struct{}
 	due     time.Time
 }

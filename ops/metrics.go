@@ -30,8 +30,8 @@ var (
 	}
 )
 
-// Metrics holds the metrics of one node. Events are counted by its methods, which are fast and safe for concurrent
-// use; values are read at each scrape, through Sources.
+// Metrics holds the metrics of one node. Its methods count events, and are fast and safe for concurrent use. Current values are
+// read from Sources at each scrape.
 type Metrics struct {
 	watched  atomic.Pointer[[]collector] // see Watch
 	registry registry
@@ -139,8 +139,8 @@ func (m *Metrics) Handler() http.Handler {
 	})
 }
 
-// Request records a completed HTTP request. The route is its pattern and not its path, because the number of paths is
-// unlimited.
+// Request records a completed HTTP request. route must be the route's pattern and not the request's path, because the number of
+// paths is unlimited.
 func (m *Metrics) Request(method, route string, status int, d time.Duration) {
 	m.requests.WithLabelValues(methodLabel(method), route, strconv.Itoa(status)).Observe(d.Seconds())
 }

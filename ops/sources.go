@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// Sources are read at each scrape, so each must return at once from memory. A nil source is left out.
+// Sources holds the functions that each scrape calls, so each function must return at once from memory. If a function is nil, its
+// metrics are left out.
 type Sources struct {
 	// Raft returns this node's Raft role and log position.
 	Raft func() RaftGauges

@@ -17,7 +17,7 @@ const (
 	// leaderWaits is how long the leader waits before it runs a new task itself, so that a follower's worker can
 	// acquire the task first.
 	leaderWaits = 1500 * time.Millisecond
-	// workerWait is how long a task waits for the worker that was free when the task was taken.
+	// workerWait is how long a task waits for a worker. A worker was free when the node took the task, but may be busy by now.
 	workerWait = 30 * time.Second
 	// offerLasts is how long a remote worker counts as free after it has asked for work.
 	offerLasts = 3 * worker.PollEvery
@@ -38,8 +38,8 @@ type Workers struct {
 	sessions sync.Map     // by id
 }
 
-// NewWorkers returns the workers of a node. local runs the node's own worker, and is nil if the node has none. yields reports
-// whether other nodes should take tasks first.
+// NewWorkers returns the workers of a node. local runs the node's own worker, and is nil if the node has none. The function yields
+// reports whether this node should let other nodes take tasks first.
 func NewWorkers(local func(context.Context, worker.Node) error, yields func() bool) *Workers {
 	return &Workers{local: local, yields: yields, busy: make(chan struct{}, 1), offers: make(chan *session)}
 }
@@ -51,8 +51,8 @@ func (w *Workers) takes(age time.Duration) bool {
 
 func (w *Workers) hasRemote() bool { return time.Since(time.Unix(0, w.asked.Load())) < offerLasts }
 
-// work gives a run to a free worker, preferably a remote one. local handles the calls of this node's own worker. remote
-// handles the calls of a remote worker, and is nil if remote workers can't do the run.
+// work gives a run to a free worker, preferably a remote one. The parameter local handles the calls of this node's own worker. The
+// parameter remote handles the calls of a remote worker, and is nil if remote workers can't do the run.
 func (w *Workers) work(ctx context.Context, local, remote worker.Node) error {
 	var offers chan *session
 	if remote != nil {

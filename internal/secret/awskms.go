@@ -22,8 +22,8 @@ type awsKeyWrapper struct {
 // awsContext is authenticated with each wrapped key, and visible in CloudTrail.
 var awsContext = map[string]string{"purpose": "floeberg data key"}
 
-// openAWS parses awskms://KEY, where KEY is an id, alias or ARN. Parameters are region
-// and, for services that are compatible with AWS KMS, endpoint.
+// openAWS parses awskms://KEY, where KEY is an id, alias or ARN. The URL may have the query parameters "region" and "endpoint". The
+// endpoint is for services that are compatible with AWS KMS.
 func openAWS(u *url.URL, cloud Cloud) (keyWrapper, error) {
 	k := awsKeyWrapper{key: strings.Trim(path.Join(u.Host, u.Path), "/"), cloud: cloud}
 	for name, values := range u.Query() {
@@ -70,7 +70,8 @@ func (k awsKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, err
 	var out struct {
 		Plaintext []byte
 	}
-	// Omit KeyId, because the ciphertext identifies its key. Passing an alias would fail once it points to another key.
+	// Omit KeyId, because the ciphertext identifies its key. If KeyId were an alias, decryption would fail once the alias points to
+	// another key.
 	err := k.ask(ctx, "Decrypt", map[string]any{"CiphertextBlob": wrapped, "EncryptionContext": awsContext}, &out)
 	return out.Plaintext, err
 }

@@ -16,8 +16,8 @@ const (
 	schemeEnv  = "env"
 )
 
-// services are the supported key management services by URL scheme. The schemes are those of gocloud.dev/secrets. The
-// client libraries of the clouds would double the binary's size, so this package makes the few HTTP calls itself.
+// services are the supported key management services by URL scheme. The schemes are those of gocloud.dev/secrets. This package
+// makes the few HTTP calls itself, because the cloud providers' client libraries would double the binary's size.
 var services = map[string]service{
 	"hashivault":    {form: "hashivault://KEY", open: openVault},
 	"awskms":        {form: "awskms://alias/NAME?region=REGION", open: openAWS},
@@ -167,9 +167,9 @@ func (r keyring) names() []string {
 	return out
 }
 
-// unwrap decrypts a data key that was wrapped by the secret key called name. It tries the keys with that name first,
-// and then all other keys of the same service. This is needed because nodes may know one key by different names, and a
-// name may now point to another key.
+// unwrap decrypts a data key that was wrapped by the secret key called name. It tries this node's secret keys with that name first,
+// and then the node's other keys in the same key management service. The name alone is not reliable: nodes may know one key by
+// different names, and a name may now point to another key.
 func (r keyring) unwrap(ctx context.Context, name string, wrapped []byte) ([]byte, error) {
 	if len(r) == 0 {
 		return nil, ErrNoKey

@@ -16,8 +16,8 @@ import (
 // proposeTimeout bounds transactions of the background loop.
 const proposeTimeout = 5 * time.Second
 
-// newDataKey creates a data key, which is not yet in the state. It unwraps the key once as a test: the node's identity
-// may have permission to encrypt and not to decrypt.
+// newDataKey creates a data key, but does not store it in the state. As a test, newDataKey unwraps the key once, because the node
+// may have permission to encrypt but lack permission to decrypt.
 func (b *Encrypter) newDataKey(ctx context.Context) (*state.DataKey, error) {
 	key, id := make([]byte, keyBytes), keyID{}
 	_, _ = rand.Read(key) // never fails
@@ -48,8 +48,8 @@ func putDataKey(rec *state.DataKey) ([]*command.Write, error) {
 	}, nil
 }
 
-// ensureDataKey creates the first data key if there is none, and records the kinds of secrets in the state. It acts only on the
-// leader, and on nodes where a request waits for a data key.
+// ensureDataKey creates the first data key if there is none. It also adds the kind of each Owner to the state's list of secret
+// kinds. ensureDataKey does nothing unless this node is the leader or has a request that waits for a data key.
 func (b *Encrypter) ensureDataKey(ctx context.Context, known *state.DataKeys) {
 	var kinds []string
 	for _, o := range b.opts.Owners {

@@ -62,8 +62,8 @@ func (o *Options) setDefaults() {
 // minPollPause is the shortest pause between two polls, however many callers ask for one.
 const minPollPause = 10 * time.Millisecond
 
-// Encrypter encrypts secrets that only nodes with the secret key can read. New starts
-// it and Close stops it. It is safe for concurrent use.
+// Encrypter encrypts secrets, so that only nodes with the secret key can read them. New starts it and Close stops it. It is safe
+// for concurrent use.
 type Encrypter struct {
 	opts Options
 	ring keyring
@@ -137,8 +137,8 @@ func (b *Encrypter) Close(context.Context) error {
 	return nil
 }
 
-// Seal encrypts a secret for a purpose, which must also be passed to Open. A purpose consists of the secret's kind (see
-// Owner) and its subject, such as "warehouse/prod/credentials". The transaction that stores the secret must include
+// Seal encrypts a secret for a purpose. Open needs the same purpose to decrypt the secret. A purpose consists of the secret's kind
+// (see Owner) and its subject, such as "warehouse/prod/credentials". The transaction that stores the secret must include
 // Precondition, and each retry of that transaction must call Seal again.
 func (b *Encrypter) Seal(ctx context.Context, purpose string, plain []byte) ([]byte, error) {
 	kind := kindOf(purpose)
@@ -191,7 +191,8 @@ func (b *Encrypter) Precondition(sealed []byte) (*command.Precondition, error) {
 	return command.KeyPresent(state.DataKeySealsKey(id[:])), nil
 }
 
-// waitForKey calls find after each poll until find returns a key or an error. If find returns neither, the next poll may bring the key.
+// waitForKey calls the function find after each poll, until find returns a key or an error. If find returns nil for both,
+// waitForKey waits for the next poll, which may unwrap the key.
 func (b *Encrypter) waitForKey(ctx context.Context, find func() (cipher.AEAD, error)) (cipher.AEAD, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.opts.KeyTimeout)
 	defer cancel()
@@ -218,8 +219,8 @@ func (b *Encrypter) nextPoll() <-chan struct{} {
 	return b.polled
 }
 
-// key returns an unwrapped data key, the error of its last unwrapping, or neither if this
-// node has not seen the key yet.
+// key returns the unwrapped data key with the given id. If the last attempt to unwrap the key failed, it returns that error. It
+// returns nil, nil if this node has not seen the key yet.
 func (b *Encrypter) key(id keyID) (cipher.AEAD, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// keyWrapper wraps data keys with a secret key. That key is either on the node or in a key management service.
+// keyWrapper wraps data keys with a secret key. The secret key is either on the node or in a key management service.
 type keyWrapper interface {
 	// encrypt wraps a data key.
 	encrypt(ctx context.Context, plain []byte) ([]byte, error)
@@ -17,7 +17,7 @@ type keyWrapper interface {
 	decrypt(ctx context.Context, wrapped []byte) ([]byte, error)
 }
 
-// localKeyWrapper is a key that the node holds. A wrapped key consists of a version, a random
+// localKeyWrapper wraps data keys with a secret key that the node holds itself. A wrapped data key consists of a version, a random
 // nonce, and the encrypted data key with its tag (XChaCha20-Poly1305).
 type localKeyWrapper struct{ key cipher.AEAD }
 

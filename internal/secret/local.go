@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// localFilePurpose is the associated data: it separates this use of a secret key from the wrapping of data keys.
+// localFilePurpose is the associated data (AEAD) for SealLocal. The same secret key also wraps data keys, and this value keeps the
+// ciphertexts of the two uses apart.
 const localFilePurpose = "floeberg local file\x00\x01"
 
-// IsLocal reports whether a secret key is in a file or a variable, so that a node has it without a network.
+// IsLocal reports whether a secret key comes from a file or an environment variable. A node can read such a key without a network.
 func IsLocal(keyURL string) bool {
 	return strings.HasPrefix(keyURL, schemeFile+":") || strings.HasPrefix(keyURL, schemeEnv+":")
 }

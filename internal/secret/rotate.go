@@ -29,11 +29,10 @@ type Rotation struct {
 }
 
 // Rotate creates a data key and wraps it with this node's secret key. It then encrypts all secrets with the new data key, and
-// deletes the data keys that are no longer used. The leader completes an interrupted rotation; calling Rotate again creates one
-// more key.
+// deletes the data keys that are no longer used. If a rotation is interrupted, the leader completes it. Each further call of Rotate
+// creates another data key.
 //
-// Unless force is set, it refuses if a node lacks the secret key or if this node can't
-// decrypt all secrets.
+// Rotate refuses if a node lacks the secret key, or if this node can't decrypt all secrets. force skips both checks.
 func (b *Encrypter) Rotate(ctx context.Context, force bool) (*Rotation, error) {
 	if len(b.ring) == 0 {
 		return nil, ErrNoKey
@@ -177,8 +176,7 @@ func (b *Encrypter) planRotation(ctx context.Context) (*rotationPlan, error) {
 		return nil, err
 	}
 	defer v.Close()
-	// Wait until the local state has reached the view, because the plan's data keys are later read from the local
-	// state.
+	// Wait until the local state has caught up with the view v, because the plan's data keys are later read from the local state.
 	if err := b.opts.Ledger.WaitApplied(ctx, v.Index); err != nil {
 		return nil, err
 	}
@@ -268,7 +266,7 @@ func (b *Encrypter) planReplacement(ctx context.Context, r *rotationPlan, rec Re
 	return nil
 }
 
-// forgetUnused deletes the data keys that no secret uses. No new secret can use these keys: see Precondition.
+// forgetUnused deletes the data keys that no secret uses. Precondition ensures that no new secret is stored with one of these keys meanwhile.
 func (b *Encrypter) forgetUnused(ctx context.Context, r *rotationPlan, out *Rotation) error {
 	for _, kind := range r.known.Kinds {
 		if !slices.ContainsFunc(b.opts.Owners, func(o Owner) bool { return o.Kind() == kind }) {

@@ -238,7 +238,7 @@ func TestRotationLeavesNobodyBehind(t *testing.T) {
 	})
 }
 
-// If the secret key is lost, its secrets are unreadable but stay unchanged. New secrets can be stored again.
+// If the secret key is lost, the existing secrets are unreadable but stay unchanged. After a forced rotation, new secrets can be stored.
 func TestLostClusterKey(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)

@@ -11,10 +11,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// An encrypted secret consists of a version, the data key's id, a random nonce, and the
-// ciphertext with its tag (XChaCha20-Poly1305, whose nonces are long enough to be random).
-// The tag covers version, id and purpose too. Logs and backups of any age contain these
-// bytes, so a new format needs a new version.
+// An encrypted secret consists of a version, the data key's id, a random nonce, and the ciphertext with its authentication tag. The
+// cipher is XChaCha20-Poly1305, whose nonces are long enough to be chosen at random. The tag also covers the version, the key's id
+// and the secret's purpose. Logs and backups of any age contain these bytes, so a new format needs a new version.
 const (
 	sealedVersion = 1
 	headerBytes   = 1 + state.DataKeyIDBytes

@@ -92,7 +92,8 @@ func keyWrapperAt(t *testing.T, address string, cloud Cloud) keyWrapper {
 	return k.keyWrapper
 }
 
-// wraps checks that a wrapped key can be unwrapped, and that the error for a refusal contains the text says.
+// wraps checks that k can unwrap a key that it has wrapped. It then makes the service respond with refusal, and checks that the
+// error contains the string in the parameter says.
 func wraps(t *testing.T, k keyWrapper, f *fakeService, refusal, says string) {
 	t.Helper()
 	key := bytes.Repeat([]byte{7}, keyBytes)

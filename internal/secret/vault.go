@@ -57,7 +57,7 @@ func (k vaultKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, e
 	return plain, nil
 }
 
-// ask calls an operation of the transit engine with one input field. wanted names the response field to return.
+// ask calls an operation of the transit engine with one input field. The parameter wanted is the name of the response field to return.
 func (k vaultKeyWrapper) ask(ctx context.Context, what, field, value, wanted string) (string, error) {
 	client, err := newVaultClient()
 	if err != nil {
@@ -95,8 +95,8 @@ func (k vaultKeyWrapper) renew(ctx context.Context) (time.Duration, error) {
 	return min(checkInterval, time.Duration(response.Auth.LeaseDuration)*time.Second/2), nil
 }
 
-// newVaultClient rereads the environment and the files that it names on each call, because tokens and certificates are
-// rotated. The client follows redirects from a standby Vault node to the active one.
+// newVaultClient returns a client for Vault. Each call reads the environment variables and the files that they name, because tokens
+// and certificates are rotated. The client follows redirects from a standby Vault node to the active one.
 func newVaultClient() (*api.Client, error) {
 	config := api.DefaultConfig()
 	if config.Error != nil {

@@ -56,8 +56,8 @@ func TestVault(t *testing.T) {
 	}
 }
 
-// The test covers a standby node that redirects with 307, a Vault with its own CA that requires a client certificate,
-// and an agent that replaces the token.
+// The test covers three cases: a standby node redirects with 307, a Vault with its own CA requires a client certificate, and an
+// agent replaces the token.
 func TestVaultEnvironment(t *testing.T) {
 	f := newFakeVault(t)
 	active := httptest.NewUnstartedServer(f.Config.Handler)
@@ -131,7 +131,8 @@ func TestVaultRenewals(t *testing.T) {
 	}
 }
 
-// If a secret key becomes unusable, the node logs that within an hour, because it could not decrypt secrets after a restart.
+// If a secret key becomes unusable, the node logs the problem within an hour. Otherwise the problem would only show after a
+// restart, when the node can no longer decrypt secrets.
 func TestClusterKeysAreCheckedHourly(t *testing.T) {
 	text, _ := NewKey()
 	file := keyFile(t, text)
@@ -172,7 +173,7 @@ func TestClusterKeysAreCheckedHourly(t *testing.T) {
 	}
 }
 
-// A node logs a warning if its key file disappears. It can still decrypt secrets, but could not after a restart.
+// A node logs a warning if its key file disappears. The node can still decrypt secrets, but only until it restarts.
 func TestLostKeyFileIsLogged(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

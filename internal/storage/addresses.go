@@ -17,8 +17,9 @@ import (
 // because the addresses of a cloud's store change all the time.
 const keepFailedFor = time.Hour
 
-// failedAddresses has the addresses, as IP:port, that have failed. New connections avoid them as long as the host name has
-// another address. All stores share the set, because each check of a warehouse opens the warehouse's store again.
+// failedAddresses has the addresses, as IP:port, that have failed. New connections avoid them as long as the host name has another
+// address. All stores share the set: each check of a warehouse opens its store anew, so a set for each store would start empty
+// every time.
 var failedAddresses = addressSet{added: make(map[string]time.Time)}
 
 var errAvoided = errors.New("this address has failed before")
@@ -69,7 +70,7 @@ func (d *failoverDialer) dial(ctx context.Context, network, host string) (net.Co
 	return conn, nil
 }
 
-// dialOthers dials the addresses of a host that have not failed, and records those that don't connect.
+// dialOthers connects to a host, using only addresses that have not failed before. It records each address that it can't connect to.
 func (d *failoverDialer) dialOthers(ctx context.Context, network, host string) (_ net.Conn, skipped []string, _ error) {
 	var mu sync.Mutex // IPv4 and IPv6 are dialed concurrently
 	var tried, avoided []string
@@ -99,8 +100,8 @@ func (d *failoverDialer) dialOthers(ctx context.Context, network, host string) (
 	return conn, avoided, err
 }
 
-// addressObserver records the address that an attempt uses, and drops the idle connections after an address has
-// failed. Otherwise each retry would take another idle connection to the same address.
+// addressObserver records the address that an attempt uses. After an address has failed, it closes the idle connections. Otherwise
+// each retry would take another idle connection to the failed address.
 type addressObserver struct {
 	http.RoundTripper
 	latest atomic.Pointer[string] // the address of the last request

@@ -15,8 +15,8 @@ import (
 // PageSize is how many objects one listing request asks for: the limit of S3.
 const PageSize = 1000
 
-// Bucket keeps objects in an object store. Retries, limits and the order of requests are the same for all
-// clouds and implemented here. The requests themselves differ: see Dialect.
+// Bucket keeps objects in an object store. It implements the parts that all clouds share: retries, limits and the order of
+// requests. A Dialect implements the requests themselves.
 type Bucket struct {
 	Dialect Dialect
 	runner  *Runner
@@ -42,8 +42,9 @@ type Dialect interface {
 	RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error)
 	BatchSize() int
 
-	// Page lists one page of objects below a location, starting at from, and returns the start of the next page. from is "" for
-	// the first page, and next is "" after the last. If a page takes several requests, Page extends the budget for each.
+	// Page lists one page of the objects below a location. The parameter from marks the start of the page, and is "" for the first
+	// page. next marks the start of the next page, and is "" after the last page. If a page takes several requests, Page extends
+	// the budget for each request.
 	Page(ctx context.Context, b *Budget, location, from string) (objects []Object, next string, err error)
 
 	// StartUpload starts an object of several parts. It may return ErrTaken if there is an object.
@@ -206,7 +207,7 @@ func (s *Bucket) RemoveMany(ctx context.Context, locations []string) error {
 	return nil
 }
 
-// EnsureFolder does nothing. If it created an object that imitates a directory, engines would conclude that the location is in use.
+// EnsureFolder does nothing. If it were to create a marker object for the directory, engines would conclude that the location is in use.
 func (s *Bucket) EnsureFolder(context.Context, string) error { return nil }
 
 // List requests one page at a time. Each page has its own retries and its own concurrency slot, so a slow consumer blocks no other call.
@@ -250,7 +251,7 @@ func (s *Bucket) Close() error {
 	return nil
 }
 
-// FolderPrefix returns the prefix of all keys below a key. Its slash excludes neighbours whose names start alike.
+// FolderPrefix returns the prefix of all keys below a key. The prefix ends in a slash, so that the prefix for "a/t" does not match "a/t2".
 func FolderPrefix(key string) string {
 	if key == "" {
 		return ""

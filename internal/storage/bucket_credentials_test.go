@@ -118,7 +118,8 @@ func (d *tokenServer) token(quote string) (int, string) {
 	return 200, fmt.Sprintf(`{"access_token":"token-%d","token_type":"Bearer","expires_in":%s3600%s}`, d.issued, quote, quote)
 }
 
-// useStore makes two calls. It checks that the client replaces the first token, which the store refuses, and then reuses the second token.
+// useStore makes two calls. It checks that the client fetches a second token after the store has refused the first, and then reuses
+// the second token.
 func (d *tokenServer) useStore(root string, cfg storage.Config) {
 	d.t.Helper()
 	cfg.GCS.Transport, cfg.Azure.Transport = d, d

@@ -21,8 +21,7 @@ import (
 type faultInjector struct {
 	next http.RoundTripper
 
-	// script handles the n-th request, counted from 1. It returns its own response or error, or nil for both to forward
-	// the request.
+	// script handles the n-th request, counted from 1. It returns its own response or error. If both are nil, the request is forwarded.
 	script func(n int, r *http.Request, pass func() *http.Response) (*http.Response, error)
 
 	mu   sync.Mutex

@@ -38,7 +38,7 @@ func mockStores(t *testing.T, handler http.HandlerFunc) map[string]func() (root 
 	return stores
 }
 
-// A store may respond to a request for a range with the whole object and without its size.
+// A store may ignore the range in a request, and send the whole object without stating its size.
 func TestDownloadOfUnknownSize(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -148,7 +148,7 @@ func TestGoogleUploadGoesBackwards(t *testing.T) {
 	}
 }
 
-// A panic while a response is read is an error of the call, and the next call works.
+// A panic while reading a response becomes the call's error, and the next call works.
 func TestPanicInAttempt(t *testing.T) {
 	t.Parallel()
 	w := &faultInjector{script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {

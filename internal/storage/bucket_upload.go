@@ -34,8 +34,8 @@ type UploadPart struct {
 	Last   bool
 }
 
-// bucketUpload holds each part back until the next one comes, because some stores must know which part is the last. An object of
-// one part is written with Put.
+// bucketUpload sends a part only once it has received the next part, because some stores must know which part is the last. An
+// object of one part is written with Put.
 type bucketUpload struct {
 	store    *Bucket
 	location string

@@ -17,8 +17,9 @@ import (
 // issuePause is how long cloudIssuer waits before it retries a store that has never issued working credentials.
 const issuePause = time.Minute
 
-// cloudIssuer vends credentials with the node's own identity. No setting is needed to enable it, so the store may not support
-// vending at all. Therefore cloudIssuer reports each failure as ErrNotIssued until it has issued working credentials once.
+// cloudIssuer vends credentials with the node's own identity. It is on without any setting, so it is also used with stores that
+// don't support vending at all. Until it has issued working credentials once, cloudIssuer therefore reports each failure as
+// ErrNotIssued.
 type cloudIssuer struct {
 	// store is the catalog's own access.
 	store    *Bucket
@@ -44,7 +45,7 @@ type issueFailure struct {
 	err error
 }
 
-// NewCloudIssuer returns an Issuer that retries within the limits of store, and whose Close also closes store.
+// NewCloudIssuer returns an Issuer that uses the same retry limits as store. Closing the Issuer also closes store.
 func NewCloudIssuer(cfg Config, store *Bucket, dialect IssuingDialect, lifetime time.Duration) Issuer {
 	store.runner.timeouts.Total = min(cfg.Timeouts.Total, IssueTime)
 	c := &cloudIssuer{store: store, dialect: dialect, lifetime: lifetime, observe: cfg.Observe, logger: cfg.Logger}
@@ -97,8 +98,8 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	return issued, nil
 }
 
-// giveUp records why the store can't vend credentials, and logs each new cause. This is not reported to Config.Observe as a
-// failure, because the store works without vended credentials.
+// giveUp records why the store can't vend credentials, and logs each new cause. It reports no failure to Config.Observe, because
+// the store works without vended credentials.
 func (c *cloudIssuer) giveUp(cause error, g Grant) error {
 	err := NotIssued(cause)
 	if before := c.failed.Swap(&issueFailure{time.Now(), err}); before == nil || before.err.Error() != err.Error() {
@@ -117,8 +118,8 @@ const (
 	IssuingFails
 )
 
-// IssuingOf returns the known state of an Issuer. An explicitly configured issuer, such as an STS, always counts as working, so
-// its failures are reported as errors.
+// IssuingOf returns whether an Issuer is known to work, known to fail, or untried. An explicitly configured issuer, such as an STS,
+// always counts as working, so its failures are reported as errors.
 func IssuingOf(i Issuer) Issuing {
 	switch c, ok := i.(*cloudIssuer); {
 	case !ok || c.works.Load():

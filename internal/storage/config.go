@@ -15,7 +15,7 @@ type Config struct {
 	// S3 configures access to the s3:// roots.
 	S3 S3Config `json:"S3"`
 
-	// S3CA has CA certificates in PEM, which are trusted for every S3 endpoint and STS in addition to the system's.
+	// S3CA holds CA certificates in PEM format. Connections to every S3 endpoint and STS trust these CAs as well as the system's CAs.
 	S3CA string `json:"S3CA,omitempty"`
 
 	// GCS configures access to the gs:// roots.
@@ -35,8 +35,8 @@ type Config struct {
 	// file. So set InPlace only if nothing refers to an object before its Put has returned.
 	InPlace bool `json:"InPlace"`
 
-	// NoLinks makes reads of a directory store fail with ErrDenied at a symbolic link beneath the root. Set it if the
-	// permission to read a file depends on its location.
+	// NoLinks makes reads of a directory store fail with ErrDenied at a symbolic link beneath the root. Set NoLinks if the
+	// permission to read a file depends on the file's location, because a link could lead to another location.
 	NoLinks bool `json:"-"`
 
 	// ReadOnly, if set, is asked before each write and deletion. If it returns true, the call fails with ErrDenied.
@@ -45,17 +45,18 @@ type Config struct {
 	// Timeouts limit the duration of calls.
 	Timeouts Timeouts `json:"Timeouts"`
 
-	// MaxConcurrent is how many calls may run in one store at a time. It includes calls that were given up but have
-	// not returned, so it limits the goroutines that a dead store can hold. Default 64.
+	// MaxConcurrent is how many calls may run in one store at a time. Abandoned calls count until they return, so a dead store can
+	// block at most this many goroutines. Default 64.
 	MaxConcurrent int `json:"MaxConcurrent"`
 
 	// MaxQueued is how many more calls may wait. Further ones get ErrUnavailable at once, because waiting longer
 	// would only add to the load. Default 1024.
 	MaxQueued int `json:"MaxQueued"`
 
-	// Observe, if set, is called after each call to the store with its duration, retries included, and its error.
-	// operation is "put", "get", "exists", "delete", "delete_many", "ensure_folder", "list", "abort_uploads", "issue",
-	// "upload" for each part or "download" for each block. Observe must be fast and safe for concurrent use.
+	// Observe, if set, is called after each call to the store. It gets the call's duration, including retries, and the call's
+	// error. operation is "put", "get", "exists", "delete", "delete_many", "ensure_folder", "list", "abort_uploads", "issue",
+	// "upload" or "download". An upload is reported once for each part, and a download once for each block. Observe must be fast
+	// and safe for concurrent use.
 	Observe func(operation string, d time.Duration, err error) `json:"-"`
 
 	// AttemptFailed, if set, is called after each attempt that failed with a retryable error, unless the store is only
@@ -72,8 +73,8 @@ type Config struct {
 // Timeouts limit the duration of a call. A call takes at most Total, plus one Attempt, plus the time to transfer its bytes at
 // Throughput. The caller's context may end the call earlier.
 type Timeouts struct {
-	// Attempt limits one attempt up to the store's response, without the transfer of the object. Default 5 s: a healthy
-	// store responds in milliseconds.
+	// Attempt is how long one attempt waits for the store's response. It excludes the time to transfer the object. Default 5 s: a
+	// healthy store responds in milliseconds.
 	Attempt time.Duration `json:"Attempt"`
 
 	// Total limits the time in which new attempts are started. Default 20 s.
@@ -98,31 +99,31 @@ type S3Config struct {
 	// Endpoint is http://host:port or https://host:port; a bare host:port means https. Empty means AWS.
 	Endpoint string `json:"Endpoint"`
 
-	// Region is the region in the requests' signatures. If it is empty, AWS_REGION or AWS_DEFAULT_REGION apply, then
-	// the bucket's own region on AWS and us-east-1 elsewhere.
+	// Region is the region in the requests' signatures. If it is empty, AWS_REGION or AWS_DEFAULT_REGION applies. If these are
+	// unset too, the default is the bucket's own region on AWS, and us-east-1 for other stores.
 	Region string `json:"Region"`
 
-	// AccessKeyID, SecretAccessKey and SessionToken are static credentials. If the first two are empty, credentials
-	// come from the environment, AWS's shared credentials file, a web identity token or the machine's role, and are
+	// AccessKeyID, SecretAccessKey and SessionToken are static credentials. If the first two are empty, credentials come from the
+	// environment, AWS's shared credentials file, a web identity token or the machine's role. Credentials from these sources are
 	// renewed before they expire.
 	AccessKeyID     string `json:"AccessKeyID"`
 	SecretAccessKey string `json:"SecretAccessKey"`
 	SessionToken    string `json:"SessionToken"`
 
-	// PathStyle puts the bucket into the path, and HostStyle into the host name, unless that is an IP address. Without
-	// either, AWS is addressed by host name, and other endpoints by path unless they are known to need the host name.
+	// PathStyle puts the bucket name into the URL's path. HostStyle puts it into the host name, unless the host is an IP address.
+	// If neither is set, AWS gets the host style. Other endpoints get the path style, unless they are known to need the host style.
 	PathStyle bool `json:"PathStyle"`
 	HostStyle bool `json:"HostStyle"`
 
-	// Encryption asks the store to encrypt new objects: AES256, aws:kms or aws:kms:dsse. Empty leaves that to the
-	// bucket. KMSKeyID is the key for the latter two; empty means the key that AWS manages.
+	// Encryption asks the store to encrypt new objects: AES256, aws:kms or aws:kms:dsse. If it is empty, the bucket's default
+	// applies. KMSKeyID is the key for aws:kms and aws:kms:dsse. If KMSKeyID is empty, the key that AWS manages is used.
 	Encryption string `json:"Encryption"`
 	KMSKeyID   string `json:"KMSKeyID"`
 
 	// STS makes temporary credentials for the clients of the catalog.
 	STS STSConfig `json:"STS"`
 
-	// AllowAnyCase accepts an STS whose credentials for a prefix also reach that prefix in a different letter case.
+	// AllowAnyCase accepts an STS that ignores letter case in prefixes, so that credentials for "sales/" also give access to "Sales/".
 	AllowAnyCase bool `json:"AllowAnyCase"`
 
 	// Transport replaces the HTTP transport. For tests.
@@ -149,9 +150,8 @@ type GCSConfig struct {
 	// Endpoint is http://host:port or https://host:port. Empty means Google's.
 	Endpoint string `json:"Endpoint"`
 
-	// CredentialsFile is a service account's key or another credentials file written by gcloud. If it is empty, the
-	// usual places apply: the file named by GOOGLE_APPLICATION_CREDENTIALS, gcloud's own file, the machine's service
-	// account.
+	// CredentialsFile is a service account's key or another credentials file written by gcloud. If it is empty, the credentials
+	// come from the file named by GOOGLE_APPLICATION_CREDENTIALS, from gcloud's own file, or from the machine's service account.
 	CredentialsFile string `json:"CredentialsFile"`
 
 	// ServiceAccountKey is the content of a service account's key file; it replaces CredentialsFile.
@@ -170,9 +170,9 @@ type AzureConfig struct {
 	// https://ACCOUNT.blob.core.windows.net.
 	Endpoint string `json:"Endpoint"`
 
-	// AccountKey, in base64, or SASToken, sv=…&sig=…, are static credentials. If both are empty, tokens come from
-	// Entra ID: for the application of AZURE_CLIENT_ID and AZURE_TENANT_ID with AZURE_CLIENT_SECRET or
-	// AZURE_FEDERATED_TOKEN_FILE, otherwise for the machine's managed identity.
+	// AccountKey (in base64) and SASToken (sv=…&sig=…) are two kinds of static credentials. If both are empty, tokens come from
+	// Entra ID. If AZURE_CLIENT_SECRET or AZURE_FEDERATED_TOKEN_FILE is set, the node authenticates as the application that
+	// AZURE_CLIENT_ID and AZURE_TENANT_ID name. Otherwise the node uses the machine's managed identity.
 	AccountKey string `json:"AccountKey"`
 	SASToken   string `json:"SASToken"`
 
@@ -180,7 +180,7 @@ type AzureConfig struct {
 	Transport http.RoundTripper `json:"-"`
 }
 
-// WithoutCredentials returns only the stores' addresses and write settings. A store opened with them uses its
+// WithoutCredentials returns a Config with only the stores' addresses and write settings. A store opened with that Config uses its
 // cloud's default credentials.
 func (c Config) WithoutCredentials() Config {
 	s3 := c.S3

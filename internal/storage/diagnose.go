@@ -18,8 +18,7 @@ func (m *ConfigError) Error() string { return strings.TrimSuffix(m.Cause.Error()
 // Unwrap returns the cause.
 func (m *ConfigError) Unwrap() error { return m.Cause }
 
-// Diagnose returns the short cause and the fix of an error that a wrong setting usually causes. For other errors, both
-// are empty.
+// Diagnose returns a short cause and a fix if err is usually caused by a wrong setting. For other errors, both results are empty.
 func Diagnose(err error) (cause, fix string) {
 	if m, ok := errors.AsType[*ConfigError](err); ok {
 		return strings.TrimSuffix(m.Cause.Error(), "."), m.Fix

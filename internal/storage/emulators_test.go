@@ -45,8 +45,8 @@ func responseLost(pass func() *http.Response) error {
 	return syscall.ECONNRESET
 }
 
-// webStores starts both emulators. For each, it returns a function that creates a root and a configuration whose
-// requests pass through a faultInjector.
+// webStores starts both emulators. It returns a function for each emulator. The function creates a root, and a configuration that
+// sends requests through a faultInjector.
 func webStores(t *testing.T) map[string]func(t *testing.T, w *faultInjector) (root string, cfg storage.Config) {
 	t.Helper()
 	impatient := storage.Timeouts{Attempt: await.Timeout, BackoffBase: time.Millisecond, BackoffMax: 4 * time.Millisecond}

@@ -24,8 +24,8 @@ var (
 	// ErrTooLarge is returned when an object is larger than the caller or the store allows.
 	ErrTooLarge = errors.New("object is too large")
 
-	// ErrUnavailable is returned when the call failed but may succeed later: the store is slow, dead, full,
-	// throttling or failing, or too many calls wait for it. After a Put the outcome is unknown.
+	// ErrUnavailable is returned when the call failed but may succeed later: the store is slow, dead, full, throttling or failing,
+	// or too many calls are waiting for the store. If Put returns ErrUnavailable, the object may or may not have been written.
 	ErrUnavailable = errors.New("object store is unavailable")
 
 	// ErrNotWritten is part of the error of a Put that certainly wrote nothing: no request reached the object store.
@@ -55,8 +55,8 @@ var (
 	ErrConfig = errors.New("invalid storage configuration")
 )
 
-// UnfitLocationError reports that credentials can't be limited to a grant because of one location. The same grant without that
-// location may succeed.
+// UnfitLocationError reports that one location in a grant prevents the issuer from limiting credentials to that grant. The same
+// grant without that location may succeed.
 type UnfitLocationError struct {
 	Location string
 	Reason   string

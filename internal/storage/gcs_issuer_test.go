@@ -156,7 +156,8 @@ func TestGoogleTokensAreLimitedToTheGrant(t *testing.T) {
 	}
 }
 
-// Vended credentials were not explicitly configured, so a store that can't issue them must not block access to tables.
+// Nobody has explicitly configured vended credentials for this store. So if the store can't issue them, clients must still get
+// access to their tables.
 func TestGoogleStoreThatMakesNoTokens(t *testing.T) {
 	t.Parallel()
 	grant := storage.Grant{Locations: []string{"gs://lake/t"}}

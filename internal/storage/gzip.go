@@ -36,8 +36,8 @@ func Decompress(body []byte, maxBytes int64) ([]byte, error) {
 	return content, nil
 }
 
-// IsCompressed reports whether body is a gzip file, based on its first bytes: metadata files are registered under all
-// kinds of names.
+// IsCompressed reports whether body is a gzip file, based on its first bytes. The file name is not reliable, because users register
+// metadata files under all kinds of names.
 func IsCompressed(body []byte) bool {
 	return len(body) > 2 && body[0] == 0x1f && body[1] == 0x8b && body[2] == 8
 }

@@ -31,8 +31,7 @@ func NewHTTPClient(cfg Config, transport http.RoundTripper) *http.Client {
 	}
 }
 
-// SendRequest sends a request. It removes the URL from the client's errors, because that may contain a signature that
-// works like a password.
+// SendRequest sends a request. It removes the URL from the client's errors, because the URL may contain a signature that works like a password.
 func SendRequest(client *http.Client, r *http.Request) (*http.Response, error) {
 	response, err := client.Do(r)
 	var inner *url.Error
@@ -124,8 +123,8 @@ func ContentType(key string) string {
 	return "application/octet-stream"
 }
 
-// ProxyUnlessLocal returns the environment's proxy, except for the machine's own metadata service: a proxy would
-// respond with the credentials of its own machine.
+// ProxyUnlessLocal returns the proxy that the environment configures. It returns no proxy for loopback and link-local addresses,
+// such as the metadata service's. Through a proxy, the node would get the credentials of the proxy's machine.
 func ProxyUnlessLocal(r *http.Request) (*url.URL, error) {
 	if ip := net.ParseIP(r.URL.Hostname()); ip != nil && (ip.IsLinkLocalUnicast() || ip.IsLoopback()) {
 		return nil, nil
@@ -191,8 +190,8 @@ func firstLine(text string) string {
 	return line
 }
 
-// MissingBucket converts ErrNotFound to ErrDenied. It is for calls that create or list objects, where a 404 means that the
-// bucket, or Azure's container, is missing.
+// MissingBucket converts ErrNotFound to ErrDenied. Use it for calls that create or list objects. For these calls, a 404 means that
+// the bucket (on Azure, the container) is missing.
 func MissingBucket(err error) error {
 	if errors.Is(err, ErrNotFound) {
 		return &Failure{Kind: ErrDenied, Cause: errors.New("the bucket or container does not exist")}

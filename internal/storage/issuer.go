@@ -31,7 +31,8 @@ type Grant struct {
 
 // Issued are credentials for clients.
 type Issued struct {
-	// ID is the public part of the credentials, which also appears in the store's log. If they have no public part, ID is a hash of the secret.
+	// ID is the public part of the credentials, which also appears in the store's log. If the credentials have no public part, ID
+	// is a hash of the secret.
 	ID string
 
 	// Settings are the credentials as Iceberg clients take them. They are secret.
@@ -55,6 +56,6 @@ const (
 	// UsualLifetime is how long temporary credentials are valid in AWS and in most other stores.
 	UsualLifetime = time.Hour
 
-	// IssueTime limits the time in which new attempts to issue credentials are started. It is short, because a client is waiting for its table.
+	// IssueTime is how long a request for credentials keeps starting new attempts. It is short, because a client is waiting for its table.
 	IssueTime = 5 * time.Second
 )

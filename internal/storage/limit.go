@@ -64,8 +64,8 @@ type Budget struct {
 
 type budgetKey struct{} // of the budget in an attempt's context
 
-// overloadObserver notes in an attempt's budget that the store is overloaded. It works at the transport level for all
-// dialects, because the S3 client library hides the Retry-After header.
+// overloadObserver detects responses that say that the store is overloaded, and records that in the attempt's Budget. It wraps the
+// HTTP transport of every dialect, because the S3 client library hides the Retry-After header.
 type overloadObserver struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -84,7 +84,7 @@ func (o overloadObserver) CloseIdleConnections() {
 	(&http.Client{Transport: o.RoundTripper}).CloseIdleConnections()
 }
 
-// Extend restarts the attempt's timeout, with an allowance for the transfer of bytes. An attempt calls it when the
+// Extend restarts the attempt's timeout, and adds time to transfer the given number of bytes. An attempt calls Extend when the
 // store has responded and the size is known.
 func (b *Budget) Extend(bytes int64) {
 	b.timer.Reset(b.base + transferTime(bytes, b.throughput))
@@ -110,9 +110,10 @@ func NewRunner(cfg Config) *Runner {
 	return &Runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger, attemptFailed: cfg.AttemptFailed}
 }
 
-// Run makes one attempt, and converts a panic to an error. After the timeout, Run returns even if the attempt hangs in
-// an uninterruptible system call. So attempt must not write to its caller's variables. A hanging attempt occupies its
-// slot until it returns, so that a dead store blocks only its own calls.
+// Run makes one attempt, and converts a panic to an error. After the timeout, Run returns even if the attempt hangs in an
+// uninterruptible system call. The function attempt may thus outlive Run, and must not write to the caller's variables. A hanging
+// attempt keeps its concurrency slot until it returns. Each store has its own slots, so a dead store blocks only the calls to that
+// store.
 func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context.Context, *Budget) (T, error)) (T, error) {
 	var zero T
 	if err := l.limiter.acquire(ctx, l.timeouts.Attempt); err != nil {

@@ -37,8 +37,8 @@ func stuckConfig(s *stuck) storage.Config {
 	}
 }
 
-// If a store hangs, callers get a timely error, and no more goroutines are blocked than there are slots, however many
-// callers there are.
+// If a store hangs, callers get a timely error. However many callers there are, the number of blocked goroutines never exceeds the
+// number of concurrency slots.
 func TestDeadStoreIsBounded(t *testing.T) {
 	// Not parallel: it counts goroutines.
 	synctest.Test(t, func(t *testing.T) {

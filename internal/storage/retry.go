@@ -10,10 +10,12 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// Retry calls attempt, numbered from 1, until it succeeds, fails with an error that is not retryable, or reaches the
-// limits. It returns the last error. The pause between two attempts is random, up to a limit that doubles each time, so
-// that the callers of a store that recovers do not all return at the same time. If the store is overloaded, Retry waits
-// as long as the store requests, and retries until Timeouts.Total regardless of the number of attempts.
+// Retry calls the function attempt with n = 1, 2, … until it succeeds, fails with an error that is not retryable, or reaches the
+// limits in Timeouts. Retry returns the last error.
+//
+// The pause between two attempts is random, up to a limit that doubles each time. Without the randomness, all callers would retry
+// at the same time when a store recovers. If the store is overloaded, Retry waits as long as the store requests, and retries until
+// Timeouts.Total regardless of the number of attempts.
 func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	t, begun := l.timeouts, time.Now()
 	bounds := backoff.Pauses{First: t.BackoffBase, Longest: t.BackoffMax}
@@ -41,10 +43,10 @@ func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	}
 }
 
-// resolveConflict returns the outcome of a Put whose n-th attempt found an existing object of that name. In the first attempt,
-// the object is another writer's, and the outcome is ErrExists. In a later attempt, the object may come from an earlier attempt
-// that succeeded without a response. So the Put counts as successful if the object's content equals body. download reads the
-// object, up to the size of body.
+// resolveConflict returns the outcome of a Put whose n-th attempt found an existing object of that name. In the first attempt, the
+// object is another writer's, and the outcome is ErrExists. In a later attempt, the object may come from an earlier attempt that
+// succeeded without a response. So the Put counts as successful if the object's content equals body. The function download reads
+// the object, up to the size of body.
 func resolveConflict(n int, body []byte, download func() ([]byte, error)) error {
 	if n == 1 {
 		return ErrExists

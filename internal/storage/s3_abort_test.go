@@ -29,7 +29,7 @@ func TestUploadsCutShortAreEnded(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = store.Close() })
 
-	// started is a running upload. It has sent two parts by the time that the test has written a third part to body.
+	// started is a running upload. Once the test has written three parts to body, the upload has sent the first two.
 	type started struct {
 		body *io.PipeWriter
 		done chan error

@@ -15,8 +15,7 @@ import (
 
 const encryptionHeader = "X-Amz-Server-Side-Encryption"
 
-// New objects are encrypted as configured. S3 accepts the headers only in the request that creates an object or begins
-// an upload.
+// New objects are encrypted as configured. S3 accepts the encryption headers only in the request that creates an object or begins an upload.
 func TestS3Encryption(t *testing.T) {
 	t.Parallel()
 	for _, want := range [][2]string{{"", ""}, {"AES256", ""}, {"aws:kms", "alias/lake"}, {"aws:kms:dsse", ""}} {
@@ -46,8 +45,8 @@ func TestS3Encryption(t *testing.T) {
 	}
 }
 
-// A store that rejects a conditional write gets unconditional ones from then on, but only if the condition was the
-// cause.
+// If a store rejects a conditional write because of its condition, all later writes to that store are unconditional. A rejection
+// for another reason has no such effect.
 func TestS3RejectedHeaders(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -35,7 +35,8 @@ func TestIssuedCredentialsReachOnlyTheirTable(t *testing.T) {
 	})
 }
 
-// checkIssued checks that a table's credentials can't access the usual neighbouring directories, or the additional ones given.
+// checkIssued checks that a table's credentials can't access a standard set of neighbouring directories, or the directories in the
+// parameter more.
 func checkIssued(t *testing.T, endpoint storage.S3Config, more ...string) {
 	t.Helper()
 	cfg := storage.Config{S3: endpoint, AllowLocations: []string{"s3://other"}}
@@ -100,7 +101,7 @@ func checkIssued(t *testing.T, endpoint storage.S3Config, more ...string) {
 		t.Error(err)
 	}
 
-	// These stores expand wildcards even if they are escaped, so no credentials are issued for a table with such a name.
+	// These stores expand wildcards even if they are escaped, so no credentials are issued for a table whose name contains a wildcard.
 	for _, name := range []string{"or*rs", "a${aws:username}"} {
 		_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/wh/注文/" + name}, Session: "test"})
 		refused("get credentials for", name, err)

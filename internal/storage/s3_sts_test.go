@@ -133,7 +133,7 @@ func TestCredentialsAreLimitedToTheGrant(t *testing.T) {
 	if policy := f.asked[1].Get("Policy"); strings.Contains(policy, "Put") || strings.Contains(policy, "Delete") {
 		t.Errorf("who may only read gets %s", policy)
 	}
-	// A policy that is too long is refused rather than shortened, and so is a grant for a whole bucket.
+	// A policy that is too long is refused rather than shortened. A grant for a whole bucket is refused too.
 	for says, location := range map[string]string{"characters": "s3://lake/" + strings.Repeat("x/", 500) + "t", "a prefix": "s3://lake"} {
 		_, err = issuer.Issue(t.Context(), storage.Grant{Locations: []string{location}})
 		if err == nil || !strings.Contains(err.Error(), says) || len(f.asked) != 2 {

@@ -20,9 +20,10 @@ import (
 //
 // It returns the errors of this package. If the caller's context ended, errors.Is finds the context's error too.
 type Store interface {
-	// Put writes an object and returns when it is durable. It never replaces an object but returns ErrExists. Files
-	// and object stores with conditional writes check this atomically; for other stores Put looks first. If an
-	// earlier attempt may have written the object, an object with the same content counts as written.
+	// Put writes an object and returns when it is durable. It never replaces an object: if the name is taken, Put returns
+	// ErrExists. The check is atomic in file systems and in object stores with conditional writes. In other stores, Put checks for
+	// the object before it writes. If a retry finds an object with the same content, Put succeeds, because an earlier attempt may
+	// have written that object.
 	//
 	// After ErrUnavailable the object may exist, or may still appear shortly afterwards. So write under a new name, and don't
 	// delete an object that may be referenced. Because an attempt may still be running, the body must stay unchanged even after
@@ -32,22 +33,22 @@ type Store interface {
 	// Get returns the object, ErrNotFound, or ErrTooLarge if it has more than maxBytes.
 	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
 
-	// Upload writes an object while reading it from body, whose size need not be known, and returns the size when the
-	// object is durable. It holds a few megabytes at a time, and the object appears only when it is complete. Like
-	// Put it never replaces an object, and after ErrUnavailable the object may exist: use another name. An error of
-	// body ends the upload without an object.
+	// Upload writes an object while reading it from body, and returns its size when the object is durable. The size need not be
+	// known in advance. Upload buffers a few megabytes at a time, and the object appears only when it is complete. Like Put, Upload
+	// never replaces an object. After ErrUnavailable the object may exist, so retry under another name. If reading body fails, the
+	// upload ends without creating an object.
 	//
-	// If the process is killed during an upload, the parts sent so far remain: in file systems under a temporary name
-	// that List yields; in object stores invisibly, until AbortUploads or the bucket's rule for incomplete uploads
-	// removes them.
+	// If the process is killed during an upload, the parts sent so far remain. In a file system, they have a temporary name that
+	// List yields. In an object store, they are invisible, and remain until AbortUploads or the bucket's lifecycle rule for
+	// incomplete uploads removes them.
 	Upload(ctx context.Context, location string, body io.Reader) (size int64, err error)
 
 	// OldestNoncurrent returns the oldest noncurrent version below location, by write time. A noncurrent version is a deleted or
 	// replaced object that a versioned S3 bucket still keeps. It returns nil if there is none, and ErrVersionsUnknown if the
 	// store may keep such versions but does not report them.
 	OldestNoncurrent(ctx context.Context, location string) (*Object, error)
-	// AbortUploads aborts the unfinished uploads below location that began before the given time of the store's
-	// clock, and returns their number. It does nothing for files, and for object stores that remove such uploads
+	// AbortUploads aborts the unfinished uploads below location that began before the given time, as measured by the store's clock.
+	// It returns the number of aborted uploads. It does nothing in file systems, and in object stores that remove such uploads
 	// themselves.
 	AbortUploads(ctx context.Context, location string, before time.Time) (int, error)
 
@@ -55,8 +56,8 @@ type Store interface {
 	// time and no open connection, and resumes a broken transfer. ctx must last as long as the reader is used.
 	Download(ctx context.Context, location string) (body io.Reader, size int64, err error)
 
-	// ReadRange returns exactly length bytes of the object from offset on, or ErrNotFound. It is an error if the
-	// object ends earlier, or if length is not positive.
+	// ReadRange returns exactly length bytes of the object, starting at offset, or ErrNotFound. It is an error if the object ends
+	// earlier, or if length is not positive.
 	ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error)
 
 	// Exists reports whether there is an object. A folder is not an object.
@@ -68,15 +69,16 @@ type Store interface {
 	// Delete removes an object. It returns nil if there is none.
 	Delete(ctx context.Context, location string) error
 
-	// DeleteMany removes objects like Delete, but with far fewer calls if the store supports that. After an error
-	// some of the objects may be gone. It also accepts the locations of storepath.CanonicalObject.
+	// DeleteMany removes objects like Delete, but with far fewer calls if the store supports that. After an error some of the
+	// objects may be gone. DeleteMany also accepts the unusual locations that only storepath.CanonicalObject allows.
 	DeleteMany(ctx context.Context, locations []string) error
 
 	// EnsureFolder creates the folder and its parents on stores that have folders. On object stores it does nothing.
 	EnsureFolder(ctx context.Context, location string) error
 
-	// RemoveEmptyFolders removes the empty directories at and below location, the deepest first. It calls unused before each
-	// removal, and stops if that returns false or if location has a KeepMarker. On object stores it does nothing.
+	// RemoveEmptyFolders removes the empty directories at and below location, the deepest first. Before each removal, it calls the
+	// function unused, and stops if unused returns false. It also stops if location has a KeepMarker. On object stores it does
+	// nothing.
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 
 	// List yields the objects below location in no particular order, and ends after the first error. It yields leftovers of
@@ -102,8 +104,8 @@ type Object struct {
 	Modified time.Time
 }
 
-// Backend stores the objects of one kind of location. Its methods get canonical locations that lie strictly below one of its
-// roots. They return classified errors, to which router adds the operation and the location.
+// Backend stores the objects of one kind of location. Its methods get canonical locations that lie strictly below one of its roots.
+// They return the errors of this package, and the type router adds the operation and the location to these errors.
 type Backend interface {
 	Put(ctx context.Context, location string, body ...[]byte) error
 	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
@@ -131,8 +133,9 @@ type router struct {
 	readOnly func() bool
 }
 
-// New returns a Store for root and the further roots of cfg. It calls open for each local root, and once for all
-// roots of each other scheme, with canonical roots and with the defaults applied to cfg.
+// New returns a Store for root and the additional roots in cfg.AllowLocations. It calls the function open once for each local root.
+// For every other scheme, it calls open once with all roots of that scheme. open gets canonical roots, and a cfg with the defaults
+// applied.
 func New(root string, cfg Config, open func(cfg Config, roots []string) (Backend, error)) (Store, error) {
 	cfg, err := cfg.WithDefaults()
 	if err != nil {
@@ -147,7 +150,7 @@ func New(root string, cfg Config, open func(cfg Config, roots []string) (Backend
 		}
 		roots = append(roots, canonical)
 	}
-	// All roots of a kind share one client, because they share the endpoint with its failures and limits.
+	// All roots of one scheme share one client, because they use the same endpoint, and so are subject to the same failures and limits.
 	shared := make(map[string]Backend)
 	for _, r := range roots {
 		scheme := storepath.Scheme(r)
@@ -251,7 +254,8 @@ func (f *router) EnsureFolder(ctx context.Context, location string) error {
 	})
 }
 
-// KeepMarker is the name of an empty folder. RemoveEmptyFolders removes nothing in a location that has one.
+// KeepMarker is the name of an empty directory that serves as a marker. If a location contains this marker, RemoveEmptyFolders
+// removes nothing there.
 const KeepMarker = ".floeberg-keep"
 
 // folderRemover is a backend that has directories.
@@ -366,7 +370,8 @@ func (f *router) timed(ctx context.Context, operation string, call func() error)
 	return err
 }
 
-// describe adds the operation and the location to an error. It omits the location for storepath.ErrInvalid, which already quotes a shortened form.
+// describe adds the operation and the location to an error. It omits the location for storepath.ErrInvalid, because that error
+// already quotes a shortened form of the location.
 func describe(operation, location string, err error) error {
 	if errors.Is(err, storepath.ErrInvalid) {
 		return fmt.Errorf("%s: %w", operation, err)

@@ -11,8 +11,7 @@ import (
 // blockBytes is how much of an object a download holds at a time.
 const blockBytes = 4 << 20
 
-// Upload is an object that is written in parts and invisible until finish. Its methods are called one after the
-// other.
+// Upload writes an object in parts. The object is invisible until the upload has finished. The methods are never called concurrently.
 type Upload interface {
 	// PartBytes returns the size of each part except the last one.
 	PartBytes() int
@@ -75,8 +74,8 @@ func (f *router) upload(ctx context.Context, b Backend, location string, body io
 	return size, f.timed(ctx, "upload", func() error { return u.Finish(ctx) })
 }
 
-// AbortAfter aborts an upload that failed with err, and returns err. It does so even if the caller's context has
-// ended, because the parts take up space.
+// AbortAfter aborts an upload that failed with err, and returns err. It aborts the upload even if the caller's context has ended,
+// because the parts take up space.
 func AbortAfter(ctx context.Context, u Upload, err error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 	defer cancel()

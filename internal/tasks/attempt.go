@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// leaseMargin is how long before the end of the lease the work stops. It must be longer than
-// the difference between the clocks of two nodes.
+// leaseMargin is the time between the end of a task's work and the expiry of its lease. The margin must be longer than the
+// difference between the clocks of two nodes.
 const leaseMargin = 2 * time.Second
 
 // errLost is returned when a task is no longer leased by this worker, or the lease is about to expire. Nothing may be
@@ -51,8 +51,8 @@ type Attempt struct {
 	revision uint64
 }
 
-// Guard runs a step that changes something outside of the state, such as a deletion of files. The step runs only if this node
-// still has the lease, and its context ends before the lease does. Kind.Run must return Guard's error, and may wrap it.
+// Guard runs a step that changes something outside of the state, such as a deletion of files. The step runs only if this node still
+// has the lease. The step's context ends before the lease expires. Kind.Run must return Guard's error, and may wrap it.
 func (a *Attempt) Guard(ctx context.Context, step func(context.Context) error) error {
 	rest, err := a.remaining()
 	if err != nil {
@@ -70,8 +70,8 @@ func (a *Attempt) Guard(ctx context.Context, step func(context.Context) error) e
 	return err
 }
 
-// Progress calls change to update the task's progress, which continues from earlier attempts. The progress is stored with each
-// renewal of the lease, and at the end of the attempt.
+// Progress updates the task's progress by calling the function change. Each attempt starts with the progress of the earlier
+// attempts. The progress is stored with each renewal of the lease, and at the end of the attempt.
 func (a *Attempt) Progress(change func(*state.TaskProgress)) {
 	a.progressMu.Lock()
 	defer a.progressMu.Unlock()
@@ -103,8 +103,8 @@ func (q *Queue) take(ctx context.Context, task *state.Task, revision uint64, log
 	return a, nil
 }
 
-// extend sets the lease to expire leaseDuration from now. The duration thus starts before the proposal, and not when it
-// is applied.
+// extend sets the lease to expire leaseDuration from now. The lease thus counts from before its transaction is proposed, and not
+// from when that transaction is applied.
 func (a *Attempt) extend(task *state.Task) {
 	task.Status, task.RetryMs = state.TaskStatus_TASK_STATUS_RUNNING, 0
 	task.Lease = &state.TaskLease{Node: a.queue.node, Id: a.lease, UntilMs: a.queue.ledger.NowMs() + milliseconds(leaseDuration)}

@@ -110,8 +110,8 @@ func (f *finder) readFronts(v *state.View, now uint64, stale *command.Transactio
 	}
 }
 
-// readFront adds the due tasks of one kind to the candidates. If it finds incorrect index entries, it adds the writes that repair them
-// to stale. It continues after a record that it can't read.
+// readFront adds the due tasks of one kind to the candidates. If it finds an incorrect index entry, it adds a repair to the
+// transaction stale. If it can't read a record, it continues with the next entry.
 func (f *finder) readFront(v *state.View, entries state.KeyRange, now uint64, stale *command.Transaction) (failed error) {
 	limit := len(f.candidates) + maxCandidates
 	err := v.Scan(entries, func(key []byte, _ state.Value) bool {
@@ -175,8 +175,8 @@ func (f *finder) mayTake(task *state.Task, now uint64) bool {
 	if task.FinishedMs != 0 || f.isActive(task.Id) {
 		return false
 	}
-	// If this node holds the lease but is not running the task, it need not wait for the lease to expire. It got the lease when it
-	// created the task, or before a restart.
+	// This node may hold the lease without running the task, because it has just created the task or has restarted. In that case
+	// the node need not wait for the lease to expire.
 	at := task.RetryMs
 	if lease := task.Lease; lease != nil && lease.Node != f.queue.node {
 		at = lease.UntilMs

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// dueKey returns the key of a task's entry in the index, or nil for a finished task. A leased task's due time is in the
-// past, so its entry remains at the front of the index, and other nodes notice when the lease expires.
+// dueKey returns the key of a task's entry in the index, or nil for a finished task. The index is sorted by due time, and a leased
+// task's due time is in the past. So other nodes see that task in every search, and notice when its lease expires.
 func dueKey(task *state.Task) []byte {
 	if task.FinishedMs != 0 {
 		return nil
@@ -46,8 +46,8 @@ func moveEntry(from, to []byte) (writes []*command.Write) {
 	return writes
 }
 
-// lateWrites is how long a transaction from an older version may still be applied after its node has stopped. It
-// exceeds the deadline of any request.
+// lateWrites is a grace period after a node with an older version has stopped. Transactions from that node may still be applied
+// during this period. It exceeds the deadline of any request.
 const lateWrites = 5 * time.Minute
 
 // sweep finds the tasks that have no entry in the index. Older binaries write tasks without updating the index.
@@ -58,8 +58,8 @@ type sweep struct {
 	finished bool
 }
 
-// missing returns the entries that the index lacks, and the sweep state to use after those entries are written. It goes
-// on after a record that it can't read.
+// missing returns the entries that the index lacks, and the sweep state to use after those entries are written. If it can't read a
+// record, it continues with the next record.
 func (s sweep) missing(v *state.View, nowMs uint64) (entries [][]byte, next sweep, err error) {
 	restore, _, err := v.Get(state.RestoreKey())
 	if err != nil {

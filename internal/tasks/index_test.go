@@ -72,8 +72,8 @@ func (s *site) putAsOlder(task *state.Task) string {
 	return idOf(task)
 }
 
-// olderWrites lists the changes that an older binary makes to a task. Each returns how long other nodes must then wait
-// before they run the task, or the value never.
+// olderWrites lists the changes that an older binary makes to a task. Each function returns how long other nodes must then wait
+// before they run the task. It returns the constant never if they must not run the task.
 var olderWrites = map[string]func(*state.Task) time.Duration{
 	"given back": func(task *state.Task) time.Duration {
 		task.Status, task.Lease, task.RetryMs = state.TaskStatus_TASK_STATUS_WAITING, nil, 0
@@ -199,7 +199,7 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 	}
 }
 
-// A node repairs the index when it can propose again, also if the state does not change after that.
+// A node repairs the index as soon as it can propose transactions again, even if the state does not change after that.
 func TestRepairIsRetried(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(_ *testing.T, s *site) {

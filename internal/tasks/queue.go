@@ -1,8 +1,8 @@
 // Package tasks runs tasks, which outlive the request that created them.
 //
-// A task is a record in the replicated state, written by the transaction that makes the task
-// necessary. A runner on each node takes the tasks that are due, and holds each by a lease in
-// replicated time. The work itself belongs to a Kind. DESIGN.md explains the rules.
+// A task is a record in the replicated state, written by the transaction that makes the task necessary. A runner on each node takes
+// the tasks that are due, and holds a lease on each. Leases expire by the cluster's replicated time. The work itself belongs to a
+// Kind. DESIGN.md explains the rules.
 package tasks
 
 import (
@@ -34,9 +34,9 @@ type Kind struct {
 	// Run makes one attempt. After an error the task is retried, without limit. Any node may
 	// repeat an attempt that was interrupted, so each step must be idempotent.
 	Run func(ctx context.Context, attempt *Attempt) error
-	// Release returns writes for the transaction that finishes or cancels a task. The writes remove the records that
-	// the task's creator has added to protect the task's work. If busyUntilMs is not 0, a worker may still be running
-	// until that time (see Calendar.Steady), so the records must not expire earlier. Optional.
+	// Release returns writes for the transaction that finishes or cancels a task. The task's creator may have added records that
+	// protect the task's work, and these writes remove them. If busyUntilMs is not 0, a worker may still be running until that time
+	// (see Calendar.Steady), so the records must not expire earlier. Optional.
 	Release func(task *state.Task, busyUntilMs uint64) []*command.Write
 	// Takes reports whether this node should acquire a task of the given age. If not, Takes is called again a second
 	// later. Optional.
@@ -67,8 +67,8 @@ func (q *Queue) Register(kinds ...Kind) {
 	}
 }
 
-// Add adds the creation of a task to a plan, and sets the task's Id. The caller sets Kind, Principal, the
-// names of the task's object, and its input. A task with RetryMs does not begin before that time.
+// Add adds writes to the plan p that create a task, and sets the task's Id. The caller sets Kind, Principal, the names of the
+// object that the task works on, and the task's input. If RetryMs is set, the task does not begin before that time.
 func (q *Queue) Add(p *ledger.Plan, task *state.Task) error {
 	kind, known := q.kinds[task.Kind]
 	if !known {

@@ -103,7 +103,7 @@ func (r *Runner) loop(ctx context.Context) {
 		case id := <-r.queue.added:
 			r.finder.candidates = append(r.finder.candidates, candidate{id: id})
 		case <-r.ended:
-			// Force a new search, because the last search may have found the ended task while it was still running.
+			// Force a new search. The last search may have seen this task while it was still running, and so skipped it.
 			r.finder.reset()
 			if r.finder.declined { // Declined tasks may have waited for the worker that is now free.
 				err = r.finder.search(ctx)
@@ -157,8 +157,8 @@ func (r *Runner) hasSlot() bool {
 	return occupied < slots
 }
 
-// awaitOthers releases the slot of a task that has done its work, and waits briefly for other tasks to finish, because
-// concurrent proposals share a log entry.
+// awaitOthers releases the slot of a task that has done its work, and waits briefly for other tasks to finish. The tasks then
+// propose their results at the same time, so that the results share one Raft log entry.
 func (r *Runner) awaitOthers(id []byte) {
 	r.setActive(id, false)
 	backoff.Sleep(r.closing, endEvery-time.Duration(time.Now().UnixNano())%endEvery)

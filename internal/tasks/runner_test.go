@@ -40,7 +40,8 @@ func TestLeaseIsRenewed(t *testing.T) {
 	})
 }
 
-// On a disconnected node, a step ends 2 s before the lease expires. Another node starts only after that.
+// On a disconnected node, Attempt.Guard ends a step 2 s before the lease expires. Another node starts the task only after the lease
+// has expired.
 func TestGuardEndsAStepBeforeTheLease(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

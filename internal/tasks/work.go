@@ -144,7 +144,7 @@ func (r *Runner) end(kind Kind, a *Attempt, failure error) Result {
 		}
 	}
 	for {
-		// Replace the record only if it still has this worker's lease. That lease may have expired.
+		// Replace the record only if it still has this worker's lease. The lease may have expired, as long as no other node has taken the task.
 		if _, err := a.reload(); errors.Is(err, errLost) {
 			return Lost
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Choose selects the delegation mode for a client. asked lists the modes that the client accepts, or DelegateNothing to
-// decline all. If asked is empty, the warehouse's default applies.
+// Choose selects the delegation mode for a client. The parameter asked lists the modes that the client accepts. A client declines
+// all modes with DelegateNothing. If asked is empty, the warehouse's default applies.
 func (s *Store) Choose(asked ...Delegation) Delegation {
 	usual := cmp.Or(s.Clients.Delegation, DelegateCredentials)
 	if len(asked) == 0 {
@@ -39,8 +39,8 @@ const (
 	AccessNone      ClientAccess = "none"
 )
 
-// ClientAccess returns the access that this node gives to a warehouse's clients by default. note explains any limitation and how
-// to fix it. ClientAccess makes no request to the store.
+// ClientAccess returns the access that this node gives to a warehouse's clients by default. The result note explains any limitation
+// and how to fix it. ClientAccess makes no request to the store.
 func (w *Warehouses) ClientAccess(ctx context.Context, wh *Info) (access ClientAccess, note string) {
 	// Wait for the local state, because a follower acknowledges a change of the warehouse before it has applied that change.
 	if err := w.ledger.WaitApplied(ctx, wh.Index); err != nil {

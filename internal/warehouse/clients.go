@@ -26,8 +26,8 @@ const (
 type Clients struct {
 	// Delegation is the mode for clients that don't request a particular one. Default: DelegateCredentials.
 	Delegation Delegation
-	// ShareCredentials lets clients have the store's own credentials if it can't make temporary ones. Clients can then
-	// access everything in the store that the nodes can.
+	// ShareCredentials gives clients the credentials that the nodes use for the store, if the store can't vend credentials. Clients
+	// then have the same access to the store as the nodes.
 	ShareCredentials bool
 	// Defaults and Overrides are settings for clients. Overrides replace both the clients' own settings and the settings that the
 	// catalog derives from the store. An empty override removes a derived setting.
@@ -84,8 +84,8 @@ func clientsOf(rec *state.WarehouseClients) Clients {
 // override applies Overrides to the client settings that are derived from the store. An empty override deletes the
 // setting. Overrides for other keys are sent to clients with the warehouse's configuration.
 func (c *Clients) override(ofStore map[string]string) {
-	// If the warehouse has its own encryption settings for clients, drop the derived encryption settings. Derived settings are
-	// sent with each table and take precedence in a client, which would then encrypt with the nodes' key.
+	// If the warehouse has its own encryption settings for clients, drop the derived encryption settings. Otherwise a client would
+	// encrypt with the nodes' key: derived settings are sent with each table, and clients prefer them to the warehouse's settings.
 	if own := slices.AppendSeq(slices.Collect(maps.Keys(c.Defaults)), maps.Keys(c.Overrides)); slices.ContainsFunc(own, isEncryption) {
 		maps.DeleteFunc(ofStore, func(key, _ string) bool { return isEncryption(key) })
 	}

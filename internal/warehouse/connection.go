@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Connection has the facts about a warehouse on which the settings of an engine depend. None of them is secret.
+// Connection holds the information about a warehouse that is needed to configure an engine. It contains no secrets.
 type Connection struct {
 	// Scheme is the URL scheme of the warehouse's root, such as "s3".
 	Scheme string

@@ -34,7 +34,7 @@ type Create struct {
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
-	// Maintenance is the validated list of maintenance parts that are scheduled for its tables; "" disables maintenance.
+	// Maintenance is the validated list of maintenance parts that are scheduled for the warehouse's tables; "" disables maintenance.
 	Maintenance string
 	// Properties are inherited by the warehouse's tables.
 	Properties map[string]string
@@ -144,7 +144,8 @@ func checkHostStyle(v *state.View, rec *state.Warehouse) error {
 	return nil
 }
 
-// CheckMaintenance refuses a new warehouse with a purge delay or maintenance while older nodes would ignore them.
+// CheckMaintenance refuses a new warehouse that has a purge delay or maintenance, as long as the cluster has older nodes that would
+// ignore these settings.
 func CheckMaintenance(v *state.View, rec *state.Warehouse) error {
 	if rec.GetPurgeDelayMs() == 0 && rec.GetMaintenance() == "" {
 		return nil
@@ -152,8 +153,8 @@ func CheckMaintenance(v *state.View, rec *state.Warehouse) error {
 	return ledger.RequireRelease(v, command.HistoryVersion, "A purge delay or maintenance")
 }
 
-// seal encrypts the credentials own and stores them in rec. It does nothing if own is nil. Each attempt at the transaction
-// encrypts them again, because the data key may have been replaced.
+// seal encrypts the warehouse's credentials, given in the parameter own, and stores them in rec. It does nothing if own is nil.
+// Each attempt at the transaction must call seal again, because the data key may have been replaced.
 func (w *Warehouses) seal(ctx context.Context, p *ledger.Plan, rec *state.Warehouse, own *Credentials) error {
 	if own == nil {
 		return nil
@@ -175,8 +176,8 @@ func (w *Warehouses) seal(ctx context.Context, p *ledger.Plan, rec *state.Wareho
 	return nil
 }
 
-// checkStore refuses store settings that would have no effect, and an endpoint that would
-// receive the nodes' own credentials.
+// checkStore refuses store settings that would have no effect. It also refuses an endpoint without credentials, because the nodes
+// would send their own credentials to that endpoint.
 func checkStore(rec *state.Warehouse) error {
 	store, scheme := rec.GetStore(), schemeOf(rec.GetRoot())
 	sts := store.GetStsEndpoint() + store.GetStsRole() + store.GetStsExternalId()
@@ -228,8 +229,8 @@ func setIdempotencyRecord(p *ledger.Plan, rec *state.Warehouse, revision uint64)
 	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Warehouse{Warehouse: &state.WarehouseResponse{Warehouse: shown, Revision: revision}}}
 }
 
-// fromIdempotencyRecord returns the stored response to a repeated request. If that response has no Info.Generation, it fills in
-// the current generation, provided that the warehouse has not changed since.
+// fromIdempotencyRecord returns the stored response to a repeated request. The stored response may lack Info.Generation. In that
+// case the current generation is filled in, unless the warehouse has changed since the response was stored.
 func (w *Warehouses) fromIdempotencyRecord(ctx context.Context, stored *state.IdempotencyRecord) (*Info, error) {
 	then := stored.GetWarehouse().GetWarehouse()
 	v, err := w.ledger.View(ctx, ledger.Read{})

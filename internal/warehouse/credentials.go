@@ -89,8 +89,8 @@ func (c *Credentials) check(scheme string) (name string, err error) {
 	return "account key", nil
 }
 
-// serviceAccount validates a service account's key and returns the account's name. It
-// refuses Google's other credential files: they can name commands, files and addresses.
+// serviceAccount validates a service account's key and returns the account's name. It refuses Google's other kinds of credential
+// files, because they could make a node run a command, read a file or contact any address.
 func (c *Credentials) serviceAccount() (name string, err error) {
 	var key struct {
 		Type  string `json:"type"`

@@ -103,9 +103,12 @@ type fakeS3 struct {
 	objects map[string][]byte
 	refuse  string // a method that is forbidden
 	asked   []string
-	// sts is "" if there is no STS, "limits" if it restricts its credentials correctly, "no parts" if its credentials
-	// can't continue an upload in parts, "any case" if its policies ignore case, and "ignores" if its credentials may do
-	// everything.
+	// sts selects how the fake STS behaves:
+	//   - "": there is no STS.
+	//   - "limits": it restricts its credentials correctly.
+	//   - "no parts": its credentials can't continue a multipart upload.
+	//   - "any case": its policies ignore case.
+	//   - "ignores": its credentials may do everything.
 	sts     string
 	granted string // the prefix for which temporary credentials are valid
 }

@@ -41,8 +41,8 @@ type MonitorOptions struct {
 
 // Monitor checks that this node can write, read and delete in the store of each warehouse. It checks a store once after the node
 // starts or the warehouse changes. It repeats the check as long as checks or other calls to the store fail. Between checks, it
-// pings the store. Failed commits alone would not reveal an outage: clients fail when they write their files, before they send a
-// commit.
+// pings the store. The pings are needed because an outage may cause no failed commits: clients already fail when they write their
+// files, and never send the commit.
 type Monitor struct {
 	opts MonitorOptions
 
@@ -199,7 +199,8 @@ func (m *Monitor) ping(ctx context.Context, name string, h *storeHealth) {
 	h.pinging = false
 }
 
-// responds pings a store. A refusal counts as a response: some stores refuse each request for a missing object.
+// responds pings a store. The ping asks for an object that does not exist. ErrDenied counts as a response, because some stores deny
+// every request for a missing object.
 func (m *Monitor) responds(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeouts.Attempt)
 	defer cancel()

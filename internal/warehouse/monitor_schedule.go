@@ -15,8 +15,8 @@ const (
 	recheckRefusedAfter = time.Minute
 	// pingAfter is the time between two pings of a store that works.
 	pingAfter = 10 * time.Second
-	// stalledAfter is how long a check may go on after a failed call, before the store counts as unusable.
-	// The check of a store that hangs needs twelve seconds to fail.
+	// stalledAfter is how long a check may go on after a failed call, before the store counts as unusable. Waiting for the check's
+	// result would be too slow: if the store hangs, the check takes twelve seconds to fail.
 	stalledAfter = 2 * time.Second
 )
 
@@ -42,7 +42,7 @@ type checkResult struct {
 	record       string
 	began, ended time.Time
 	err          error
-	// ignoresCase is true if the check found ErrIgnoresCase. That error is a warning, and not an outage.
+	// ignoresCase is true if the check found ErrIgnoresCase. The Monitor reports ErrIgnoresCase as a warning, and not as an outage.
 	ignoresCase bool
 }
 

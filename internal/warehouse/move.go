@@ -11,8 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// MoveEmpty changes the root of the warehouse that the nodes' settings define. root must be canonical. The move is refused if any
-// record refers to the warehouse's files. The namespaces move with the warehouse. agreed is called last, and can refuse the move.
+// MoveEmpty changes the root of the default warehouse, which is defined by the nodes' settings. root must be canonical. The move is
+// refused if any record refers to the warehouse's files. The namespaces move with the warehouse. The function agreed is called
+// after all other checks, and can refuse the move by returning an error.
 func (w *Warehouses) MoveEmpty(ctx context.Context, name, root string, agreed func(context.Context) error) error {
 	key := state.WarehouseKey(name)
 	_, err := w.ledger.Transact(ctx, ledger.Change{}.In(name).On(key), func(ctx context.Context, p *ledger.Plan) error {
@@ -54,8 +55,8 @@ func staysBecause(reason string) error {
 	return ledger.Refuse(ledger.KindWarehouseRefused, "it %s; set --warehouse back, and add the new location with floeberg warehouse create", reason)
 }
 
-// requireNoFiles refuses a warehouse that has tables, views or purges. Dropped tables and views count too, as do those that exist
-// only in the history.
+// requireNoFiles refuses a warehouse that has tables, views or purges. Dropped tables and views count too, even if they exist only
+// in the history.
 func requireNoFiles(p *ledger.Plan, rec *state.Warehouse) error {
 	tables, views := state.TablesIn(rec.Name), state.ViewsIn(rec.Name)
 	present := []state.KeyRange{
@@ -75,8 +76,8 @@ func requireNoFiles(p *ledger.Plan, rec *state.Warehouse) error {
 	return checkPurges(p.View, p, rootsOf(rec))
 }
 
-// moveNamespaces moves the namespaces' locations from below the warehouse's current root to below root. The plan fails if a
-// namespace is added or changed meanwhile.
+// moveNamespaces rewrites the namespaces' locations, replacing the warehouse's current root with the parameter root. The plan fails
+// if a namespace is added or changed meanwhile.
 func moveNamespaces(p *ledger.Plan, rec *state.Warehouse, root string) error {
 	rest := state.NamespacesOf(rec.Name)
 	for e, err := range state.All[state.Namespace](p.View, rest) {

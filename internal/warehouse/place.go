@@ -20,15 +20,15 @@ const (
 
 // Places restricts the locations of warehouses that are created at run time.
 type Places struct {
-	// Allowed lists the locations where warehouses may use the nodes' own credentials or local directories. The restriction keeps
-	// the creator of a warehouse from gaining the nodes' permissions anywhere else.
+	// Allowed lists the locations where warehouses may use the nodes' own credentials or local directories. Without this
+	// restriction, a user could create a warehouse to access any location that the nodes can access.
 	Allowed []string
 	// Kept are the nodes' own locations, such as the backup store. No warehouse may overlap them.
 	Kept []string
 }
 
-// allowsNodeCredentials reports whether a canonical root is within an allowed location.
-// This check keeps the creator of a warehouse away from the other files that the nodes can reach.
+// allowsNodeCredentials reports whether a canonical root is within an allowed location. Without this check, a user could create a
+// warehouse to access any file that the nodes can access.
 func (p Places) allowsNodeCredentials(root string) bool {
 	return slices.ContainsFunc(p.Allowed, func(place string) bool { return storepath.Within(place, root) })
 }
@@ -87,8 +87,8 @@ func schemeOf(root string) string {
 	return scheme
 }
 
-// checkPlaces refuses roots that overlap the nodes' own locations, and roots that would need
-// the nodes' credentials where those are not allowed.
+// checkPlaces refuses a root that overlaps a location which the nodes use themselves. It also refuses a root that needs the nodes'
+// credentials but is outside Places.Allowed.
 func (w *Warehouses) checkPlaces(rec *state.Warehouse, roots []string) error {
 	own := hasOwn(rec)
 	for _, root := range roots {
@@ -119,8 +119,8 @@ func rootsOf(rec *state.Warehouse) []string {
 	return append([]string{rec.GetRoot()}, rec.GetAllowedRoots()...)
 }
 
-// checkOverlap refuses a warehouse whose roots overlap those of another one, since their
-// tables could then overlap too. The plan fails if any warehouse changes before it applies.
+// checkOverlap refuses a warehouse whose roots overlap another warehouse's roots, since their tables could then overlap too. The
+// plan fails if any warehouse changes before the plan is applied.
 func checkOverlap(v *state.View, p *ledger.Plan, rec *state.Warehouse) error {
 	others := 0
 	for e, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
@@ -146,8 +146,8 @@ func checkOverlap(v *state.View, p *ledger.Plan, rec *state.Warehouse) error {
 	return requireNoChange(p)
 }
 
-// requireNoChange makes the plan fail if any warehouse changes before the plan applies. It also records this plan as such a
-// change, so that concurrent plans fail.
+// requireNoChange makes the plan fail if any warehouse changes before the plan applies. The plan itself counts as a change of a
+// warehouse, so concurrent plans with the same requirement fail.
 func requireNoChange(p *ledger.Plan) error {
 	key := state.WarehousesChangedKey()
 	if _, err := p.RequireUnchanged(key); err != nil {

@@ -30,8 +30,8 @@ var probeContent = []byte("floeberg tried whether it can work here. This file ca
 var ErrIgnoresCase = errors.New("the store's policies ignore case: vended credentials for hr/ also reach HR/, so anybody who may create a table " +
 	"can read and write other tables' files. Remove the STS settings and use remote-signing, or accept that with the setting s3-sts-allow-any-case")
 
-// storeCheck checks that the catalog can write, read and delete in a store, before a change
-// that needs it is proposed. All attempts at one change share one check.
+// storeCheck checks that the catalog can write, read and delete in a store. The check runs before the node proposes a change that
+// needs the store. All attempts at one change share one check.
 type storeCheck struct {
 	stores *Stores
 	newID  func() [16]byte
@@ -76,8 +76,8 @@ func CheckVending(ctx context.Context, root string, cfg storage.Config) error {
 	return (&storeCheck{stores: stores, newID: randomID}).probeIssued(ctx, store, root)
 }
 
-// run checks the store of a record. It repeats the check only if the record has changed. own
-// has the new credentials in plain text, if the request has any.
+// run checks the store of a record. It repeats the check only if the record has changed. The parameter own has the new credentials
+// in plain text, if the request has any.
 func (t *storeCheck) run(ctx context.Context, rec *state.Warehouse, own *Credentials) error {
 	subject := &state.Warehouse{Name: rec.GetName(), Root: rec.GetRoot(), AllowedRoots: rec.GetAllowedRoots(), Store: proto.CloneOf(rec.GetStore())}
 	if own != nil {
@@ -156,7 +156,7 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 	return t.probeDenied(ctx, client, store, t.probeName(parent+strings.ToUpper(name)), ErrIgnoresCase)
 }
 
-// probeDenied checks that a client can't write to a location. It returns ifAllowed if the client can.
+// probeDenied checks that a client can't write to a location. If the write succeeds, it returns the error ifAllowed.
 func (t *storeCheck) probeDenied(ctx context.Context, client storage.Store, own *Store, location string, ifAllowed error) error {
 	switch err := client.Put(ctx, location, slices.Clone(probeContent)); {
 	case err == nil:
@@ -168,8 +168,8 @@ func (t *storeCheck) probeDenied(ctx context.Context, client storage.Store, own 
 	return nil
 }
 
-// probeMultipart checks that a client can upload in parts below a root. Some stores demand other
-// permissions for that than for a single request.
+// probeMultipart checks that a client can upload in parts below a root. Some stores require different permissions for a multipart
+// upload than for a single request.
 func (t *storeCheck) probeMultipart(ctx context.Context, client storage.Store, own *Store, root string) error {
 	location := t.probeName(root)
 	err := s3.PutMultipart(ctx, client, own.Store, location, slices.Clone(probeContent))
@@ -189,7 +189,7 @@ func (t *storeCheck) probeName(root string) string {
 	return fmt.Sprintf("%s/.floeberg-probe-%x", strings.TrimSuffix(root, "/"), t.newID())
 }
 
-// probe writes, reads and deletes an object below a root. If lists is set, it also lists objects.
+// probe writes, reads and deletes an object below a root. If the parameter lists is true, it also lists objects.
 func (t *storeCheck) probe(ctx context.Context, store storage.Store, root string, lists bool) error {
 	location := t.probeName(root)
 	if err := store.Put(ctx, location, slices.Clone(probeContent)); err != nil {
@@ -220,8 +220,8 @@ func (t *storeCheck) probe(ctx context.Context, store storage.Store, root string
 	return nil
 }
 
-// cleanUp deletes a test object whose deletion is not part of the check. A failed deletion is ignored, because the
-// object is small and explains itself.
+// cleanUp deletes a test object whose deletion is not part of the check. A failed deletion is ignored, because the object is small
+// and its content says what it is for.
 func (t *storeCheck) cleanUp(ctx context.Context, store storage.Store, location string) {
 	timeout := checkTimeouts.Attempt
 	if ctx.Err() != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// Creating a warehouse tests its temporary credentials. Otherwise clients would be the first to notice that these fail,
-// or are not limited to one table.
+// Creating a warehouse tests its vended credentials. Otherwise clients would be the first to notice that the credentials don't
+// work, or are not limited to one table.
 func TestCreateChecksTemporaryCredentials(t *testing.T) {
 	t.Parallel()
 	y, store := newYard(t), newFakeS3(t, "k")

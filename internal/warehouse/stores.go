@@ -27,8 +27,8 @@ type Opener interface {
 type StoresOptions struct {
 	// Latest returns the newest state that is available locally without waiting. The caller closes it. Required.
 	Latest func() (*state.View, error)
-	// MonotonicView returns a state at least as new as any that a read on this node has returned.
-	// It is used if Latest lacks the warehouse. The caller closes it. Required.
+	// MonotonicView returns a view that is at least as new as every earlier read on this node. It is used if the view from Latest
+	// lacks the warehouse. The caller closes the view. Required.
 	MonotonicView func(context.Context) (*state.View, error)
 	// Config has this node's settings for object stores.
 	Config storage.Config
@@ -54,8 +54,8 @@ type Stores struct {
 	monitor atomic.Pointer[Monitor]
 }
 
-// kept is an open store and the record that it was opened for. The record is compared by
-// its bytes: after a backup is restored, another record may have the same revision.
+// kept is an open store and the record that it was opened for. Records are compared by their bytes and not by revision, because a
+// different record may have the same revision after a restore.
 type kept struct {
 	record string
 	store  *Store
@@ -141,8 +141,8 @@ func (s *Stores) findRecord(ctx context.Context, name string) (record string, er
 	return record, nil
 }
 
-// recordIn reads the record of a warehouse from a state, closes the state, and closes the stores
-// of warehouses that have changed. It returns "" if there is no such warehouse.
+// recordIn reads the record of a warehouse from the view v, and closes v. It also closes the stores of warehouses that have
+// changed. It returns "" if there is no such warehouse.
 func (s *Stores) recordIn(v *state.View, name string) (record string, err error) {
 	defer v.Close()
 	changed, _, err := v.Get(state.WarehousesChangedKey())
@@ -159,8 +159,8 @@ func (s *Stores) recordIn(v *state.View, name string) (record string, err error)
 	return string(value.Data), nil
 }
 
-// closeChanged closes the stores of warehouses that have changed, and does so only once for each change. Without closeChanged,
-// revoked credentials would stay in memory until the warehouse is used again.
+// closeChanged closes the stores of warehouses that have changed. It checks the stores only once after each change. Without
+// closeChanged, revoked credentials would stay in memory until the warehouse is used again.
 func (s *Stores) closeChanged(v *state.View, changed uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -218,8 +218,8 @@ func (s *Stores) open(ctx context.Context, rec *state.Warehouse, timeouts storag
 	return s.openWith(rec, own, timeouts)
 }
 
-// openWith opens the store of a record with the warehouse's credentials, or with the node's
-// if own is nil. Empty timeouts mean the configured ones.
+// openWith opens the store of a record with the credentials in the parameter own. If own is nil, it uses the node's credentials. If
+// timeouts is empty, the configured timeouts apply.
 func (s *Stores) openWith(rec *state.Warehouse, own *Credentials, timeouts storage.Timeouts) (*Store, error) {
 	cfg := s.opts.Config
 	cfg.AllowLocations = rec.GetAllowedRoots()

@@ -42,7 +42,7 @@ type Update struct {
 	MaxFormatVersion *uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay *time.Duration
-	// Maintenance is the validated list of maintenance parts that are scheduled for its tables; "" disables maintenance.
+	// Maintenance is the validated list of maintenance parts that are scheduled for the warehouse's tables; "" disables maintenance.
 	Maintenance *string
 	// MaintenanceEngine is a validated URL; "" removes the engine.
 	MaintenanceEngine *string
@@ -57,8 +57,8 @@ func (q *Update) changesStore() bool {
 		q.STSEndpoint != nil || q.STSRole != nil || q.STSExternalID != nil || q.Credentials != nil || q.NodeCredentials
 }
 
-// Update changes a warehouse. If the access to its object store changes, it tests the store first. The update takes
-// effect at one log index: changes that were checked against the previous settings fail after it.
+// Update changes a warehouse. If the update changes how the object store is accessed, Update tests the store first. The update
+// takes effect at one log index. After that index, a transaction fails if it was checked against the previous settings.
 func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*Info, error) {
 	if q.Credentials != nil && q.NodeCredentials {
 		return nil, invalid("credentials and node_credentials exclude each other: send one of them")
@@ -239,8 +239,8 @@ func set[T any](value, to *T) {
 	}
 }
 
-// checkUpdate refuses locations that the warehouse must not have, and the removal of
-// locations in which files are still to be deleted.
+// checkUpdate refuses an update that gives the warehouse a forbidden location. It also refuses to remove a location that has files
+// which are waiting for deletion.
 func (w *Warehouses) checkUpdate(v *state.View, p *ledger.Plan, rec, next *state.Warehouse) error {
 	before, after := rootsOf(rec), rootsOf(next)
 	added := slices.DeleteFunc(slices.Clone(after), func(root string) bool { return slices.Contains(before, root) })

@@ -74,8 +74,8 @@ type Info struct {
 	PurgeDelay time.Duration
 	// Properties are inherited by its tables.
 	Properties map[string]string
-	// Maintenance lists the maintenance parts that are scheduled for its tables; "" disables maintenance. MaintenanceEngine is a
-	// URL, or "".
+	// Maintenance lists the maintenance parts that are scheduled for the warehouse's tables; "" disables maintenance.
+	// MaintenanceEngine is a URL, or "".
 	Maintenance, MaintenanceEngine string
 	// Credentials is the public part of the credentials, such as the id of an access key.
 	// It is empty if nodes use their own.

@@ -287,7 +287,7 @@ func TestUpdateNarrows(t *testing.T) {
 	_, err = y.cat.DropTable(t.Context(), by(""), "w", id, true)
 	refused(t, err, ledger.KindForbiddenLocation, "no longer include")
 
-	// Another warehouse may now use the removed root. The first one then can't get that root back.
+	// Another warehouse may now use the removed root. The first warehouse then can't get that root back.
 	y.create(warehouse.Create{Name: "x", Root: more + "/x"})
 	if _, err := y.Update(t.Context(), by(""), warehouse.Update{Name: "w", AllowedRoots: &[]string{more}}); err == nil {
 		t.Error("it has another's place back")
@@ -301,7 +301,7 @@ func TestUpdateNarrows(t *testing.T) {
 		t.Error(err)
 	}
 
-	// For the warehouse from the nodes' settings, allowed roots can be added and removed, but its store can't be changed.
+	// The default warehouse is defined by the nodes' settings. An update can add and remove its allowed roots, but can't change its store.
 	if _, err := y.Update(t.Context(), by(""), warehouse.Update{Name: "default", AllowedRoots: &[]string{y.site.Made() + "/d"}}); err != nil {
 		t.Error(err)
 	}

@@ -59,7 +59,7 @@ func (a *Archive) folder() string { return storepath.Join(a.opts.Folder, logFold
 
 func (a *Archive) location(s Segment) string { return storepath.Join(a.folder(), s.name()) }
 
-// List returns the segments, sorted by their first index. The longest of those with the same first index comes first.
+// List returns the segments, sorted by their first index. If several segments have the same first index, the longest comes first.
 func (a *Archive) List(ctx context.Context) ([]Segment, error) {
 	var out []Segment
 	for object, err := range a.opts.Store.List(ctx, a.folder()) {
@@ -91,8 +91,8 @@ func (a *Archive) Write(ctx context.Context, prevTerm uint64, entries []fsm.Entr
 	}
 	err = a.opts.Store.Put(ctx, a.location(s), data)
 	if errors.Is(err, storage.ErrExists) {
-		// An abandoned attempt or another leader wrote the segment, with the same entries, because committed entries
-		// never change.
+		// An abandoned attempt or another leader has already written this segment. It has the same entries, because committed
+		// entries never change.
 		err = nil
 	}
 	return s, len(data), err
@@ -156,7 +156,8 @@ func (a *Archive) decrypt(data []byte) ([]byte, error) {
 	return out, nil
 }
 
-// Prune deletes the segments that end at or before oldest, the index of the oldest kept snapshot. It returns the number of these segments.
+// Prune deletes the segments that end at or before the index in the parameter oldest, which is the index of the oldest kept
+// snapshot. It returns the number of these segments.
 func (a *Archive) Prune(ctx context.Context, oldest uint64) (int, error) {
 	segments, err := a.List(ctx)
 	if err != nil {

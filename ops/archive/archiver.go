@@ -33,8 +33,8 @@ type Bases interface {
 
 // ArchiverOptions configure an Archiver.
 type ArchiverOptions struct {
-	// Archive returns the destination, or an error while that is unknown. It is called before each write, after the
-	// entries were read, and may return another folder then. Required.
+	// Archive returns the archive to write to, or an error while the destination is unknown. The Archiver calls it after reading
+	// the entries and before each write. Each call may return an archive in a different location. Required.
 	Archive func(context.Context) (*Archive, error)
 	// Log is this node's log. Required.
 	Log Entries
@@ -42,8 +42,8 @@ type ArchiverOptions struct {
 	Bases Bases
 	// LogCut is the error that Log returns for entries that it no longer has. Required.
 	LogCut error
-	// Interval is how often new entries are archived. If all machines are lost at once, so are the entries of the
-	// last interval. Default: 5 s.
+	// Interval is how often new entries are archived. If all machines are lost at once, the entries of the last interval are lost
+	// too. Default: 5 s.
 	Interval time.Duration
 	// PruneInterval is how often segments that no snapshot needs are deleted. Default: 10 min.
 	PruneInterval time.Duration
@@ -58,8 +58,8 @@ type Gap struct{ From, To uint64 }
 type Status struct {
 	// Active reports whether this node writes the archive now.
 	Active bool
-	// Known reports whether this node has read the archive since it began to lead. Until then Archived is a lower
-	// bound, Pending an upper bound, and a gap is not known.
+	// Known reports whether this node has read the archive since it began to lead. Until then, Archived may be too low, Pending may
+	// be too high, and Gap may miss a gap.
 	Known bool
 	// Archived is the last archived entry.
 	Archived uint64
@@ -70,7 +70,7 @@ type Status struct {
 	LastError error
 	// Gap is the range of missing entries until a newer snapshot closes it; otherwise nil.
 	Gap *Gap
-	// Entries and Bytes count the archived entries and bytes since the start of this node, Failed the failed attempts.
+	// Entries and Bytes count the entries and bytes that this node has archived since it started. Failed counts the failed attempts.
 	Entries, Bytes, Failed uint64
 }
 
@@ -270,8 +270,8 @@ func (a *Archiver) write(ctx context.Context, entries []fsm.Entry) error {
 	return nil
 }
 
-// findNextEntry finds the next entry to archive. That entry follows the last segment that matches this node's log. If no segment
-// matches, it follows the oldest snapshot.
+// findNextEntry finds the next entry to archive. Archiving continues after the last segment that matches this node's log. If no
+// segment matches, archiving continues after the oldest snapshot.
 func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	segments, err := to.List(ctx)
 	if err != nil {
@@ -301,8 +301,8 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	case ok:
 		a.next, a.prevTerm = oldest.Index+1, oldest.Term
 	default:
-		// There is no snapshot yet. Start at the first entry, because the first snapshot may turn out older than the
-		// entries that are committed by now.
+		// There is no snapshot yet. Start at the first entry, because the first snapshot may turn out to be older than the current
+		// commit index. Starting later could leave a gap after that snapshot.
 		a.next, a.prevTerm = 1, 0
 	}
 	a.folder, a.gap = to.folder(), nil
@@ -315,8 +315,8 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	return nil
 }
 
-// findGap returns the last range of entries that no segment contains, or nil. It considers only the indexes between snapshot and
-// next, the next entry to archive.
+// findGap returns the last range of entries that no segment contains, or nil. It considers only the indexes between the parameters
+// snapshot and next. next is the index of the next entry to archive.
 func findGap(segments []Segment, snapshot, next uint64) (gap *Gap) {
 	reached := snapshot
 	for _, s := range append(slices.Clone(segments), Segment{First: next, Last: next}) {

@@ -399,7 +399,8 @@ func TestStoreFails(t *testing.T) {
 	})
 }
 
-// After a recovery, the log starts after a snapshot instead of at index 1. That counts as a gap only if the first snapshot in the store is older.
+// After a recovery, the log starts after a snapshot instead of at index 1. The missing entries count as a gap only if the first
+// snapshot in the store is older than the start of the log.
 func TestLogBeginsLate(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

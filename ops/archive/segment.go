@@ -36,7 +36,7 @@ const (
 
 // Header describes the content of a segment.
 type Header struct {
-	// First and Last are the indexes of its first and last entry. It has all entries in between.
+	// First and Last are the indexes of the segment's first and last entry. The segment has all entries in between.
 	First, Last uint64
 	// PrevTerm is the term of the entry before the first one, or 0 if it was unknown.
 	PrevTerm uint64

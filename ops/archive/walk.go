@@ -13,9 +13,9 @@ import (
 // Position identifies an entry of the log by index and term.
 type Position struct{ Index, Term uint64 }
 
-// After yields the entries after a position in batches, in order and without gaps, up to the end of the archive. If
-// entries are missing although there are later ones, it ends with ErrGap. If needed entries are damaged and in no
-// other segment, it ends with that segment's error.
+// After yields the entries after a position in batches, in order and without gaps, up to the end of the archive. If entries are
+// missing before the end of the archive, the sequence ends with ErrGap. If a segment is damaged and no other segment has its
+// entries, the sequence ends with the damaged segment's error.
 func (a *Archive) After(ctx context.Context, from Position) iter.Seq2[[]fsm.Entry, error] {
 	return func(yield func([]fsm.Entry, error) bool) {
 		segments, err := a.List(ctx)
@@ -42,13 +42,14 @@ func (a *Archive) After(ctx context.Context, from Position) iter.Seq2[[]fsm.Entr
 // candidate is a segment that continues the log after a position.
 type candidate struct {
 	entries []fsm.Entry
-	// certain means that the entry before the first one is known to have the requested term, and not only the right
-	// index.
+	// certain is true if the entry just before this candidate's entries is known to have the position's term. Otherwise only its
+	// index is known to match.
 	certain bool
 }
 
-// entriesAfter returns the entries that follow from, out of a single segment. If several segments continue the log, it picks the
-// segment with the highest term. The result ends early at an index for which another segment has a higher term.
+// entriesAfter returns entries that come after the position from. It takes them from a single segment. If several segments continue
+// the log, it picks the segment with the highest term. If another segment has a higher term for one of the entries, the result ends
+// before that entry.
 func (a *Archive) entriesAfter(ctx context.Context, segments []Segment, from Position) ([]fsm.Entry, error) {
 	var found []candidate
 	var broken error
@@ -87,7 +88,7 @@ func (a *Archive) entriesAfter(ctx context.Context, segments []Segment, from Pos
 	return a.truncateDiverged(ctx, segments, from, chooseHistory(found))
 }
 
-// truncateDiverged ends a run of entries at the point where another history with a higher term diverges from it.
+// truncateDiverged cuts off the entries in run at the first index for which another segment has an entry with a higher term.
 func (a *Archive) truncateDiverged(ctx context.Context, segments []Segment, from Position, run []fsm.Entry) ([]fsm.Entry, error) {
 	for _, s := range segments {
 		last := run[len(run)-1]
@@ -115,7 +116,8 @@ func (a *Archive) truncateDiverged(ctx context.Context, segments []Segment, from
 	return run, nil
 }
 
-// continues returns the entries of a segment that follow from. It reports whether the segment belongs to the same history as from.
+// continues returns the entries of a segment that come after the position from. It also reports whether the segment belongs to the
+// same log history as that position.
 func continues(h Header, entries []fsm.Entry, from Position) (candidate, bool) {
 	if h.First > from.Index {
 		known := h.PrevTerm != 0 && from.Term != 0

@@ -14,7 +14,7 @@ type Circumstances struct {
 	Access string `json:"access"`
 	// Authentication is the method by which the principal was authenticated.
 	Authentication string `json:"authentication"`
-	// Engine is the principal of a query engine that asked on behalf of its user. EngineOperation is the engine's name
+	// Engine is the principal of a query engine that sent the request on behalf of its user. EngineOperation is the engine's name
 	// for the operation. Both may be "".
 	Engine          string `json:"engine,omitempty"`
 	EngineOperation string `json:"engine_operation,omitempty"`
@@ -35,9 +35,8 @@ func (c Circumstances) Raw() json.RawMessage {
 	return raw
 }
 
-// Circumstances decodes the circumstances of a decision record. ok is false if an input was truncated, so that the
-// decision can't be evaluated again. For records of older versions, which stored no circumstances, c is empty and ok is
-// true.
+// Circumstances decodes the circumstances of a decision record. ok is false if an input was truncated. The decision can't be
+// evaluated again in that case. For records of older versions, which stored no circumstances, c is empty and ok is true.
 func (r *Record) Circumstances() (c Circumstances, ok bool) {
 	var context struct {
 		Circumstances

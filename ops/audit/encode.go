@@ -10,7 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// Size limits for untrusted texts, lists and contexts. A record has few such fields, so these limits also bound the size of a record.
+// Size limits for the untrusted strings, lists and contexts in a record. A record has few such fields, so these limits also bound
+// the size of a record.
 const (
 	maxText    = 512
 	maxList    = 16 << 10
@@ -26,7 +27,7 @@ const (
 // MaxLine is larger than any line can be with all its texts and lists escaped.
 const MaxLine = 256 << 10
 
-// appendRecord writes a record as a JSON object without its opening brace, so that a chain can insert its fields.
+// appendRecord writes a record as a JSON object without its opening brace, so that a chain can put its own fields before the record's fields.
 func appendRecord(out []byte, r *Record) []byte {
 	out = append(out, `"time":"`...)
 	out = r.Time.UTC().AppendFormat(out, time.RFC3339Nano)
@@ -182,7 +183,8 @@ func compactContext(context json.RawMessage) (line []byte, ok bool) {
 	return appendValue(nil, value, 0), true
 }
 
-// isCompact reports whether a context can be part of a line as it is: a short object without anything to escape or cut.
+// isCompact reports whether a context can be copied into a line unchanged. The context must be a short object, with nothing to
+// escape or truncate.
 func isCompact(context json.RawMessage) bool {
 	special := func(c byte) bool { return !isPlain(c) && c != '"' }
 	return len(context) <= maxText && context[0] == '{' && !slices.ContainsFunc(context, special) && json.Valid(context)

@@ -9,15 +9,15 @@ import (
 const (
 	// failureWindow is how long equal failures are counted together.
 	failureWindow = time.Minute
-	// maxSingle limits the failures that get their own records within one window, for each address and reason.
-	// maxSingles limits them for all addresses together.
+	// maxSingle is how many failures with the same address and reason get their own records within one window. maxSingles is the
+	// same limit for all addresses together.
 	maxSingle, maxSingles = 10, 600
 	// maxSources limits the addresses whose failures are counted separately. Failures from further addresses are counted together.
 	maxSources = 1024
 )
 
-// failures combines authentication failures when there are many. Unauthenticated clients can cause any number of
-// them, which must not displace other records.
+// failures combines authentication failures when there are many. Unauthenticated clients can cause any number of failures, and
+// their records must not displace other records.
 type failures struct {
 	mu      sync.Mutex
 	until   time.Time
@@ -25,11 +25,12 @@ type failures struct {
 	seen    map[failureKind]*repeated
 }
 
-// failureKind is the key by which failures are grouped. It includes the id of a known API key, so that a combined record counts
-// only the attempts with the API key that the record names.
+// failureKind is the key by which failures are grouped. If the request used a known API key, keyID is set. A combined record names
+// one API key, so it must not count attempts with other API keys.
 type failureKind struct{ source, reason, keyID string }
 
-// repeated counts failures of one kind. The last failure represents all failures that got no record of their own.
+// repeated counts failures of one kind. The failures that got no record of their own share one combined record, which is based on
+// the last failure.
 type repeated struct {
 	singles int
 	last    Record

@@ -13,7 +13,7 @@ import (
 
 // FileOptions configure a File.
 type FileOptions struct {
-	// Path is the current file. Older files stay beside it, with the number of their first record in their names.
+	// Path is the current file. Rotated files stay in the same directory, and each has the number of its first record in its name.
 	Path string
 	// MaxBytes and MaxAge are the limits at which a new file is started; 0 means no limit.
 	MaxBytes int64
@@ -173,7 +173,7 @@ func (f *File) Close() error {
 // began implements history.
 func (f *File) began() time.Time { return f.beganAt }
 
-// setBegan sets beganAt if first, the oldest line, started the hash chain in an empty data directory.
+// setBegan sets beganAt if the oldest line, given in the parameter first, started the hash chain in an empty data directory.
 func (f *File) setBegan(first *Line, err error) {
 	if err == nil && first != nil && first.beganInNewFolder() {
 		f.beganAt = first.Time

@@ -15,8 +15,8 @@ import (
 // readBackBytes is how much of a file is read at once when reading backwards.
 const readBackBytes = 256 << 10
 
-// readBack implements history. It opens the current file before listing the older files. If the current file is rotated
-// meanwhile, it also appears in that list, and readOlderBack skips it.
+// readBack implements history. It opens the current file before listing the older files. If the current file is rotated meanwhile,
+// the same file also appears among the older files, and readOlderBack skips it.
 func (f *File) readBack(ctx context.Context, until time.Time, visit func(line []byte) bool) error {
 	current, err := os.Open(f.opts.Path)
 	var known os.FileInfo
@@ -47,7 +47,8 @@ func (f *File) readBack(ctx context.Context, until time.Time, visit func(line []
 	return nil
 }
 
-// readOlderBack reads a rotated file backwards. It skips the file if it is the same as known, which the caller has already read.
+// readOlderBack reads a rotated file backwards. The parameter known is a file that the caller has already read. If path is the same
+// file, readOlderBack skips it.
 func readOlderBack(ctx context.Context, path string, known os.FileInfo, until time.Time, visit func([]byte) bool) (more bool, err error) {
 	file, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -67,15 +68,15 @@ func readOlderBack(ctx context.Context, path string, known os.FileInfo, until ti
 	return readFileBack(ctx, file, info.Size(), until, visit)
 }
 
-// readFileBack calls visit with each whole line of a file, newest first. It skips lines that are later than until. It returns
-// false if visit returned false.
+// readFileBack calls visit with each whole line of a file, newest first. It skips lines with a time after the parameter until. It
+// returns false if visit returned false.
 func readFileBack(ctx context.Context, file io.ReaderAt, size int64, until time.Time, visit func([]byte) bool) (more bool, err error) {
 	end, err := endBefore(ctx, file, size, until)
 	if err != nil {
 		return false, err
 	}
-	// rest is the end of a line that starts before the current block. torn means that the text after the last line
-	// break has not been skipped yet.
+	// rest is the end of a line that starts before the current block. torn is true until the loop has skipped the unfinished line
+	// at the end, which is the text after the last line break.
 	var rest []byte
 	torn := true
 	for end > 0 {
@@ -113,13 +114,13 @@ func readFileBack(ctx context.Context, file io.ReaderAt, size int64, until time.
 	return torn || visit(rest), nil
 }
 
-// endBefore returns the file offset after the last line that is not later than until. If until is zero, it returns the end of the
-// file. The lines are sorted by time, so it uses a binary search.
+// endBefore returns the file offset after the last line whose time is at or before the parameter until. If until is zero, it
+// returns the end of the file. The lines are sorted by time, so endBefore uses a binary search.
 func endBefore(ctx context.Context, file io.ReaderAt, size int64, until time.Time) (int64, error) {
 	if until.IsZero() {
 		return size, nil
 	}
-	// Invariant: the lines before begin are not later than until, and the lines from end on are later.
+	// Invariant: the lines before offset begin have times <= until, and the lines from offset end on have times > until.
 	begin, end := int64(0), size
 	for begin < end {
 		middle := begin + (end-begin)/2

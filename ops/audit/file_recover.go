@@ -158,8 +158,9 @@ func firstLine(path string) (*Line, error) {
 	return line, nil
 }
 
-// first implements history. A rotation deletes a file only if the maximum number of files exists. So if there are fewer files and the
-// earliest lines are missing, first returns 0. The cluster then keeps the number that it has stored. Otherwise a restart would hide the loss.
+// first implements history. It returns 0 if the earliest lines are missing although the number of files is below the maximum.
+// Rotation deletes a file only at that maximum, so something else has removed those lines. After a result of 0, the cluster keeps
+// the line number that it has stored, and a verification reports the loss. Otherwise a restart would hide the loss.
 func (f *File) first() uint64 {
 	if f.oldest > 1 && !f.full {
 		return 0
@@ -167,8 +168,8 @@ func (f *File) first() uint64 {
 	return f.oldest
 }
 
-// findOldest finds the oldest line that the next rotation keeps. The cluster stores this line's number, so the line must not be
-// deleted before the cluster has stored a higher number.
+// findOldest finds the oldest line that the next rotation keeps. The cluster stores this line's number, and a verification expects
+// the line to exist. So the line must survive until the cluster has stored a higher number.
 func (f *File) findOldest() error {
 	f.oldest = 0
 	files, err := Files(f.opts.Path)

@@ -88,8 +88,8 @@ func olderFiles(path string) ([]string, error) {
 	return files, nil
 }
 
-// isOlder reports whether rest, a file name without the log's prefix, has the form that olderName produces. This check
-// protects unrelated files in the directory from deletion.
+// isOlder reports whether a file name has the form that olderName produces. The parameter rest is the name without the log's
+// prefix. This check protects unrelated files in the directory from deletion.
 func isOlder(rest, ext string) bool {
 	rest, ok := strings.CutSuffix(rest, ext)
 	at, first, found := strings.Cut(rest, "-")

@@ -41,8 +41,8 @@ func written(f *testing.F) (raw []byte, heads []Head) {
 	return raw, []Head{head}
 }
 
-// FuzzVerify checks that any input is read to its end, and verifies successfully only if it starts with the
-// original log. It uses no disk, so that the fuzzer can try many inputs.
+// FuzzVerify checks that the verifier reads any input to its end, and accepts the input only if it starts with the original log.
+// The test uses no disk, so that the fuzzer can try many inputs.
 func FuzzVerify(f *testing.F) {
 	whole, heads := written(f)
 	f.Add(whole, true)

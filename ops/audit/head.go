@@ -2,7 +2,8 @@ package audit
 
 import "time"
 
-// Head describes how far a node has certainly written its audit log to one sink. The cluster stores it in the replicated state.
+// Head describes the position up to which a node's audit log is known to be written to one sink. The cluster stores the Head in the
+// replicated state.
 type Head struct {
 	Node  string     `json:"node"`
 	Sink  string     `json:"sink" schema:"enum: [file, stdout, syslog]"`

@@ -20,7 +20,7 @@ const (
 	Count OnFailure = "count"
 )
 
-// Observer has a function for each kind of event. Nil functions are skipped. They must not block.
+// Observer has a function for each kind of event. Nil functions are skipped. The functions must not block.
 type Observer struct {
 	// Recorded is called for each record.
 	Recorded func(Event)

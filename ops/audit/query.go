@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// Query selects records. An empty field matches all. Older binaries ignore fields that they don't know, so Trail.Find
-// filters their responses again. This works only if each new field narrows the selection.
+// Query selects records. An empty field matches all. Older binaries ignore fields that they don't know, so Trail.Find filters their
+// responses again. Filtering can only remove records, so each new field must narrow the selection.
 type Query struct {
 	// Principal selects records by the id of their principal. Older binaries use this field instead of Caller.
 	Principal string `json:"principal,omitempty"`
-	// Caller is the id or the name of a principal, or the id of an API key. If Caller is a key's id, KeyOwner is that key's
-	// principal. A record without a KeyID then matches if its principal is KeyOwner.
+	// Caller is the id or the name of a principal, or the id of an API key. If Caller is the id of an API key, KeyOwner holds the
+	// key's principal. A record that has no KeyID then matches if its principal equals KeyOwner.
 	Caller   string `json:"caller,omitempty"`
 	KeyOwner string `json:"key_owner,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
@@ -30,8 +30,8 @@ type Query struct {
 	Event     Event   `json:"event,omitempty"`
 	RequestID string  `json:"request_id,omitempty"`
 	Node      string  `json:"node,omitempty"`
-	// Warehouse and Resource are matched against a record's Resource, Object and To. Resource is a path, such as a
-	// namespace's levels and a table's name. It also matches everything below that path.
+	// Warehouse and Resource are matched against a record's Resource, Object and To. Resource is a path, such as a namespace's
+	// levels and a table's name. A query for a path also matches everything below that path.
 	Warehouse string   `json:"warehouse,omitempty"`
 	Resource  []string `json:"resource,omitempty"`
 	// Since is inclusive, and Until is exclusive.
@@ -76,14 +76,14 @@ func (q *Query) matchesResource(r *Record) bool {
 
 func (r *Record) hasAction(name string) bool { return name == r.Action || name == r.Operation }
 
-// isChange reports whether a record is the outcome or the denial of a change. A denial with neither Operation nor KeyID may be
-// from an older binary, so it is classified by its action. That fallback also matches the few reads that need the same action as
-// a change.
+// isChange reports whether a record is the outcome or the denial of a change. A denial with neither Operation nor KeyID may be from
+// an older binary, so isChange classifies such a denial by its action. A few reads need the same action as a change, so their
+// denials are counted as changes too.
 func (r *Record) isChange() bool {
 	return r.Event == Outcome || r.Decision == Deny && (r.Operation != "" || r.KeyID == "" && slices.Contains(changeActions, r.Action))
 }
 
-// Position is a place in the list of all nodes' records, the newest first. It is unique for each record.
+// Position is a place in the list of all nodes' records, which is sorted newest first. Each record has its own Position.
 type Position struct {
 	Time time.Time `json:"t"`
 	Node string    `json:"n"`
@@ -132,9 +132,8 @@ func (p Position) after(other Position) bool {
 // the search.
 const maxSearched = 16 << 20
 
-// A search skips lines that can't match without parsing them. After maxSkipped bytes it parses one line anyway, to
-// learn which time it has reached. Skipped bytes are divided by skipDiscount before they are charged to the search
-// limit.
+// A search skips lines that can't match, without parsing them. After skipping maxSkipped bytes, it parses one line anyway, to learn
+// the timestamp that it has reached. Skipping is cheap, so skipDiscount skipped bytes count as one byte toward the search limit.
 const maxSkipped, skipDiscount = 64 << 10, 8
 
 // Found is the result of a search on one node.

@@ -9,8 +9,8 @@ import (
 // unescaped matches texts that need no escaping in JSON.
 var unescaped = regexp.MustCompile(`^[\w .:@#/|+=,-]+$`)
 
-// requiredTexts rules out records without parsing them, because parsing is most of a search's work. Each element
-// is a list of alternative texts. The JSON of a matching record contains at least one text from every list.
+// requiredTexts lets a search reject records without parsing them, because parsing is most of a search's work. Each element is a
+// list of alternative texts. The JSON of a matching record contains at least one text from every list.
 type requiredTexts [][][]byte
 
 func (q *Query) requiredTexts() (required requiredTexts) {

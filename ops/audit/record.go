@@ -26,7 +26,7 @@ const (
 	Begin Event = "begin"
 	// End is the orderly end of a process.
 	End Event = "end"
-	// Lost stands for records that are missing in the chain because the sink did not write them.
+	// Lost marks a place in the chain at which records are missing, because the sink did not write them.
 	Lost Event = "lost"
 )
 
@@ -117,8 +117,8 @@ func (r *Record) OtherWarehouse(defaultWarehouse string) string {
 	return of.Warehouse
 }
 
-// HasOtherRight reports whether the record is a decision about a change in which the checked permission (Action and
-// Resource) differs from the change itself (Operation and Object).
+// HasOtherRight reports whether the record is a decision about a change, and the permission that was checked differs from that
+// change. It compares Action with Operation, and Resource with Object.
 func (r *Record) HasOtherRight() bool {
 	if r.Event != Decision || r.Object == nil || r.Resource == nil {
 		return false

@@ -8,8 +8,8 @@ import (
 // maxRecentBytes limits the records in memory.
 const maxRecentBytes = 16 << 20
 
-// ring keeps the last records, the oldest first. It keeps them encoded, so that they don't hold the memory of their
-// requests.
+// ring keeps the last records, the oldest first. It stores them as JSON, because a Record could keep its request's memory from
+// being garbage collected.
 type ring struct {
 	most    int
 	bytes   int
@@ -18,7 +18,7 @@ type ring struct {
 
 func newRing(most int) *ring { return &ring{most: most} }
 
-// add adds a record that is a JSON object. Unknown fields are ignored when it is read.
+// add adds a record that is a JSON object. Unknown fields are ignored when the record is decoded later.
 func (r *ring) add(record []byte) {
 	r.records = append(r.records, record)
 	r.bytes += len(record)

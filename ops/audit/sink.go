@@ -29,7 +29,7 @@ type history interface {
 	began() time.Time
 	// tail returns the last lines, the oldest first. The parameter bytes is an approximate limit for their total size.
 	tail(bytes int64) ([][]byte, error)
-	// readBack calls visit with the lines that are not later than until, the newest first, until visit returns false.
-	// A zero until means all lines. It may be called while lines are written.
+	// readBack calls visit with each line whose time is at or before the parameter until, the newest first. It stops when visit
+	// returns false. If until is zero, all lines qualify. readBack may be called while lines are written.
 	readBack(ctx context.Context, until time.Time, visit func(line []byte) bool) error
 }

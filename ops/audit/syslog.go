@@ -29,7 +29,7 @@ type Syslog struct {
 	files       tlsfiles.Files
 
 	conn net.Conn
-	// sent are the last lines written to a stream, at sentAt. The collector may not have received them.
+	// sent holds the last lines written to a stream, and sentAt is the time of that write. The collector may not have received these lines.
 	sent   []byte
 	sentAt time.Time
 }
@@ -44,8 +44,8 @@ const (
 	syslogPriority = 13*8 + 6
 )
 
-// ParseSyslog parses syslog://HOST[:PORT] (UDP), syslog+tcp://HOST[:PORT], syslog+tls://HOST[:PORT], or
-// syslog+unix:///PATH of a local socket. It returns a network of package net, or "tls".
+// ParseSyslog parses syslog://HOST[:PORT] (UDP), syslog+tcp://HOST[:PORT], syslog+tls://HOST[:PORT], or syslog+unix:///PATH of a
+// local socket. The result network is a network name as in package net, or "tls".
 func ParseSyslog(text string) (network, address string, err error) {
 	u, err := url.Parse(text)
 	if err != nil || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
@@ -78,8 +78,9 @@ func ParseSyslog(text string) (network, address string, err error) {
 
 var errBadSyslog = errors.New("expected syslog://HOST:PORT, syslog+tcp://HOST:PORT, syslog+tls://HOST:PORT or syslog+unix:///PATH")
 
-// NewSyslog returns a sink for a collector. It connects at the first write, so that a collector that is down does not
-// keep a node from starting. A collector that requests a client certificate gets the one in files, if they are set.
+// NewSyslog returns a sink for a collector. It connects at the first write, so that a collector that is down does not keep a node
+// from starting. If the collector requests a client certificate, the sink sends the certificate from the parameter files, if there
+// is one.
 func NewSyslog(text string, files tlsfiles.Files, now func() time.Time) (*Syslog, error) {
 	network, address, err := ParseSyslog(text)
 	if err != nil {

@@ -127,8 +127,8 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 // Nodes returns the ids of the nodes whose logs are searched.
 func (t *Trail) Nodes() []string { return t.Peers.Nodes() }
 
-// Decisions returns the last recorded decisions of all nodes, the newest first: denials and allowed changes. They
-// include principal, tenant, groups, action, resource and context, so that each decision can be repeated.
+// Decisions returns the last recorded decisions of all nodes, the newest first: denials and allowed changes. The records include
+// principal, tenant, groups, action, resource and context, so that each decision can be evaluated again.
 func (t *Trail) Decisions(ctx context.Context, most int) (*Page, error) {
 	return t.Find(ctx, Query{Event: Decision}, Position{}, most)
 }

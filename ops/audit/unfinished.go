@@ -10,9 +10,9 @@ import (
 // longestChange limits how far back unfinishedChanges searches, counted from the last record of the killed process.
 const longestChange = 15 * time.Minute
 
-// unfinishedChanges returns a synthetic Outcome record for each change that the previous process authorized but did not
-// finish because it was killed. Such a change may have been applied, so it must appear in lists of changes. records are
-// the most recent records, the oldest first.
+// unfinishedChanges returns a synthetic Outcome record for each change that the previous process authorized but did not finish
+// because it was killed. Such a change may have been applied, so it must appear in lists of changes. The parameter records holds
+// the end of the log, the oldest record first.
 func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 	finished := make(map[string]bool)
 	var last time.Time

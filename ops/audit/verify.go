@@ -31,8 +31,8 @@ type Finding struct {
 // VerifiedNode is the result for one node's log.
 type VerifiedNode struct {
 	Node string `json:"node"`
-	// First and Last are the numbers of its first and last record. ProvenTo is the last record that the cluster
-	// confirms, or 0.
+	// First and Last are the numbers of the log's first and last record. ProvenTo is the number of the last record that matches a
+	// hash stored in the cluster, or 0.
 	First    uint64 `json:"first"`
 	Last     uint64 `json:"last"`
 	ProvenTo uint64 `json:"proven_to" doc:"The last record that matches the cluster's own copy of its hash."`
@@ -49,8 +49,8 @@ type Verification struct {
 	Notes        []string       `json:"notes" doc:"Parts of the log that could not be verified, with the reasons."`
 }
 
-// Verify reads files of audit logs, in any order, and finds removed, altered, inserted and moved records. heads are
-// the positions that the cluster remembers. If they are nil, records cut off at the end can't be detected.
+// Verify reads files of audit logs, in any order, and finds removed, altered, inserted and moved records. heads holds the log
+// positions that the cluster has stored. If heads is nil, Verify can't detect that records were cut off the end of a log.
 func Verify(ctx context.Context, files []string, heads []Head) (*Verification, error) {
 	ordered, err := sortFiles(files)
 	if err != nil {
@@ -128,8 +128,8 @@ func sortFiles(files []string) ([]string, error) {
 	return out, nil
 }
 
-// readLine reads a line without its line break. whole is false for text after the last line break. Of a line beyond
-// the maximum length, only the beginning is returned.
+// readLine reads a line without its line break. whole is false for text after the last line break. If a line exceeds the maximum
+// length, readLine returns only its beginning.
 func readLine(in *bufio.Reader) (line []byte, whole bool, err error) {
 	for {
 		part, err := in.ReadSlice('\n')
@@ -158,8 +158,8 @@ func readLine(in *bufio.Reader) (line []byte, whole bool, err error) {
 type knownRun struct {
 	run  *RunHead
 	sink string
-	// last is the number of the last record read, or 0 if there is none. matched is true if the record at the stored position was
-	// read. wrong is true if that record differs from the stored hash.
+	// last is the number of the last record read, or 0 if there is none. The cluster has stored the position and hash of one
+	// record. Once the verifier has read that record, matched is true if the hashes are equal, and wrong is true if they differ.
 	last    uint64
 	matched bool
 	wrong   bool
@@ -247,8 +247,8 @@ func (v *verifier) checkLine(path string, number uint64, raw []byte) {
 		v.addNote("node %s: a new log begins at %s, after record %d, because the data directory was empty", line.Node, line.Time.Format(time.RFC3339), c.last.Seq)
 		c.report.First = line.Seq
 	case known != nil && known.sink != fileSink && line.Seq == 1:
-		// This run wrote to a sink other than a file, so it starts a new chain. That hides no loss, because the cluster
-		// has stored the last record of each process.
+		// This process wrote to a sink other than a file, so it starts a new chain. The new chain can't hide lost records, because
+		// the cluster has stored the last record of each process.
 	case known == nil && line.beginsChain():
 		at.Problem = c.checkNewChain(path, line)
 	default:
@@ -276,8 +276,9 @@ func (v *verifier) checkLine(path string, number uint64, raw []byte) {
 	}
 }
 
-// checkNewChain checks a line with which a process starts a new chain after the records of another process. It returns the problem,
-// or "". A new chain is normal at a collector, where each process starts one. In a node's own file, the chain always continues.
+// checkNewChain checks the first line of a process that starts a new chain, if records of another process precede that line. It
+// returns the problem, or "". A new chain is normal at a collector, where each process starts one. In a node's own file, the chain
+// always continues.
 func (c *nodeChain) checkNewChain(path string, line *Line) string {
 	var begin beginContext
 	_ = json.Unmarshal(line.Context, &begin) // without a file or in earlier releases there is none

@@ -29,7 +29,8 @@ func TestVerify(t *testing.T) {
 	principal := regexp.MustCompile(`"principal":"p"`)
 	for name, tc := range map[string]struct {
 		change func([]string) []string
-		// finds is the expected first finding with the cluster's stored positions, and offline is the one without them. "" means no finding.
+		// finds is the first finding that is expected if Verify gets the cluster's stored positions. offline is the first finding
+		// that is expected without these positions. "" means no finding.
 		finds, offline string
 	}{
 		"nothing": {func(all []string) []string { return all }, "", ""},
@@ -199,8 +200,8 @@ func FuzzParseLine(f *testing.F) {
 	})
 }
 
-// TestVerifyCollectedCopy verifies the lines that a stream sink received from two processes of a node that also writes a file. In
-// the stream, each process begins a new chain.
+// TestVerifyCollectedCopy verifies the lines that a stream sink received from two successive processes of one node. The node also
+// writes a file. In the stream, each process begins a new chain.
 func TestVerifyCollectedCopy(t *testing.T) {
 	t.Parallel()
 	dir, c := t.TempDir(), newClock()
@@ -244,8 +245,8 @@ func TestVerifyCollectedCopy(t *testing.T) {
 	}
 }
 
-// TestVerifyCollectedCopyOffline verifies what a collector received from three processes, of which the second one
-// crashed, without the positions that the cluster remembers.
+// TestVerifyCollectedCopyOffline verifies the lines that a collector received from three processes. The second process crashed. The
+// verification does not use the positions that the cluster has stored.
 func TestVerifyCollectedCopyOffline(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -2,7 +2,8 @@ package audit
 
 import "github.com/floeberg/floeberg/internal/base/disk"
 
-// watched returns a function that runs calls to a sink. If the sink is a file and changes wait for it, the disk watch monitors each call.
+// watched returns a function that runs calls to a sink. Changes wait for the sink if OnFailure is Refuse. If the sink is also a
+// file, the function lets Options.Disk monitor each call.
 func (o *Options) watched(sink Sink) func(do func() error) error {
 	if _, isFile := sink.(*File); !isFile || o.Disk == nil || o.OnFailure != Refuse {
 		return func(do func() error) error { return do() }

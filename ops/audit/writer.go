@@ -57,7 +57,7 @@ type writer struct {
 	closed bool
 	reopen bool
 	health health
-	// reached is the end of the chain, synced the end of the part that survives a crash.
+	// reached is the end of the chain. synced is the end of the part of the chain that would survive a crash.
 	reached, synced Mark
 }
 
@@ -78,8 +78,8 @@ type Mark struct {
 	// Seq and Hash are those of the last line that is certainly written.
 	Seq  uint64
 	Hash Hash
-	// Kept is the oldest existing line, of this run or an earlier one; 0 if it is unknown. Older lines were deleted
-	// according to the settings.
+	// Kept is the number of the oldest existing line, which an earlier process may have written; 0 if it is unknown. Older lines
+	// were deleted according to the settings.
 	Kept uint64
 	// Began is when the chain began in an empty data folder; zero if that is unknown.
 	Began time.Time
@@ -283,7 +283,7 @@ func (w *writer) reopenIfRequested() {
 	}
 }
 
-// close ends the writer. It writes the waiting records, and abandons a sink that still hangs in a write when ctx has ended.
+// close ends the writer. It writes the waiting records. If the sink still hangs in a write when ctx ends, close abandons the sink.
 func (w *writer) close(ctx context.Context, last entry) error {
 	w.mu.Lock()
 	w.queue = append(w.queue, last)

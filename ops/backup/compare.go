@@ -17,8 +17,8 @@ type comparisons struct {
 	end   func()
 }
 
-// compare checks the backup store for a Revert if this node leads. It checks right after an election and then periodically,
-// because an idle cluster writes no backup that would reveal a revert. It reports whether the newest known snapshot belongs to an
+// compare checks the backup store for a Revert if this node leads. It checks right after an election and then periodically. Writing
+// a backup also makes this check, but an idle cluster writes no backups. It reports whether the newest known snapshot belongs to an
 // earlier series of backups (see Revert).
 func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	c := &k.comparisons
@@ -48,6 +48,6 @@ func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 }
 
 // Compared returns a channel that is closed once this node, as leader, has checked for a Revert, or the check has failed for ten
-// minutes. A leader starts no deletions before that: if the leader was started from an old disk image, all deletion delays would
-// appear to be over.
+// minutes. A leader deletes no files until the channel is closed. The leader may have been started from an old disk image, and all
+// deletion delays would then appear to be over.
 func (k *Scheduler) Compared() <-chan struct{} { return k.comparisons.ended }

@@ -50,8 +50,8 @@ func (w Progress) report(phase Phase, done, total int64) {
 	}
 }
 
-// writeBuffer is the size of the buffer that combines a stream's small writes, so that throttling pauses only after a
-// worthwhile amount of work.
+// writeBuffer is the size of the buffer that combines a stream's small writes. Without the buffer, throttling would pause after
+// every small write.
 const writeBuffer = 64 << 10
 
 // Create streams the state to the store, reads the upload back to verify it, and then writes the manifest. It buffers only a few

@@ -1,6 +1,6 @@
 // Package backup writes snapshots of the state to an object store, checks them and reads them back.
 //
-// Below the root in the settings, each cluster has a folder named after its id, and in it a folder of snapshots:
+// Below the configured root, each cluster has a directory named after its id, which contains a directory of snapshots:
 //
 //	<root>/<cluster id>/snapshots/<id>.snapshot       the stream that the state machine restores
 //	<root>/<cluster id>/snapshots/<id>.snapshot.age   the same, encrypted
@@ -13,6 +13,6 @@
 //	<root>/<cluster id>/marks/<line>-<fingerprint>   the last entry that a leader had when it wrote to the store
 //	<root>/<cluster id>/log/, line-<n>/log/          the archived log of line 0, and of line n
 //
-// The manifest is written last, after the upload has been read back and compared. So a snapshot with a manifest is
-// complete and was checked; an object without one is a leftover. Names are never used twice.
+// The manifest is written last, after the upload has been read back and compared. So a snapshot with a manifest is complete and was
+// checked. A snapshot object without a manifest is left over from a failed upload. Names are never used twice.
 package backup

@@ -20,9 +20,9 @@ type Keys struct {
 	identities []age.Identity
 }
 
-// ReadKeys reads a key file as written by age-keygen and "floeberg backup keygen": secret keys (AGE-SECRET-KEY-…) and
-// recipients (age1…), one a line. Snapshots are encrypted for all of them. With recipients alone a node can write
-// snapshots but not read them.
+// ReadKeys reads a key file as written by age-keygen and "floeberg backup keygen": secret keys (AGE-SECRET-KEY-…) and recipients
+// (age1…), one per line. Snapshots are encrypted for all keys in the file. If the file has only recipients, which are public keys,
+// a node can write snapshots but not read them.
 func ReadKeys(file string) (*Keys, error) {
 	data, err := usertext.ReadFile(file)
 	if err != nil {
@@ -57,7 +57,7 @@ func parseKeys(data []byte) (*Keys, error) {
 	if len(k.recipients) == 0 {
 		return nil, errors.New("the file has no key")
 	}
-	// Some kinds of recipients can't be combined. Try an encryption now, so that the error does not first appear at the first snapshot.
+	// age can't combine some kinds of recipients. Try an encryption now, so that such an error appears here and not at the first snapshot.
 	if _, err := age.Encrypt(io.Discard, k.recipients...); err != nil {
 		return nil, errors.New("its keys can't be combined, because they differ in strength")
 	}

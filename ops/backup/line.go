@@ -99,8 +99,8 @@ func (v *Repository) impliedMarks(ctx context.Context) (marks []mark, _ error) {
 }
 
 // Mark checks the store for a Revert, and returns the backup line to which this node's log belongs. It also writes a mark for the
-// last applied entry. Call Mark after producing a snapshot or log segment and before publishing that data, so that the mark
-// covers that data.
+// last applied entry. Call Mark after producing a snapshot or log segment and before publishing that data, so that the mark is at
+// least as new as every entry in that data.
 func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 	if v.opts.Log == nil {
 		return 0, nil
@@ -154,8 +154,8 @@ func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error
 	if _, lacks := lacking(); !lacks {
 		return line, nil
 	}
-	// This node may merely be behind, for example as a deposed leader, so catch up first. Each marked entry was committed before
-	// the listing, so a current state contains all of them unless the cluster was reverted.
+	// This node may merely be behind, for example as a deposed leader, so catch up first. Every marked entry was committed before
+	// the marks were listed. So if the node still lacks a marked entry after catching up, the cluster was reverted.
 	if err := v.opts.Log.CatchUp(ctx); err != nil {
 		return 0, fmt.Errorf("compare the backup store with the log: %w", err)
 	}

@@ -34,7 +34,7 @@ const (
 	maxWaiting = 16
 )
 
-// operations runs long operations one at a time, so that the load is never higher than that of a single operation.
+// operations runs long operations one at a time, so that their loads never add up.
 type operations struct {
 	node   string
 	now    func() time.Time
@@ -79,8 +79,8 @@ func (o *operations) close(ctx context.Context) error {
 	}
 }
 
-// start queues work as a new operation. It returns an existing operation instead if that would give the same result, or
-// if it was started with the same idempotency key.
+// start queues the function work as a new operation. If an existing operation would give the same result, or has the same
+// idempotency key, start returns that operation instead.
 func (o *operations) start(kind Kind, backup, key string, work func(context.Context, *operation) error) (Operation, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -116,8 +116,8 @@ func (k *Scheduler) Handle(_ context.Context, data []byte) ([]byte, error) {
 	return json.Marshal(a)
 }
 
-// Create asks the leader to create a snapshot, and returns once the operation is queued. key is an optional idempotency
-// key: a retry returns the operation that the key has started.
+// Create asks the leader to create a snapshot, and returns once the operation is queued. key is an optional idempotency key: a
+// retry with the same key returns the original operation.
 func (k *Scheduler) Create(ctx context.Context, key string) (*Operation, error) {
 	leader := k.opts.LeaderID()
 	if leader == "" {

@@ -15,8 +15,8 @@ type Retention struct {
 	Keep int
 	// MaxAge is the maximum age of a snapshot; 0 means no limit.
 	MaxAge time.Duration
-	// Abandoned exempts the snapshots of earlier backup lines (see Revert) from deletion. Otherwise they are treated as
-	// the oldest snapshots.
+	// Abandoned, if true, protects the snapshots of earlier backup lines (see Revert) from deletion. If it is false, these
+	// snapshots count as the oldest.
 	Abandoned bool
 	// Gaps are periods of time that are excluded from a snapshot's age.
 	Gaps calendar.Gaps
@@ -77,7 +77,7 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 	return ids, nil
 }
 
-// pruneLogs deletes the archived log of each earlier series of backups (see Revert) that has no snapshot left.
+// pruneLogs deletes the archived log of an earlier series of backups (see Revert) if that series has no snapshot left.
 func (v *Repository) pruneLogs(ctx context.Context, current uint64, kept map[uint64]bool) error {
 	for line := range current {
 		if kept[line] {

@@ -116,8 +116,8 @@ func (r *snapshotReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Check reads a snapshot back and checks it as far as possible without restoring it: the object's hash and, if there
-// is a key, every row, the state's checksum and the header.
+// Check reads a snapshot back and checks it as far as possible without restoring it. It always checks the object's hash. Unless the
+// decryption key is missing, it also checks every row, the state's checksum and the header.
 func (v *Repository) Check(ctx context.Context, m *Manifest, progress Progress) error {
 	if m.Encryption != nil && !v.opts.Keys.CanDecrypt() {
 		stored, err := v.open(ctx, m)
@@ -138,8 +138,8 @@ func (v *Repository) Check(ctx context.Context, m *Manifest, progress Progress) 
 	return checkHeader(m, header)
 }
 
-// Explain converts an error that the state machine has returned for a snapshot's content into ErrDamaged or
-// ErrNewerFormat, if one applies. It adds the snapshot's id to every error.
+// Explain takes an error that the state machine has returned for a snapshot's content. If possible, it converts the error to
+// ErrDamaged or ErrNewerFormat. It adds the snapshot's id to every error.
 func Explain(m *Manifest, err error) error {
 	switch {
 	case err == nil:

@@ -36,7 +36,7 @@ type Options struct {
 	Root  string
 	// ClusterID is the id of the cluster to which the snapshots belong. Required.
 	ClusterID string
-	// Others are further clusters whose snapshots ListAll and Find include, such as the clusters from which this cluster was recovered.
+	// Others lists more clusters, such as the clusters from which this cluster was recovered. ListAll and Find include their snapshots.
 	Others []string
 	// Keys encrypt the snapshots. If Keys is nil, snapshots are not encrypted.
 	Keys *Keys
@@ -109,8 +109,8 @@ type Damage struct {
 
 // Listing is the content of a repository.
 type Listing struct {
-	// Snapshots lists the snapshots whose objects have the expected sizes. The newest comes first: by series of backups (see
-	// Revert), and then by the position in the log.
+	// Snapshots lists the snapshots whose objects have the expected sizes. They are sorted newest first: by series of backups (see
+	// Revert), and within a series by log position.
 	Snapshots []*Manifest
 	// Line is the current backup line (see Revert) of the repository's own cluster.
 	Line uint64

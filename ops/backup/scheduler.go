@@ -148,8 +148,8 @@ func (k *Scheduler) poll(ctx context.Context) {
 	}
 	newLine := k.compare(ctx, v)
 	k.mu.Lock()
-	// Keep listing until a snapshot is known. Otherwise the node could not report a backup age if the store became
-	// unreachable.
+	// Keep listing until a snapshot is known. If the store becomes unreachable later, the node needs a known snapshot to report the
+	// age of the last backup.
 	unknown := k.listFailed != nil || k.newest == nil
 	stale := newLine || time.Since(k.listed) >= refreshEvery || unknown && time.Since(k.listed) >= k.opts.RetryAfter
 	k.mu.Unlock()

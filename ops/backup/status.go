@@ -26,7 +26,7 @@ type Status struct {
 	Store string `json:"store"`
 	// Newest is nil if there is no snapshot or the store has not been listed yet.
 	Newest *Manifest `json:"newest"`
-	// AgeSeconds is the age of the newest snapshot; 0 if nothing has changed since, nil if there is none.
+	// AgeSeconds is the age of the newest snapshot. It is 0 if nothing has changed since that snapshot, and nil if there is no snapshot.
 	AgeSeconds *float64 `json:"age_seconds"`
 	// Writing is true while this node writes a snapshot.
 	Writing bool `json:"writing"`
@@ -38,7 +38,8 @@ type Status struct {
 	Warnings []string         `json:"warnings"`
 }
 
-// overdue returns the age at which a snapshot counts as too old. That age exceeds the interval, because writing the next snapshot takes time.
+// overdue returns the age at which a snapshot counts as too old. The result exceeds the backup interval, because writing the next
+// snapshot takes time.
 func (k *Scheduler) overdue() time.Duration {
 	return k.opts.Interval + max(k.opts.Interval/2, time.Minute)
 }

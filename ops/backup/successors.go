@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// successorsOf returns the prefix that has one object for each successor of a cluster. It is outside the cluster's own prefix,
-// because operators may delete the cluster's prefix.
+// successorsOf returns the prefix that has one object for each successor of a cluster. These objects are kept apart from the
+// cluster's backups, because operators may delete the whole prefix that holds those backups.
 func successorsOf(root, clusterID string) string {
 	return storepath.Join(root, "successors", clusterID)
 }
@@ -31,7 +31,8 @@ func Successors(ctx context.Context, store Store, root, clusterID string) (ids [
 	return ids, nil
 }
 
-// Supersede records a successor for the given clusters, and for every cluster from which they were restored or recovered. It is idempotent.
+// Supersede records a successor for the given clusters, and for every cluster from which those clusters were restored or recovered.
+// It is idempotent.
 func Supersede(ctx context.Context, store Store, root, successor string, clusters []string) error {
 	done := map[string]bool{"": true, successor: true}
 	for queue := slices.Clone(clusters); len(queue) > 0; queue = queue[1:] {

@@ -15,7 +15,8 @@ import (
 // immutable lists the extensions of large files that never change once they are written: the state's table files and Raft's snapshots.
 var immutable = []string{".sst", ".blob", ".bin"}
 
-// copyTree makes a working copy of a folder, with links in place of the immutable files. A missing folder is not copied.
+// copyTree makes a working copy of a directory. It creates symbolic links to the immutable files instead of copying them. It does
+// nothing if the directory is missing.
 func copyTree(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -35,8 +35,8 @@ type FolderInfo struct {
 	Members    []Peer     `json:"members"`
 }
 
-// Compare compares two logs by last term and then by last index. The result is positive if the log of f is more up to
-// date than that of other, and negative if it is less.
+// Compare compares two logs by last term and then by last index. The result is positive if f has the more up-to-date log, and
+// negative if the parameter other has it.
 func (f *FolderInfo) Compare(other *FolderInfo) int {
 	return cmp.Or(cmp.Compare(f.LastTerm, other.LastTerm), cmp.Compare(f.LastIndex, other.LastIndex))
 }
@@ -162,8 +162,8 @@ func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error)
 	return f, nil
 }
 
-// openData opens the log and the state in dir, which is the data directory or a copy of it. If data is missing, lost
-// describes it.
+// openData opens the log and the state in dir, which is the data directory or a copy of it. If data is missing, the result lost
+// describes the loss.
 func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
 	f.machine, err = fsm.Open(fsm.Options{Dir: filepath.Join(dir, datadir.State), Logger: logger, Halt: func(error) {}})
 	if err != nil {

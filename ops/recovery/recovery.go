@@ -1,5 +1,4 @@
-// Package recovery starts a new cluster from the data folder of one node after the majority
-// of the old cluster was lost for good.
+// Package recovery starts a new cluster from the data directory of one node, after the old cluster has permanently lost its quorum.
 package recovery
 
 import (
@@ -131,9 +130,10 @@ func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...a
 	if err := os.Mkdir(backup, 0o700); err != nil {
 		return "", errors.Join(fmt.Errorf("data-dir: %w", err), os.RemoveAll(build))
 	}
-	// This order makes an interruption safe. A node with a state but no log refuses to start. With the new log and the
-	// old cluster's state, it asks the operator to move that state aside. With the new log and no state, it restores
-	// the state from the new snapshot.
+	// The order of these moves makes an interruption safe:
+	//   - After the first move, the node has a state but no log, and refuses to start.
+	//   - After the second, it has the new log and the old cluster's state, and asks the operator to move that state aside.
+	//   - After the third, it has the new log and no state, and restores the state from the new snapshot.
 	for _, move := range [][2]string{
 		{r.folder.Join(datadir.Raft), filepath.Join(backup, datadir.Raft)},
 		{filepath.Join(build, datadir.Raft), r.folder.Join(datadir.Raft)},
@@ -150,7 +150,8 @@ func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...a
 	return backup, r.folder.Claim(r.Folder.NodeID)
 }
 
-// build writes two directories into dir: the state after the last log entry, and Raft files with a snapshot of that state and the new members.
+// build writes two directories into dir. One holds the state after the last log entry. The other holds Raft's files, with a
+// snapshot of that state and the new members.
 func (r *Recovery) build(ctx context.Context, dir string, printf func(format string, args ...any)) (err error) {
 	machine, err := fsm.Open(fsm.Options{Dir: filepath.Join(dir, datadir.State), Logger: r.opts.Logger, Halt: func(error) {}})
 	if err != nil {
@@ -199,8 +200,7 @@ func (r *Recovery) build(ctx context.Context, dir string, printf func(format str
 	return err
 }
 
-// copyState copies the state of one machine to another. Both compute its checksum, so damage
-// is noticed and not copied.
+// copyState copies the content of one state machine to another. Both machines compute the checksum, so damage is noticed and not copied.
 func copyState(from, to *fsm.Machine) error {
 	out, in := io.Pipe()
 	written := make(chan error, 1)

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// checkDrill refuses an ordinary restore into a drill cluster, which would end the drill. It also refuses a drill until all nodes support drills.
+// checkDrill refuses an ordinary restore into a cluster that runs a restore drill, because that restore would end the drill. It
+// also refuses to start a drill unless all nodes support drills.
 func checkDrill(v *state.View, q Request) error {
 	if !q.Drill {
 		return ledger.RefuseInDrill(v)
@@ -18,8 +19,8 @@ func checkDrill(v *state.View, q Request) error {
 	return ledger.RequireRelease(v, command.HoldsVersion, "A restore drill")
 }
 
-// checkDrillTarget refuses a drill in the cluster that wrote the backup. It also refuses a drill in a recovered
-// cluster, because that cluster would supersede its predecessor.
+// checkDrillTarget refuses a drill in the cluster that wrote the backup. It also refuses a drill in a recovered cluster, because a
+// recovered cluster supersedes the cluster that it was recovered from, and a drill must not supersede any cluster.
 func (p *plan) checkDrillTarget(own *state.Cluster) error {
 	if p.request.Drill && (p.snapshot.ClusterID == own.GetId() || len(own.GetPredecessors()) > 0) {
 		return fmt.Errorf("%w: a drill makes this cluster permanently read only; start a new cluster for it, and name the original with --cluster-id", ErrBadRequest)

@@ -16,7 +16,8 @@ import (
 // maxLostRules bounds the masks and filters that a restore names.
 const maxLostRules = 100
 
-// lostChanges describes the masks, filters and settings that exist at the latest point in the backup store, but not in the restored state.
+// lostChanges describes the masks, filters and settings that the restore loses. They exist in the newest state that the backup
+// store has, but not in the restored state.
 func (p *plan) lostChanges(ctx context.Context, restored *content, scratch string) ([]string, error) {
 	last, err := planFrom(ctx, p.place, p.snapshot.ClusterID, Request{ToEnd: true})
 	if err != nil {

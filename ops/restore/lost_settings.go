@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// settingTag is the prefix of those entries in a record's LostRules that describe settings. Release 0.6 prints
-// these entries among the masks and filters.
+// settingTag marks an entry in a record's LostRules as a setting. The entry starts with this text. Release 0.6 prints these entries
+// among the masks and filters.
 const settingTag = "another value of "
 
 // lostSettings returns the names of the settings that were changed after the restored version. Both lists have the newest version first.

@@ -7,14 +7,15 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// ownSpaces describe this cluster and its nodes, so a restore does not replace them: the
-// cluster's identity, decisions about its members, and the positions of their audit logs.
-// The lost cluster's nodes may have had the same names.
+// ownSpaces are the key spaces that describe this cluster and its nodes: the cluster's identity, decisions about its members, and
+// the positions of their audit logs. A restore does not replace these records. The backup's records could be mistaken for this
+// cluster's, because the lost cluster's nodes may have had the same names.
 var ownSpaces = []state.Space{state.SpaceCluster, state.SpaceMember, state.SpaceAudit}
 
-// preserve returns the writes that put back this cluster's own records after the state was
-// replaced: ownSpaces; the API keys, so that the caller is not locked out; and the
-// warehouses whose names the restored state does not have.
+// preserve returns the writes that put back this cluster's own records after the state was replaced:
+//   - the records in ownSpaces
+//   - the API keys, so that the caller is not locked out
+//   - each warehouse whose name is not in the restored state
 func preserve(v *state.View, restored map[string]*state.Warehouse) ([]*command.Write, error) {
 	var writes []*command.Write
 	for _, space := range ownSpaces {
@@ -43,8 +44,8 @@ func preserve(v *state.View, restored map[string]*state.Warehouse) ([]*command.W
 	if err != nil {
 		return nil, err
 	}
-	// The warehouses' secrets may be encrypted with these data keys. Which data key is
-	// active comes from the restored state.
+	// Keep this cluster's data keys, because the preserved warehouses' secrets may be encrypted with them. The restored state
+	// determines which data key is active.
 	known, err := v.DataKeys()
 	if err != nil {
 		return nil, err

@@ -41,25 +41,25 @@ type plan struct {
 	backups  *backup.Repository
 	archive  *archive.Archive
 	snapshot *backup.Manifest
-	// line lists the snapshots in the same series of backups (see backup.Revert) as snapshot, the newest first. It is set only
-	// for a point-in-time restore.
+	// line lists the series of backups (see backup.Revert) that the field snapshot belongs to, the newest first. It is set only for
+	// a point-in-time restore.
 	line    []*backup.Manifest
 	request Request
 	// olderRecoveries are clusters that were restored or recovered from the source cluster, but ended before the source
 	// cluster did.
 	olderRecoveries []string
-	// activated are the clusters that were activated as the source cluster's replacement. copies are clusters that were
-	// restored from it but not activated.
+	// activated are the clusters that were activated as the source cluster's replacement. copies are the clusters that were
+	// restored from the source cluster but not activated.
 	activated, copies []string
 }
 
 // newPlan finds the snapshot to begin with. It refuses impossible requests now, since the
 // restore itself runs in the background.
 //
-// If the request names no cluster, newPlan looks for the restore point in the backups of this cluster and of those from
-// which it was recovered. The request must name a cluster if several clusters have that point, or if the store has
-// backups of unrelated clusters. Otherwise a new cluster could restore an unrelated cluster's state by accident, and
-// write to its tables.
+// If the request names no cluster, newPlan looks for the restore point in the backups of this cluster and of the clusters from
+// which this cluster was recovered. The request must name a cluster if several clusters have that point, or if the store has
+// backups of unrelated clusters. Otherwise a new cluster could restore an unrelated cluster's state by accident, and write to its
+// tables.
 func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (*plan, error) {
 	found, err := backup.Clusters(ctx, place.Store, place.Root)
 	switch {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// leaseTime is how long a node may be silent before another one can take its restore over.
+	// leaseTime is how long a node may be silent before another node can take over its restore.
 	leaseTime = 30 * time.Second
 	// stepTimeout bounds one step; a leader may have to be elected meanwhile.
 	stepTimeout = time.Minute
@@ -24,7 +24,8 @@ const (
 	replaceTimeout = 30 * time.Minute
 )
 
-// record is the running node's copy of the replicated record of a restore. A step applies only if no other node has changed the replicated record.
+// record is a local copy of a restore's record in the replicated state. The node that runs the restore holds the copy. A step of
+// the restore is applied only if no other node has changed the replicated record.
 type record struct {
 	ledger *ledger.Ledger
 
@@ -49,7 +50,8 @@ type step struct {
 	giveBack bool
 }
 
-// update commits s in one transaction with the restore's record, as modified by change. It may call change twice.
+// update commits the step s and the restore's record in one transaction. The function change modifies the record first, and may be
+// called twice.
 func (r *record) update(ctx context.Context, s step, change func(*state.Restore)) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

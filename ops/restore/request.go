@@ -17,9 +17,8 @@ type Request struct {
 	ClusterID string
 	// Snapshot is the id of the snapshot to begin with; "" is the newest possible one.
 	Snapshot string
-	// ToIndex, ToTime and ToEnd select another point than the snapshot's: the state after
-	// that log entry, at that replicated time, or after the last archived entry. At most one
-	// may be set.
+	// ToIndex, ToTime and ToEnd select a restore point other than the snapshot itself. ToIndex selects the state after a log entry,
+	// ToTime the state at a replicated time, and ToEnd the state after the last archived entry. At most one may be set.
 	ToIndex uint64
 	ToTime  time.Time
 	ToEnd   bool

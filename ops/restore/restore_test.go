@@ -239,7 +239,8 @@ func TestPredecessor(t *testing.T) {
 	})
 }
 
-// If the archive has a gap, a restore can still reach the points before the gap, and those from a newer snapshot on.
+// If the archive has a gap, a restore can still reach the points before the gap. After the gap, it can reach the points starting at
+// the next snapshot.
 func TestGapsAndDamage(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -1,15 +1,13 @@
 // Package restore restores a backup into an empty cluster.
 //
-// The backup is a snapshot, or the state of a point between two snapshots, which is made
-// from the snapshot and the archived log. It goes through the new cluster's log: its stream
-// is written as ordinary values, piece by piece, and one last transaction replaces the
-// state with it (see fsm/DESIGN.md). So each node has the state before or the state after,
-// whenever a node stops, and no client sees a part of it.
+// The restored state is either a snapshot, or a snapshot with the archived log replayed up to a later point. The restore sends that
+// state through the new cluster's Raft log, piece by piece, as ordinary values. One last transaction then replaces the cluster's
+// state with the content of these pieces (see fsm/DESIGN.md). So whenever a node stops, it has either the old state or the restored
+// state, and no client sees a partial restore.
 //
-// The progress is a record in the replicated state, so that every node can report it. The
-// node that runs the restore holds a lease. If the lease ends, a request with the same id
-// makes another node take over: from the beginning, or from the check of metadata files if
-// the state was replaced already.
+// The progress is a record in the replicated state, so that every node can report it. The node that runs the restore holds a lease.
+// If the lease ends, a request with the same id makes another node take over. The other node starts from the beginning, unless the
+// state was already replaced. In that case it continues with the check of the metadata files.
 package restore
 
 import (
@@ -160,8 +158,8 @@ func justStarted(err error) error {
 	return err
 }
 
-// prepare decides whether a restore can start. It returns the record to start from and
-// this cluster's identity, or the status if there is nothing to start.
+// prepare decides whether a restore can start. It returns the record to start from and this cluster's identity. If a restore with
+// the same id is running or has ended, prepare returns only its status, in known.
 func (r *Restorer) prepare(ctx context.Context, q Request) (rec *record, own *state.Cluster, known *Restore, err error) {
 	v, err := r.opts.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
@@ -233,7 +231,7 @@ func (r *Restorer) run(rec *record, work func(context.Context) error) (*Restore,
 // endTimeout bounds the step that records the end of a restore.
 const endTimeout = 10 * time.Second
 
-// end records the end of a restore. If this node is stopping, it only gives the lease back.
+// end records the end of a restore. If this node is stopping, end only releases the lease.
 func (r *Restorer) end(ctx context.Context, rec *record, s step, change func(*state.Restore)) error {
 	if ctx.Err() != nil {
 		s, change = step{giveBack: true}, func(*state.Restore) {}

@@ -101,8 +101,8 @@ func (p *plan) write(ctx context.Context, w io.Writer, scratch string, observe o
 	return c, p.checkNotSuperseded(&c.cluster)
 }
 
-// replay restores the snapshot into a state machine of its own, applies the archived log,
-// and writes the result. It deletes the scratch folder.
+// replay restores the snapshot into a state machine of its own, applies the archived log, and writes the result. It deletes the
+// scratch directory afterwards.
 func (p *plan) replay(ctx context.Context, c *content, snapshot io.Reader, w io.Writer, scratch string, observe observer) (err error) {
 	if err := os.RemoveAll(scratch); err != nil {
 		return fmt.Errorf("delete the directory for the replayed state: %w", err)
@@ -181,8 +181,8 @@ func (p *plan) advance(ctx context.Context, machine *fsm.Machine, observe observ
 	return fmt.Errorf("%w: the archived log ends at index %d", ErrOutOfRange, index)
 }
 
-// requireRightTime refuses the requested time if next, the first entry after that time, was stamped while the
-// clocks were ahead. That entry may really have been committed before the requested time.
+// requireRightTime checks the entry next, which is the first entry after the requested time. It refuses that time if the entry got
+// its timestamp while the clocks were ahead, because the entry may really have been committed before the requested time.
 func (p *plan) requireRightTime(next fsm.Entry) error {
 	ms, err := next.TimeMs()
 	for _, m := range slices.Backward(p.line) {

@@ -37,8 +37,8 @@ type Restore struct {
 	Started, Finished time.Time
 	// Store, ClusterID and Snapshot identify the restored snapshot.
 	Store, ClusterID, Snapshot string
-	// Index and Term are those of the restored state's last log entry, and Time its
-	// replicated time. While the archived log is replayed, Index is the last applied entry.
+	// Index and Term identify the last log entry of the restored state, and Time is the entry's replicated time. While the
+	// archived log is replayed, Index is the last applied entry.
 	Index, Term uint64
 	Time        time.Time
 	// Checksum is the checksum of the restored state, which all nodes have compared.

@@ -11,11 +11,13 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-// checkNoSuccessor refuses to restore a cluster's newest state if the cluster has a successor, because that state lacks the
-// successor's changes. A successor is a cluster in clusters that was recovered from the source cluster, or was activated as its
-// replacement. A successor that ended before the requested state is treated as a rehearsal and allowed, unless checkNotSuperseded
-// refuses it later. A request that names a backup, an index or a time is not checked, because it deliberately asks for a past
-// state.
+// checkNoSuccessor refuses to restore the source cluster's newest state if that cluster has a successor, because the state lacks
+// the successor's changes. A successor is one of the given clusters that was recovered from the source cluster, or was activated as
+// its replacement.
+//
+// There are two exceptions. If a successor ended before the requested state, it counts as a rehearsal and does not block the
+// restore, although checkNotSuperseded may refuse the restore later. If the request names a backup, an index or a time, it is not
+// checked, because it deliberately asks for a past state.
 func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	if q := p.request; q.Snapshot != "" || q.ToIndex > 0 || !q.ToTime.IsZero() {
 		return nil
@@ -56,8 +58,9 @@ func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	return p.offerSuccessors(choices)
 }
 
-// checkNotSuperseded refuses a state that seems newer than its recovered successor only because the old machines came back and
-// found that successor. It also refuses a state with an activated successor, unless "cluster keep" has dismissed that successor.
+// checkNotSuperseded refuses a restored state whose cluster was replaced by a successor. There are two cases:
+//   - The old machines came back after a recovery, and found the successor. Their state only seems newer than the successor's.
+//   - A successor was activated, and "cluster keep" has not dismissed it.
 func (p *plan) checkNotSuperseded(restored *state.Cluster) error {
 	var choices []string
 	for _, id := range p.activated {
@@ -73,7 +76,7 @@ func (p *plan) checkNotSuperseded(restored *state.Cluster) error {
 	return p.offerSuccessors(choices)
 }
 
-// offerSuccessors returns an error that lists the clusters in choices for the operator to choose from. It returns nil if choices is empty.
+// offerSuccessors returns an error that asks the operator to pick one of the clusters in choices. It returns nil if choices is empty.
 func (p *plan) offerSuccessors(choices []string) error {
 	if len(choices) == 0 {
 		return nil

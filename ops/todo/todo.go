@@ -14,7 +14,7 @@ func FirstBackup(clusterID string) string {
 	return "backups have the new cluster id " + clusterID + ": write it down for --cluster-id; with a backup store, run floeberg backup create"
 }
 
-// List returns the operator's remaining steps for a restored or recovered state, one line each. from is the id of the
+// List returns the operator's remaining steps for a restored or recovered state, one line each. The parameter from is the id of the
 // source cluster.
 func List(v *state.View, from string) ([]string, error) {
 	own, _, err := v.Cluster()

@@ -4,8 +4,8 @@ package traffic
 
 import "slices"
 
-// Buckets are the upper bounds of the latency histogram, in seconds. They range from a cached table load to a request's
-// deadline. Nodes exchange counts by bucket index, so changing the buckets requires a new Service name.
+// Buckets are the upper bounds of the latency histogram, in seconds. They range from the latency of a cached table load to a
+// request's deadline. Nodes exchange counts by bucket index, so changing the buckets requires a new Service name.
 var Buckets = [...]float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
 // Counts are numbers of completed requests.

@@ -94,8 +94,8 @@ func (s dropSite) reclaim(t *testing.T, ns string) {
 	s.awaitPurges(t, ns)
 }
 
-// wantDataFiles looks for Parquet files in the directories of the tables with the given name. It fails the test if want is true
-// and there are none, or if want is false and there are some.
+// wantDataFiles looks for Parquet files in the directories of the tables with the given name. The parameter want says whether such
+// files must exist or must be absent.
 func (s dropSite) wantDataFiles(t *testing.T, ns, table string, want bool) {
 	t.Helper()
 	var found []string
@@ -166,7 +166,7 @@ func TestSparkTakesFiles(t *testing.T) {
 			t.Run(ns+"/"+how, func(t *testing.T) {
 				spark := startPython(t, "Spark", tools.python, "spark/reader.py", string(session))
 				spark.ask(t, "CREATE NAMESPACE IF NOT EXISTS spark_catalog."+ns)
-				// do replaces each ~ in a statement with the namespace and the prefix of this subtest's table names.
+				// The function do replaces each ~ in a statement with the namespace and the prefix of this subtest's table names.
 				prefix := how + "_"
 				do := func(sql string) []string {
 					t.Helper()

@@ -90,9 +90,9 @@ func (f *flink) load(t *testing.T, ids int) {
 	f.emit(t, ids, func(i int) (int, bool) { return i, false })
 }
 
-// change emits random events for ids below the given limit. A tenth of them are deletes. A fifth target the same ten ids,
-// so that these ids change repeatedly within a checkpoint: Flink then writes position deletes or deletion vectors beside
-// its equality deletes.
+// change emits random events for ids below the given limit. One event in ten is a delete. One event in five goes to the same ten
+// ids, so that these ids change repeatedly within a checkpoint. Flink then writes position deletes or deletion vectors beside its
+// equality deletes.
 func (f *flink) change(t *testing.T, events, ids int) {
 	t.Helper()
 	f.emit(t, events, func(i int) (int, bool) {

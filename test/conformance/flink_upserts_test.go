@@ -116,8 +116,8 @@ func (l *levels) add(s streamTable) {
 	l.snapshots = append(l.snapshots, len(s.Snapshots))
 }
 
-// check requires each count to fall below a limit in each minute. The limits don't depend on the test's length, and a
-// table without maintenance exceeds them in the second minute.
+// check requires that the counts of data files, delete files and snapshots each fall to a limit at least once a minute. The limits
+// don't depend on the test's length, and a table without maintenance exceeds them in the second minute.
 func (l *levels) check(t *testing.T, table upsertTable) {
 	t.Helper()
 	// At each checkpoint, each of two tasks writes a data file and up to two delete files into each partition.

@@ -40,8 +40,8 @@ type heldRestriction struct {
 	except bool
 }
 
-// grantsModel predicts the permissions of principals. It represents a principal as the list of grant holders that apply to
-// it.
+// grantsModel predicts the permissions of principals. It represents a principal as a list of grant holders, such as the principal's
+// key and groups.
 type grantsModel struct {
 	grants []heldGrant
 	rules  []groupRule

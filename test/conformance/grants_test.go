@@ -146,7 +146,7 @@ func (r *grantsRun) may(p grantee, level int, name string) bool {
 	return p.holders == nil || r.model.level(p.holders, name) >= level
 }
 
-// operates reports whether a principal may drop every mask and filter that restricts its own access to the named table or view.
+// operates reports whether a principal is allowed to remove all masks and filters that restrict the principal on the named table or view.
 func (r *grantsRun) operates(p grantee, name string) bool {
 	return !slices.ContainsFunc(r.model.restricting(p.holders, name), func(one heldRestriction) bool { return !r.may(p, mayOwn, one.name) })
 }

@@ -36,10 +36,10 @@ type observation struct {
 // columnID identifies a column, even after the column or its table is renamed.
 type columnID struct{ uuid, firstName string }
 
-// checkAccess reads all tables and views, and checks three rules. The guest may load only the names that the admin has
-// shared. A column that was hidden from the analyst must stay hidden, both if its table is renamed and if another table
-// takes over the name. A temporary table or view of dbt must hide the columns that are hidden in the dbt model that it
-// belongs to.
+// checkAccess reads all tables and views, and checks three rules:
+//   - The guest may load only the names that the admin has shared.
+//   - A column that was hidden from the analyst must stay hidden, even if its table is renamed or another table takes over the name.
+//   - A temporary table or view that dbt creates for a model must hide the same columns as the model.
 func (w *writerRound) checkAccess() {
 	w.listEntries()
 	for _, name := range slices.Sorted(maps.Keys(w.model.entries)) { // A dbt model sorts before its temporary names.

@@ -54,8 +54,8 @@ type writerRound struct {
 	*grantsRun
 	writer, analyst, guest grantee
 	top                    string
-	// guestGrant is the name on which the guest has a grant. public is the name with the label "public", which the guest
-	// may read if a policy permits that label.
+	// guestGrant is the name on which the guest has a grant. The field public is the name that has the label "public". The guest
+	// may read that name if a policy permits the label.
 	guestGrant, public string
 	// byName holds the last table or view observed under each name, even if the name is now unused.
 	byName map[string]observation
@@ -171,7 +171,8 @@ func (w *writerRound) step() {
 	}
 }
 
-// try sends a request of the writer as the CLI does, checks the readers' access, and reports whether the request succeeded.
+// try sends a request as the writer, in the form that the CLI uses. It then checks the readers' access, and reports whether the
+// request succeeded.
 func (w *writerRound) try(kind, method, path string, body any) bool {
 	res := w.send(w.writer, client.Request{Method: method, Path: path, Body: body, Header: http.Header{management.LiftRestrictionsHeader: {"true"}}})
 	w.steps = append(w.steps, fmt.Sprintf("writer: %s %s %v: %d", method, path, body, res.Status))
@@ -230,8 +231,8 @@ func (w *writerRound) rename(from, to string) bool {
 	return w.try("rename", "POST", "/v1/default/"+w.model.entries[from]+"/rename", renameBody(from, to))
 }
 
-// swap replaces a table or view: it creates staging, renames name to backup and staging to name, and drops backup. It
-// stops at the first refusal.
+// swap replaces the table or view called name, using the temporary names staging and backup. It stops at the first of these steps
+// that is refused: create staging, rename name to backup, rename staging to name, drop backup.
 func (w *writerRound) swap(name, kind, staging, backup string) {
 	done := w.create(staging, kind, w.byName[name].columns) && w.rename(name, backup) && w.rename(staging, name) && w.drop(backup)
 	if done {

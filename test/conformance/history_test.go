@@ -9,9 +9,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestHistory moves money between two tables in DuckDB's transactions, and sums both at earlier points in time with
-// DuckDB, PyIceberg and Spark. Then Spark changes tables with random statements. A read at each point in time, and an
-// undo to it, must yield the rows that the table had then.
+// TestHistory moves money between two tables in DuckDB transactions, and adds up the money in both tables at earlier points in time
+// with DuckDB, PyIceberg and Spark. Then Spark changes tables with random statements. For each point in time, both a read at that
+// time and an undo to that time must yield the rows that the table had then.
 //
 // HISTORY_ROUNDS=30 makes more statements and undos. HISTORY_SEED selects another random sequence.
 func TestHistory(t *testing.T) {

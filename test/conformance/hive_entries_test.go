@@ -22,8 +22,8 @@ func TestHiveWithoutLocks(t *testing.T) {
 	}
 }
 
-// TestHiveWithoutDirectSQL fences tables in a metastore that fails every update that is conditional on the table's
-// metadata location.
+// TestHiveWithoutDirectSQL fences tables in a metastore with direct SQL turned off. Such a metastore fails every update that is
+// conditional on the table's metadata location.
 func TestHiveWithoutDirectSQL(t *testing.T) {
 	t.Parallel()
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "4"), JavaFlags: append(javaFlags(), "-Dmetastore.try.direct.sql=false")}, 1)

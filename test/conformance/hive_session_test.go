@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// TestHiveSessionCatalog tries the fence with Spark's session catalog, which treats a fenced table as a plain Hive table.
-// That catalog needs a JVM of its own.
+// TestHiveSessionCatalog tries the fence with Spark's session catalog, which treats a fenced table as a plain Hive table. The
+// session catalog needs a JVM of its own.
 func TestHiveSessionCatalog(t *testing.T) {
 	t.Parallel()
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "3"), JavaFlags: javaFlags()}, 1)

@@ -30,8 +30,9 @@ func TestHiveWithTrino(t *testing.T) {
 	run("old", "CREATE SCHEMA sales")
 	run("old", "CREATE TABLE orders AS SELECT 1 AS id, 'Fram' AS ship, DECIMAL '1.50' AS price, TIMESTAMP '2024-01-02 03:04:05.678901' AS seen")
 	run("old", "INSERT INTO orders SELECT 2, 'Maud', price, seen FROM orders")
-	// A view stores the catalog name of the session that created it. Real users give the new catalog the old one's name.
-	// Here both catalogs exist at once, so create the view from a session of the new catalog.
+	// A view stores the catalog name of the session that created it. Real users give the new catalog the old catalog's name, so the
+	// stored name stays valid. Here both catalogs exist at once under different names, so create the view from a session of the new
+	// catalog.
 	s.runImport(t, 0)
 	run("lake", "CREATE VIEW old.sales.first COMMENT 'The first one' AS SELECT id, ship, price, seen, 'x' AS mark, ARRAY[id] AS ids FROM sales.orders WHERE id = 1")
 	run("old", "CREATE MATERIALIZED VIEW totals AS SELECT sum(price) AS total FROM orders")

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestIcebergGoOnReference runs the suite of test/suites/icebergo on the reference server. It shows that the
-// suite expects what Iceberg itself does.
+// TestIcebergGoOnReference runs the suite of test/suites/icebergo on the reference server. It shows that the suite's expectations
+// match Iceberg's own behavior.
 func TestIcebergGoOnReference(t *testing.T) {
 	t.Parallel()
 	ref := startReference(t)

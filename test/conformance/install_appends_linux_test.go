@@ -55,7 +55,7 @@ func newAppendJobs(t *testing.T, writers map[string]appender, rows []string) *ap
 	return all
 }
 
-// during runs the jobs from before a fault until after its repair, and then checks their errors.
+// during starts the jobs, calls causeAndRepair to cause a fault and repair it, and stops the jobs. It then checks the jobs' errors.
 func (a *appendJobs) during(fault string, tolerated func(error) bool, causeAndRepair func()) {
 	a.t.Helper()
 	ctx, stop := context.WithCancel(a.t.Context())
@@ -75,7 +75,7 @@ func (a *appendJobs) during(fault string, tolerated func(error) bool, causeAndRe
 	}
 }
 
-// awaitAppends waits until each job has completed four more appends: the current one, and one for each of the three nodes.
+// awaitAppends waits until each job has completed four more appends: the append in progress, and one append for each of the three nodes.
 func (a *appendJobs) awaitAppends() {
 	a.t.Helper()
 	goals := map[*appendJob]int64{}

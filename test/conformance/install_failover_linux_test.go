@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/network"
 )
 
-// TestInstallFailover connects four engines to an installation, and lets each machine fail. The engines start their
-// statements before the failover. Trino asks the catalog about each user.
+// TestInstallFailover connects four engines to an installation, and lets each machine fail. The engines start their statements
+// before the failover. Trino asks the catalog to authorize each user.
 func TestInstallFailover(t *testing.T) {
 	s := newInstallation(t)
 	s.install()

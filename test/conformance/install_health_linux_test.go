@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// awaitNoAlarm waits until no problem would raise an alert. The disk of a busy test machine may really be slow.
+// awaitNoAlarm waits until no problem would raise an alert. It can't check just once, because a busy test machine may really have a
+// slow disk for a while.
 func (s *installation) awaitNoAlarm() {
 	s.t.Helper()
 	s.poll("a status without an alarm", func() error {

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/network"
 )
 
-// TestInstallJobsDuringFaults lets PyIceberg, DuckDB and Spark append through the virtual IP while machines fail.
-// They have only the settings of floeberg connect, and repeat no statement. The test logs what each of them saw.
+// TestInstallJobsDuringFaults lets PyIceberg, DuckDB and Spark append through the virtual IP while machines fail. The engines have
+// only the settings that floeberg connect prints, and retry no statement. The test logs what each engine saw.
 func TestInstallJobsDuringFaults(t *testing.T) {
 	s := newInstallation(t)
 	s.install()

@@ -62,7 +62,8 @@ func TestInstallOutage(t *testing.T) {
 	awaitOutage()
 }
 
-// checkHandover runs a command on the holder of the virtual IP while a request waits there. The request must get its response.
+// checkHandover runs a command on the machine that holds the virtual IP, while a request is waiting on that machine. The request
+// must get its response.
 func (s *installation) checkHandover(command string) {
 	s.t.Helper()
 	holder := s.awaitHolder(nobody)

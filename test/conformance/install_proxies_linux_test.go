@@ -127,7 +127,7 @@ func (s *installation) joinWithOneID(join string, machines ...*machine.Machine) 
 	}
 }
 
-// awaitStatus waits until the output of "cluster status" matches the pattern wanted, and does not match unwanted.
+// awaitStatus waits until the output of "cluster status" matches the pattern in wanted, and does not match the pattern in unwanted.
 func (s *installation) awaitStatus(wanted, unwanted string) {
 	s.t.Helper()
 	var printed string

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/machine"
 )
 
-// TestInstallOverYears takes a cluster with a company's certificate through a drill, a power cut that outlasts the nodes'
-// certificates, and two losses of all machines.
+// TestInstallOverYears runs a cluster that uses a company's certificate. The cluster goes through a restore drill, a power cut
+// during which the nodes' certificates expire, and two losses of all machines.
 func TestInstallOverYears(t *testing.T) {
 	t.Parallel()
 	s := newInstallation(t)

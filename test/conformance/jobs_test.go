@@ -85,8 +85,8 @@ func (j *jobs) duckdb(t *testing.T, python string) {
 	j.run(t, python, "duckdb/access.py", map[string]any{"attach": snippet(t, "DuckDB", j.proxy.URL, cluster.Key)})
 }
 
-// clickhouse runs ClickHouse on a table that the manual's example for PyIceberg creates, because ClickHouse can't create a
-// table with the catalog's credentials.
+// clickhouse runs ClickHouse on an existing table. The manual's PyIceberg example creates that table, because ClickHouse can't
+// create a table with the catalog's credentials.
 func (j *jobs) clickhouse(t *testing.T, python, pyiceberg string) {
 	t.Helper()
 	newShell(t, j.proxy.URL).paste(t, "## PyIceberg", pyiceberg)

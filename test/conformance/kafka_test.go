@@ -85,7 +85,7 @@ func TestKafkaConnect(t *testing.T) {
 	}
 }
 
-// kafka is a broker and a worker of Kafka Connect, which copies the lines of a file into the topic "events".
+// kafka runs a Kafka broker and a Kafka Connect worker. The worker copies the lines of a file into the topic "events".
 type kafka struct {
 	connect *client.Client
 	file    *os.File

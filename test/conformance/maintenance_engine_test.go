@@ -48,8 +48,8 @@ func TestHandOver(t *testing.T) {
 	})
 }
 
-// startConnect runs a Spark Connect server with a configuration, and returns its address. Its sessions use the catalogs
-// of the whole JVM, so it can't share a JVM with other tests.
+// startConnect runs a Spark Connect server with a configuration, and returns its address. The server's sessions use JVM-wide
+// catalog settings, so the server can't share a JVM with other tests.
 func (s sparkTools) startConnect(t *testing.T, conf map[string]string) string {
 	t.Helper()
 	folder, address := t.TempDir(), port.Address(t)

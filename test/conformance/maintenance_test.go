@@ -35,7 +35,7 @@ func TestMaintenance(t *testing.T) {
 	runJob(t, duckdb, "duckdb/small_files.py", config)
 	conf := properties(t, snippet(t, "Spark", url, cluster.Key))
 	conf["spark.sql.shuffle.partitions"], conf["spark.sql.catalog.floeberg.cache-enabled"] = "1", "false"
-	// Each of three tasks writes its own files. The tables are tiny, so generated code only costs time.
+	// Each of three Spark tasks writes its own files. Turn code generation off, because it only costs time on such tiny tables.
 	conf["spark.sql.leafNodeDefaultParallelism"], conf["spark.sql.adaptive.enabled"], conf["spark.sql.codegen.wholeStage"] = "3", "false", "false"
 	config["session"] = spark.session(t, conf)
 	runJob(t, spark.python, "maintenance/job.py", config)

@@ -20,8 +20,8 @@ import (
 // files don't fit into one response.
 const largeManifests = 80
 
-// TestLargePlan plans scans of a table with many files, and logs the time and the node's memory beside
-// those of PyIceberg.
+// TestLargePlan plans scans of a table with many files, and logs the node's time and memory use. It logs the same measurements of
+// PyIceberg for comparison.
 func TestLargePlan(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")

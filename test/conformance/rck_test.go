@@ -45,9 +45,9 @@ func TestRCK(t *testing.T) {
 	}
 }
 
-// The number of tests in the kit's version that rck/pom.xml names. Ten of them are skipped for every catalog: one is
-// disabled, and the kit has no option to enable the other nine (five about the empty namespace, two about names with
-// slashes, and two about nested namespaces).
+// kitTests is the number of tests in the kit, in the version that rck/pom.xml names. kitNotRun of them are skipped for every
+// catalog. One is disabled. The kit has no option to enable the other nine: five about the empty namespace, two about names with
+// slashes, and two about nested namespaces.
 const (
 	kitTests  = 157
 	kitNotRun = 10
@@ -66,8 +66,7 @@ type kit struct {
 // kitFolders are the locations that the kit uses for some tables, whatever the warehouse is.
 var kitFolders = []string{"/tmp/ns", "/tmp/newdb"}
 
-// openKit waits until no other test process on this machine uses the kit, and removes the files from the kit's
-// directories after the test.
+// openKit waits until no other test process on this machine uses the kit. After the test, it removes the files from the kit's directories.
 func openKit(t *testing.T) kit {
 	t.Helper()
 	k := kit{jars: tool(t, "maven.sh", "rck/pom.xml"), temp: t.TempDir()}

@@ -21,8 +21,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestReadme follows the README from "make run" on, runs the script that `floeberg dev` prints, reads the demo's tables,
-// and ends it with Ctrl-C.
+// TestReadme follows the README from "make run" on, runs the script that `floeberg dev` prints, reads the demo's tables, and stops
+// `floeberg dev` with Ctrl-C.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	python := tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt")

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestRetentionBesideFlink removes partitions between Flink's load of a table and Flink's commit of upserts to those same
-// partitions. No commit may get a conflict, and only the expired rows of earlier commits may be deleted.
+// TestRetentionBesideFlink removes partitions after Flink has loaded a table, and before Flink commits upserts to those same
+// partitions. No commit may get a conflict. Row retention may delete only the expired rows of earlier commits.
 func TestRetentionBesideFlink(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, onMinIO(t, 1))

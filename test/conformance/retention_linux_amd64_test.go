@@ -11,8 +11,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestRetentionWithWrongClocks sets the leader's clock a year ahead, and then each follower's. Each run must remove the
-// expired row, and keep the younger ones. A worker is a new process for each run, so it has the machine's clock.
+// TestRetentionWithWrongClocks sets the leader's clock a year ahead, and then each follower's clock. Each maintenance run must
+// remove the expired row, and keep the younger rows. The workers' clocks stay correct, because each run starts a new worker
+// process.
 func TestRetentionWithWrongClocks(t *testing.T) {
 	t.Parallel()
 	const leap = 365 * 24 * time.Hour

@@ -144,8 +144,8 @@ func (j *retryingJob) surviveLostResponses() {
 	j.survive("500 and 503", reportUnknownOutcome, reportUnavailable)
 }
 
-// surviveRefusedConnections checks that an append succeeds although the proxy's port is closed for a while. The outage
-// lasts as long as a failover of the virtual IP after HAProxy dies.
+// surviveRefusedConnections checks that an append succeeds although the proxy's port is closed for a while. The outage lasts as
+// long as the virtual IP needs to fail over after HAProxy dies.
 func (j *retryingJob) surviveRefusedConnections() {
 	j.t.Helper()
 	if err := j.proxy.server.Close(); err != nil {

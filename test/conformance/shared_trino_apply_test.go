@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestApplyThroughTrino interrupts each apply after one change, and queries as a masked analyst before the next change.
+// TestApplyThroughTrino interrupts "floeberg apply" after each change that it makes. Before the next change, an analyst with a mask
+// runs a query.
 func TestApplyThroughTrino(t *testing.T) {
 	t.Parallel()
 	s := newTrinoSiteOnS3(t, nil)

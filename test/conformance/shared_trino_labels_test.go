@@ -39,8 +39,8 @@ var labelledModels = []labelledModel{
 	{name: "invoker_view", text: `select * from {{ ref('by_rename') }}`, isView: true},
 }
 
-// TestDbtLabels labels each kind of model after its first build, and rebuilds it three times under the manual's policies.
-// The label pii on a column masks that column for ann, and the same label on the table hides the table from bob.
+// TestDbtLabels labels each kind of model after its first build, and rebuilds it three times under the manual's policies. If a
+// column has the label pii, it is masked for ann. If the table has that label, the table is hidden from bob.
 func TestDbtLabels(t *testing.T) {
 	t.Parallel()
 	dbt, page := dbtCommand(t), dbtManual(t)

@@ -55,7 +55,7 @@ type trinoModel struct {
 
 var firstRows = []trinoRow{{1, "EU", "ab-1001"}, {2, "US", "ab-2002"}, {3, nil, "ab-3003"}, {4, "EU", nil}}
 
-// inSQL returns the quoted SQL names of a table and its schema, given the table's dotted name and a suffix for it.
+// inSQL returns the quoted SQL names of a table and its schema, given the table's dotted name. It appends suffix to the table's name.
 func inSQL(name, suffix string) (table, schema string) {
 	at := strings.LastIndexByte(name, '.')
 	return fmt.Sprintf("%q.%q", name[:at], name[at+1:]+suffix), fmt.Sprintf("%q", name[:at])

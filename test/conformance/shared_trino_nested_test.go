@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// trinoNestedFields checks that a mask also applies to fields with the column's name inside structs, lists and maps.
+// trinoNestedFields checks that a mask on a column also applies to fields of the same name inside structs, lists and maps.
 func trinoNestedFields(s *trinoSite, c trinoClient) {
 	const person = "row(name varchar, email varchar)"
 	c.want("root", "CREATE SCHEMA leads", trinoAccepts)

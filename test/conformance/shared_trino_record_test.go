@@ -20,8 +20,8 @@ import (
 // trinoRecording is the file that TestRecordedTrino of internal/app replays.
 const trinoRecording = "../../internal/app/testdata/trino.jsonl"
 
-// trinoRecorder is a proxy that records each distinct authorization request from Trino with its response, and the catalog
-// changes that the responses depend on.
+// trinoRecorder is a proxy that records each distinct authorization request from Trino, with its response. It also records the
+// catalog changes that the responses depend on.
 type trinoRecorder struct {
 	mu    sync.Mutex
 	lines [][]byte

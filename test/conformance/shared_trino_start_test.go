@@ -26,8 +26,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// trinoGroups is the file of Trino's group provider. The group ops is mapped to the admins; Trino's group admin must get
-// no permissions.
+// trinoGroups is the file of Trino's group provider. Trino's group "ops" is mapped to floeberg's admins. Trino's group "admin" must
+// get no permissions, despite its name.
 const trinoGroups = "analysts:ann,bob\netl:bob\nops:root\nadmin:cy\nsales:dbt\n"
 
 // trinoSite is a cluster that was set up by the steps of floeberg trino config.

@@ -57,8 +57,8 @@ func trinoRestrictions(s *trinoSite, c trinoClient) {
 	for _, sql := range []string{"CREATE SCHEMA sales", "CREATE SCHEMA hr", "CREATE TABLE hr.pay AS SELECT 1 id"} {
 		c.want("root", sql, trinoAccepts)
 	}
-	// Create the table through the REST API, because Trino can't create a column name with capitals. The struct column is
-	// named like the table, and its field "region" like a top-level column.
+	// Create the table through the REST API, because Trino can't create a column name with capitals. The struct column has the same
+	// name as the table, and the struct's field "region" has the same name as a top-level column.
 	s.check(s.send(http.MethodPost, "/v1/default/namespaces/sales/tables", `{"name":"orders","schema":{"type":"struct","fields":[
 		{"id":1,"name":"id","type":"long","required":false},{"id":2,"name":"region","type":"string","required":false},
 		{"id":3,"name":"Salary","type":"int","required":false},{"id":4,"name":"number","type":"string","required":false},

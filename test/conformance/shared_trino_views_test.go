@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// dbtViews are dbt's models in the schema sales. The table customers has a mask and a filter, and raw.people has none.
+// dbtViews are dbt's models in the schema sales. The table customers has a mask and a filter, and raw.people has neither.
 var dbtViews = map[string]string{
 	"customers":    `{{ config(materialized='table') }} select * from lake.raw.people`,
 	"whole":        `select * from {{ ref('customers') }}`,
@@ -117,7 +117,8 @@ func trinoViewOfChanges(c trinoClient) {
 	c.want("root", "ALTER TABLE raw.people EXECUTE rollback_to_snapshot("+first+")", trinoAccepts)
 }
 
-// trinoSwitchesToDefiner replaces an invoker view as dbt does. A definer view on top of it must work at once.
+// trinoSwitchesToDefiner replaces a SECURITY INVOKER view with a SECURITY DEFINER view, as dbt does. Another definer view that
+// reads from it must work at once.
 func trinoSwitchesToDefiner(c trinoClient) {
 	const staging = "CREATE OR REPLACE VIEW sales_staging.ids SECURITY %s AS SELECT id FROM lake.raw.people"
 	c.want("dbt", fmt.Sprintf(staging, "INVOKER"), trinoAccepts)

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// sparkServer is the JVM that all jobs of Spark share, because each JVM needs 20 s of processor time to
-// start and warm up. The first job starts it, and TestMain ends it.
+// sparkServer is the JVM that all Spark jobs share, because each JVM needs 20 s of CPU time to start and warm up. The first job
+// starts it, and TestMain ends it.
 //
 // Each job has its own session, and so its own catalogs with their tokens and S3 clients. Only Iceberg's
 // remote signer keeps its tokens and signatures for the whole JVM, so TestSigning must be the only test that signs.
@@ -106,9 +106,9 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 	return map[string]string{
 		"spark.sql.extensions":        sparkExtensions,
 		"spark.driver.extraClassPath": filepath.Join(s.jars, "*"),
-		// The JVM starts with its maximum heap, because a full garbage collection could delay the renewal of a token. A
-		// session whose renewal is refused could also delay other renewals: it retries for 3 s, and by default all
-		// sessions share one thread.
+		// The JVM starts with its maximum heap, because a full garbage collection could delay the renewal of a token. It also gets
+		// four threads for renewals. By default all sessions share one thread, and a session whose renewal is refused would block
+		// that thread with retries for 3 s.
 		"spark.driver.extraJavaOptions": strings.Join(javaFlags("-Xms2g", "-XX:MetaspaceSize=1g", "-Diceberg.rest.auth.refresh.num-threads=4"), " "),
 		"spark.driver.memory":           "2g",
 		"spark.driver.host":             "127.0.0.1",
@@ -124,8 +124,8 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 		"spark.default.parallelism":    "2",
 		"spark.sql.shuffle.partitions": "2",
 
-		// The tables are tiny, so these features only cost time. Adaptive execution stays on, to keep runs reproducible.
-		// Without it, the random names of the old files would determine how a rewrite distributes rows among the new files.
+		// The tables are tiny, so these features only cost time. Adaptive execution stays on, to keep runs reproducible. Without
+		// adaptive execution, the random names of the old files would determine how a rewrite distributes rows among the new files.
 		"spark.sql.codegen.wholeStage":         "false",
 		"spark.sql.codegen.factoryMode":        "NO_CODEGEN",
 		"spark.sql.artifact.isolation.enabled": "false",

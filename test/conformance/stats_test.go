@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestStatsOfDuckDB checks the reported row counts and sizes. They must be correct although DuckDB records no size, and
-// counts replaced deletion vectors twice.
+// TestStatsOfDuckDB checks the reported row counts and sizes. They must be correct, although DuckDB records no size and also counts
+// replaced deletion vectors twice.
 func TestStatsOfDuckDB(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 1})

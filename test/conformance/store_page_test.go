@@ -110,8 +110,8 @@ func (s *twoStores) switchCatalog() {
 	s.follow(blocks...)
 }
 
-// awaitReport waits until a metric has the given value. The output of "cluster status" must contain text if, and only if,
-// that value is not 0.
+// awaitReport waits until a metric has the given value. If the value is not 0, the output of "cluster status" must contain text.
+// Otherwise the output must not contain it.
 func (s *twoStores) awaitReport(metric string, value int, text string) {
 	s.t.Helper()
 	begun := time.Now()

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestPyIcebergWithACredential runs PyIceberg with the id and secret of a key against three nodes, a different node for
-// each request, until its token has been renewed several times.
+// TestPyIcebergWithACredential runs PyIceberg with the id and secret of an API key, until PyIceberg has renewed its token several
+// times. The cluster has three nodes, and each request goes to a different node.
 func TestPyIcebergWithACredential(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")

@@ -65,8 +65,8 @@ func (tools trinoTools) start(t *testing.T, catalogs map[string]string) string {
 	return awaitTrino(t, service)
 }
 
-// trinoConfig returns the settings of a single Trino. On a busy machine, the failure detector would mark Trino's own node
-// as failed.
+// trinoConfig returns the settings of a single Trino. It turns the failure detector off, because on a busy machine the detector
+// would mark Trino's own node as failed.
 func trinoConfig(port int) string {
 	return fmt.Sprintf("coordinator=true\nnode-scheduler.include-coordinator=true\nfailure-detector.enabled=false\nnode.environment=test\n"+
 		"node.bind-ip=127.0.0.1\nnode.internal-address=127.0.0.1\nhttp-server.http.port=%d\ndiscovery.uri=http://127.0.0.1:%[1]d\n", port)

@@ -13,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// expire deletes the files whose delay is over, and removes the snapshots that have expired. The deletion comes first, because it
-// needs no write and so frees a full bucket. Its failure does not stop the expiry.
+// expire deletes the unused files whose delete delay is over, and then removes the snapshots that have expired. It deletes files
+// first, because that needs no write and so can free space in a full bucket. If the deletion fails, expire still removes the
+// snapshots.
 func (w *worker) expire(ctx context.Context, result *state.JobResult) error {
 	t, err := w.loadOwner(ctx)
 	if err != nil {
@@ -202,8 +203,8 @@ func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobR
 	return err
 }
 
-// spare removes from unused the files that an earlier table in the same folder may need. This table may have imported
-// them with add_files.
+// spare removes a file from the map unused if an earlier table in the same directory may need that file. Such files can be in the
+// map because this table may have imported them with add_files.
 func (w *worker) spare(ctx context.Context, t *table, earlier predecessors, unused map[string]reach.File) error {
 	if earlier.last == nil || len(unused) == 0 {
 		return nil

@@ -31,8 +31,8 @@ func (p predecessors) mayNeed(o storage.Object) bool {
 	return p.last != nil && !o.Modified.After(p.last.Modified)
 }
 
-// requireAlone returns a skipError if listed metadata files show that another table uses the folder, or that another
-// catalog still commits to this table. t must have been loaded after the listing.
+// requireAlone checks the metadata files in listed. It returns a skipError if they show that another table uses this table's
+// directory, or that another catalog still commits to this table. t must have been loaded after the listing.
 func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) (p predecessors, _ error) {
 	history := provenance.New(t.Own, t.meta, t.MetadataLocation, listed)
 	for _, o := range history.Suspects(toDelete) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Guard is the name of a safety check that only an operator can override. The names are stored and shown.
+// Guard is the name of a safety check that only an operator can override. The names of the guards are stored in the state and shown to users.
 type Guard string
 
 // The guards.

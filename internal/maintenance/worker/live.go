@@ -15,8 +15,8 @@ import (
 type liveFiles struct {
 	worker *worker
 	files  map[reach.Digest]struct{}
-	// names holds the base names of the live files outside of the table's directories. Through a link or another mount point, such a
-	// path can refer to a file inside those directories.
+	// names holds the base names of the live files outside of the table's directories. A path outside the directories can still
+	// refer to a file inside them, through a link or another mount point.
 	names map[reach.Digest]struct{}
 	known reach.Known
 }

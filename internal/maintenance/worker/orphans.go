@@ -28,8 +28,9 @@ const (
 	fewOrphans = 100
 )
 
-// flinkManifest matches the name of a manifest that a Flink checkpoint keeps until its commit. The name consists of the job,
-// operator, subtask, attempt, checkpoint, counter, and the UUID of a dynamic sink.
+// flinkManifest matches the name of a manifest that Flink writes for a checkpoint, and keeps until it has committed that
+// checkpoint. The name consists of the job, operator, subtask, attempt, checkpoint and counter. A dynamic sink also appends its
+// UUID.
 var flinkManifest = regexp.MustCompile(`^[0-9a-f]{32}-(.+-)?\d{5,}-\d+-\d+-\d{5,}(-.+)?\.avro$`)
 
 // listing is the result of one listing of a table's location.
@@ -41,8 +42,8 @@ type listing struct {
 	ahead time.Duration
 }
 
-// removeOrphans searches for old, unreferenced files. It deletes those that an earlier run recorded and whose delay is
-// over, and records the rest for a later run.
+// removeOrphans searches for old, unreferenced files. It deletes such a file if an earlier run has recorded the file and the delete
+// delay is over. It records the other files for a later run.
 func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) error {
 	t, err := w.loadOwner(ctx)
 	if err != nil {
@@ -117,8 +118,9 @@ func (w *worker) keep(g Guard, orphans []storage.Object, protects func(storage.O
 	return others, kept
 }
 
-// listLocation adds the table's files to live, and lists its location. It returns a skipError if the listing lacks a
-// live file in that location, because the store may spell paths differently from the manifests.
+// listLocation adds the table's files to the set live, and lists the table's location. It returns a skipError if a live file in
+// that location is missing from the listing. The store may then spell paths differently from the manifests, so files in use could
+// look like orphans.
 func (w *worker) listLocation(ctx context.Context, t *table, live *liveFiles) (*listing, error) {
 	w.step(ctx, "orphans: reading the manifests")
 	location, expected := t.Folders[:1], map[reach.Digest]struct{}{}
@@ -166,7 +168,8 @@ func (w *worker) listLocation(ctx context.Context, t *table, live *liveFiles) (*
 	return nil, cmp.Or(err, skipErrorf(CodeFile, "the store does not list %s of the table, such as %s", counted(len(expected), "file"), example))
 }
 
-// writtenDirectories returns the directories in which Iceberg writes a table's files: the defaults, and those of its properties.
+// writtenDirectories returns the directories in which Iceberg writes a table's files: the default directories, and the directories
+// that the table's properties name.
 func writtenDirectories(t *table) []string {
 	all := []string{t.Folders[0] + "/data", t.Folders[0] + "/metadata"}
 	for _, named := range []string{dataFolder(t.meta), metadataFolder(t.meta)} {
@@ -177,7 +180,7 @@ func writtenDirectories(t *table) []string {
 	return all
 }
 
-// subject returns the file that a checksum file of Hadoop belongs to, or else the file itself.
+// subject returns the location of the file that a Hadoop checksum file belongs to: a/b for a/.b.crc. It returns any other location unchanged.
 func subject(location string) string {
 	folder, name := path.Split(location)
 	if inner, ok := strings.CutSuffix(name, ".crc"); ok && strings.HasPrefix(inner, ".") {
@@ -208,8 +211,8 @@ func isHidden(relative string, partitions []string) bool {
 	})
 }
 
-// requireNoCheckpoint returns a skipError if an orphan is the manifest of a Flink checkpoint, or if Flink keeps its checkpoints'
-// manifests in another location. In that case, any orphan may belong to a checkpoint.
+// requireNoCheckpoint returns a skipError if an orphan is the manifest of a Flink checkpoint. It also returns a skipError if Flink
+// keeps those manifests in another location, because any orphan may then belong to a checkpoint.
 func (w *worker) requireNoCheckpoint(t *iceberg.Table, orphans []storage.Object) error {
 	if elsewhere, _ := t.Property("flink.manifests.location"); elsewhere != "" && len(orphans) > 0 {
 		return w.guarded(GuardFlinkCheckpoint, "flink.manifests.location hides which files the checkpoints of Flink still need; "+
@@ -237,8 +240,8 @@ func (w *worker) requireFew(orphans []storage.Object, used int) error {
 		len(orphans), len(orphans)+used, orphans[0].Location)
 }
 
-// settleOrphans deletes the orphans that an earlier run has recorded and whose delay is over. It asks the node to
-// record the other orphans.
+// settleOrphans deletes each orphan that an earlier run has recorded, once its delete delay is over. It asks the node to record the
+// other orphans.
 func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, known orphanRecord, orphans []storage.Object, result *state.JobResult) error {
 	var due, waiting []reach.File
 	for _, o := range orphans {

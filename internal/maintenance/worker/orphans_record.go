@@ -23,7 +23,8 @@ func recordOf(t *table) orphanRecord {
 
 func (r orphanRecord) has(o storage.Object) bool { return r.files[reach.DigestOf(o.Location)] }
 
-// waives reports whether the operator ignored guard g in the run that recorded the file o. If so, a scheduled run can complete the deletion.
+// waives reports whether the operator ignored guard g in the run that recorded the file o. If so, a later scheduled run may delete
+// o despite that guard.
 func (r orphanRecord) waives(g Guard, o storage.Object) bool {
 	return slices.Contains(r.ignored, string(g)) && r.has(o)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Part is one of the things that a run does to a table. The names are stored and shown.
+// Part is one stage of a table's maintenance run, such as compaction. The names of the parts are stored in the state and shown to users.
 type Part string
 
 // The parts.
@@ -15,7 +15,7 @@ const (
 	Manifests Part = "manifests"
 	Expire    Part = "expire"
 	Orphans   Part = "orphans"
-	// Retain runs first. It deletes rows, so only a table's own rule turns it on, and it is not among AllParts.
+	// Retain runs before the other parts. Because it deletes rows, it is not among AllParts: only a table's own retention rule turns it on.
 	Retain Part = "retain"
 )
 
@@ -69,7 +69,7 @@ const (
 	Failed = "failed"
 )
 
-// The codes of results, besides the names of guards and the codes of package deletion. They are stored, so they never change.
+// Result codes. A guard's name or a code of package deletion can also be a result code. The codes are stored, so they must never change.
 const (
 	// CodeFile means that a file can't be read, rewritten or deleted. The table may be damaged.
 	CodeFile = "file"

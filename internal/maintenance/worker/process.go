@@ -27,7 +27,8 @@ type Process struct {
 	CPUs int
 }
 
-// groupMB is the memory that each of several parallel groups needs: for a sort, a row group, and the garbage of both.
+// groupMB is the memory that a compaction needs for each group of files that it rewrites in parallel. It covers a sort, a Parquet
+// row group, and the garbage that both produce.
 const groupMB = 512
 
 // maxStderrBytes is how much of a worker's error output is kept.
@@ -93,8 +94,8 @@ func (f *firstBytes) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Serve is the worker's side of Process.Run. It limits the process to the given number of CPUs, and returns at once if
-// its input ends or its memory exceeds the limit. The process must exit then.
+// Serve is the worker's side of Process.Run. It limits the process to the given number of CPUs. Serve returns at once if its input
+// ends or if the process uses more than memoryMB. The caller must then exit the process.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int) error {
 	runtime.GOMAXPROCS(cpus)
 	parallelism, advice := max(min(cpus, memoryMB/groupMB), 1), ""

@@ -17,11 +17,13 @@ func ownBinary() (string, error) {
 	return os.Executable()
 }
 
-// ownGroup makes a worker the leader of a process group. On Linux, only a group's priority applies to all threads.
+// ownGroup makes a worker the leader of a process group. On Linux, the priority must be set on the group, because setting it on a
+// process affects only one thread.
 func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
-// demote gives a worker a low priority, and makes it the kernel's first choice if memory runs out. A sandbox may forbid
-// both. It does not use the lowest priority, with which a worker would get almost no time on a busy machine.
+// demote gives a worker a low CPU priority, and makes the worker the first process that the kernel kills if memory runs out. A
+// sandbox may forbid both changes. demote avoids the lowest priority, because the worker would then get almost no CPU time on a
+// busy machine.
 func demote(pid int) {
 	const nice = 10
 	_ = syscall.Setpriority(syscall.PRIO_PGRP, pid, nice)

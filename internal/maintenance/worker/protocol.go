@@ -1,5 +1,5 @@
-// Package worker does the part of table maintenance that reads manifests, listings and rows. It runs in a process of its own,
-// and asks a node for each change of the catalog and each deletion. ../DESIGN.md has the rules.
+// Package worker does the part of table maintenance that reads manifests, listings and rows. A worker runs in a process of its own.
+// It asks a node to make each change to the catalog, and to delete files. ../DESIGN.md has the rules.
 package worker
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Node carries out a call of a worker, one at a time. After an error the run is over, and the worker must do nothing more.
+// Node carries out a worker's calls, one at a time. If it returns an error, the run is over, and the worker must do nothing more.
 type Node func(context.Context, *Call) (*Reply, error)
 
 // Op is the operation of a call.
@@ -26,7 +26,8 @@ const (
 	// OpLoad returns Table, as a linearizable read. OpLoadUnused adds its unused files.
 	OpLoad       Op = "load"
 	OpLoadUnused Op = "load-unused"
-	// OpStep reports Step as the run's progress. FitForEngine says that the table has passed the checks for a hand-over.
+	// OpStep reports Step as the run's progress. If Call.FitForEngine is set, the table has passed the checks for handing its
+	// compaction over to an external engine.
 	OpStep Op = "step"
 	// OpCommit makes Snapshot the head of the main branch. It returns Conflict if the branch has moved or the schema has changed.
 	OpCommit Op = "commit"
@@ -36,8 +37,8 @@ const (
 	OpDelete Op = "delete"
 	// OpForget removes the records of expired files up to ThroughMs, after their deletion.
 	OpForget Op = "forget"
-	// OpOrphans records the result of a search for orphan files. Digests replaces the recorded orphans, unless those
-	// are still waiting for their deletion.
+	// OpOrphans records the result of a search for orphan files. Call.Digests replaces the recorded list of orphans, unless the
+	// files on that list are still waiting for their deletion.
 	OpOrphans Op = "orphans"
 	// OpClaimed returns the files in Call.Files that another table may need. OpDelete also skips such files.
 	OpClaimed Op = "claimed"
@@ -46,7 +47,7 @@ const (
 	OpResult Op = "result"
 	// OpUsage stores Usage. If the reply has More, the worker measures another table, which the next load returns.
 	OpUsage Op = "usage"
-	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that still need to be verified by a listing.
+	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that a worker must still verify by listing the files.
 	OpRewritten Op = "rewritten"
 	OpRounds    Op = "rounds"
 	// OpErased reports the result of verifying erasure. Call.Round is the newest verified round, if any, and
@@ -102,20 +103,20 @@ const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 // Order describes a run.
 type Order struct {
 	Parts []Part `json:"Jobs"` // released workers expect the JSON name "Jobs"
-	// DryRun changes nothing. Force overrides all guards except GuardOtherTable and GuardExpiredRows. Ignore names
-	// individual guards to override.
+	// If DryRun is set, the run changes nothing. Force overrides all guards except GuardOtherTable and GuardExpiredRows. Ignore
+	// lists individual guards to override.
 	DryRun bool     `json:"DryRun"`
 	Force  bool     `json:"Force"`
 	Ignore []string `json:"Ignore,omitempty"`
 	// AllowFilterChanges is set if PropAllowFilterChanges is true, and KeepFilters if it has any other value.
 	AllowFilterChanges bool `json:"AllowFilterChanges"`
 	KeepFilters        bool `json:"KeepFilters,omitempty"`
-	// MovesBranches is true if OpCommit also moves the branches that equal main. Older nodes move only main.
+	// MovesBranches is true if OpCommit also moves the branches that point at the same snapshot as main. Older nodes move only main.
 	MovesBranches bool `json:"MovesBranches"`
 	// ConvertsDeletes is true if OpCommit accepts an overwrite with iceberg.DeletesWork. Older nodes refuse it.
 	ConvertsDeletes bool `json:"ConvertsDeletes,omitempty"`
-	// Measure requests a measurement of the table after the parts. Forecast adds dry runs of the deleting parts. Older
-	// workers ignore both.
+	// Measure requests a measurement of the table after the parts. Forecast also requests dry runs of the parts that delete files.
+	// Older workers ignore both fields.
 	Measure  bool `json:"Measure,omitempty"`
 	Forecast bool `json:"Forecast,omitempty"`
 	// Brief leaves all work that grows with the number of snapshots to a later run.
@@ -170,7 +171,8 @@ type Table struct {
 	OrphansDue bool   `json:"OrphansDue"`
 	// OrphansIgnored lists the guards that were overridden by name in the run that recorded Orphans.
 	OrphansIgnored []string `json:"OrphansIgnored,omitempty"`
-	// ExpiredWait and OrphansWait are parts of a message about files that may not be deleted yet, such as "until …".
+	// ExpiredWait and OrphansWait say how long expired files and orphans must still wait for their deletion. Each is a phrase for
+	// use in a message, such as "until …".
 	ExpiredWait string `json:"ExpiredWait"`
 	OrphansWait string `json:"OrphansWait"`
 	// BackupsHold is true if only backups block the deletion of the next expired files.

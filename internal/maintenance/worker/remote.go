@@ -12,8 +12,7 @@ import (
 // PollEvery is how often a remote worker asks for work, and how often it sends a heartbeat during a run.
 const PollEvery = time.Second
 
-// Message is a request of a remote worker to its node. Without a session it asks for work. A message with only a
-// session is a heartbeat.
+// Message is a remote worker's request to its node. A Message without a session asks for work. A Message with only a session is a heartbeat.
 type Message struct {
 	Session string `json:"session,omitempty"`
 	Call    *Call  `json:"call,omitempty"`

@@ -25,16 +25,17 @@ type Retention struct {
 	Last *state.RowRetention `json:"Last"`
 	// Registered is true if the retention rule may have come from a registered metadata file, instead of being set by the table's owner.
 	Registered bool `json:"Registered"`
-	// Scheduled is true for a scheduled run. Such a run is also skipped while another branch points at the head of
-	// main, because a job may be about to write to that branch.
+	// Scheduled is true for a scheduled run. Unlike a manual run, a scheduled run skips row retention while another branch points
+	// at the head of main, because a job may be about to write to that branch.
 	Scheduled bool `json:"Scheduled"`
 }
 
 // Date formats a day that is counted from 1970.
 func Date(day int64) string { return time.Unix(day*24*60*60, 0).UTC().Format(time.DateOnly) }
 
-// confirmationReason returns why a removal needs a confirmation, or "". With a short retention, each new partition may be most of the table.
-// So one confirmation also covers the partitions that expire later under the same rule.
+// confirmationReason returns why a removal of rows needs a confirmation, or "". It needs one if the rows are most of the table.
+// With a short retention period, that can be true of every partition that expires. So one confirmation also covers the partitions
+// that expire later under the same rule.
 func (r *Retention) confirmationReason(e *rewrite.Expired) string {
 	switch last := r.Last; {
 	case r.Registered && !last.Confirmed:
@@ -48,8 +49,8 @@ func (r *Retention) confirmationReason(e *rewrite.Expired) string {
 	return ""
 }
 
-// describe summarizes the expired files. It omits partition values, because a mask may hide them from those who see a
-// run's result.
+// describe summarizes the expired files. It omits partition values, because a mask may hide these values from the users who can
+// read a run's result.
 func (r *Retention) describe(verb string, e *rewrite.Expired) string {
 	if e.Files == 0 {
 		return "no partition ends before " + Date(r.CutoffDay)

@@ -60,8 +60,8 @@ func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 	return w.RequireNoBranchAtMain(t, "an older node")
 }
 
-// RequireNoBranchAtMain returns a skipError if another branch points at the head of main. Call it before a commit that
-// would advance only main. committer names the source of that commit in the message.
+// RequireNoBranchAtMain returns a skipError if another branch points at the head of main. Call it before a commit that would
+// advance only main. committer is the name that the error message uses for the source of that commit, such as "row retention".
 func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, committer string) error {
 	if names := t.BranchesAtMain(); len(names) > 0 {
 		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", committer, names[0])
@@ -95,8 +95,8 @@ func (w *worker) commit(ctx context.Context, change func(*iceberg.Table) (*rewri
 	return nil, errOvertaken
 }
 
-// discard deletes new files that certainly are in no snapshot. After a commit with an unknown outcome, only orphan
-// removal may delete them.
+// discard deletes newly written files. The caller must be certain that no snapshot refers to them. If a commit's outcome is
+// unknown, its files must be left to orphan removal.
 func (w *worker) discard(ctx context.Context, written []string) error {
 	paths := make([]string, len(written))
 	for i, location := range written {

@@ -139,7 +139,7 @@ func (w *worker) call(ctx context.Context, c *Call) (reply *Reply, err error) {
 	return reply, nil
 }
 
-// step reports the run's progress to the node. It ignores an error, because the next call returns it.
+// step reports the run's progress to the node. It ignores an error, because the next call to the node returns the same error.
 func (w *worker) step(ctx context.Context, format string, args ...any) {
 	_, _ = w.call(ctx, &Call{Op: OpStep, Step: fmt.Sprintf(format, args...)})
 }

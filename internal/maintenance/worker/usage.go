@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// holder is the reason why a file is stored. If several reasons apply, the first one counts.
+// holder is the reason why a file is still stored. If several reasons apply, the first of the constants below counts.
 type holder uint8
 
 const (
@@ -128,8 +128,8 @@ func (w *worker) findHolders(ctx context.Context, y *tally) error {
 	return err
 }
 
-// snapshotsByHolder groups the table's snapshots by the reason why they are kept. None expires if the table's retention
-// settings are invalid.
+// snapshotsByHolder groups the table's snapshots by the reason why they are kept. No snapshot counts as expiring if the table's
+// retention settings are invalid.
 func (y *tally) snapshotsByHolder(ctx context.Context) (sorted [byRecords][]reach.Snapshot, err error) {
 	holders := map[int64]holder{}
 	if expiry, err := y.meta.Expiry(y.NowMs, y.Gaps.End); err == nil && y.meta.OwnsFiles() {
@@ -211,8 +211,8 @@ func (y *tally) holderOf(location string) holder {
 	return byNothing
 }
 
-// forecast predicts the effect of a maintenance run. It dry-runs expiry and orphan removal if they may have work, to
-// learn whether a real run would skip them.
+// forecast predicts the effect of a maintenance run. If snapshot expiry or orphan removal may have work to do, forecast makes a dry
+// run of that part, to learn whether a real run would skip it.
 func (w *worker) forecast(ctx context.Context, y *tally) *state.Forecast {
 	f := &state.Forecast{Snapshots: int64(y.expiring), ExpiredBytes: y.bytes[byExpiring], MetadataBytes: y.bytes[byOldLog]}
 	f.WrittenBytes, _ = rewrite.EstimateCompaction(ctx, w.inputs(), y.meta) // After an error, a run would write nothing either.

@@ -13,7 +13,8 @@ type walk struct {
 	reach.Walker
 	// uncounted disables the check against the file counts in snapshot summaries, which writers can get wrong.
 	uncounted bool
-	// lenient is for expired snapshots. It passes over lists and manifests that are gone or outside of the table's folders.
+	// lenient is set for a walk of expired snapshots. The walk then skips manifest lists and manifests that are gone or outside of
+	// the table's directories.
 	lenient bool
 }
 

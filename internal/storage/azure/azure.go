@@ -117,8 +117,8 @@ func (a *dialect) Stat(ctx context.Context, location string) error {
 	return classifyAzblob(err)
 }
 
-// isAzureFolder reports whether a response describes a directory. That is either a real directory in a hierarchical namespace, or
-// a marker blob that older clients write in accounts without one.
+// isAzureFolder reports whether a response describes a directory. In an account with a hierarchical namespace, directories are
+// real. In other accounts, older clients write a marker blob in place of a directory.
 func isAzureFolder(h http.Header) bool {
 	return h.Get("X-Ms-Resource-Type") == "directory" || strings.EqualFold(h.Get("X-Ms-Meta-Hdi_isfolder"), "true")
 }

@@ -21,8 +21,8 @@ const (
 	// azureStorage is the audience of tokens for storage accounts.
 	azureStorage = "https://storage.azure.com"
 
-	// azureVersion is the oldest protocol version that distinguishes folders from objects and escapes names that XML
-	// can't hold. Emulators and some of Azure's clouds refuse the library's newest.
+	// azureVersion is the oldest protocol version that distinguishes directories from objects and escapes names that XML can't
+	// hold. The library defaults to its newest version, which emulators and some of Azure's clouds refuse.
 	azureVersion = "2021-12-02"
 )
 
@@ -95,7 +95,8 @@ func (a *dialect) serviceURL(host string) string {
 	return cmp.Or(a.endpoint, "https://"+strings.Replace(host, ".dfs.", ".blob.", 1)) + "/"
 }
 
-// service returns a new client of an account for one attempt. A cached client would go on using a token that the store has rejected.
+// service returns a new client for a storage account. Each attempt uses its own client. A cached client would go on using a token
+// that the store has rejected.
 func (a *dialect) service(ctx context.Context, host string) (*service.Client, error) {
 	switch {
 	case a.sasToken != "":
@@ -114,7 +115,7 @@ func (a *dialect) service(ctx context.Context, host string) (*service.Client, er
 	return service.NewClient(a.serviceURL(host), azureToken(token), a.options())
 }
 
-// options returns the options for a client. The client applies edits to each request before signing the request.
+// options returns the options for a client. The client runs the policies in edits on each request before signing the request.
 func (a *dialect) options(edits ...policy.Policy) *service.ClientOptions {
 	return &service.ClientOptions{
 		ClientOptions: azcore.ClientOptions{

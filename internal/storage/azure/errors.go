@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// azureTransport sends the library's requests, and turns failures into errors with a class. The library's own errors
+// azureTransport sends the library's requests, and converts failures to the errors of package storage. The library's own errors
 // would quote URLs, which may contain a signature.
 type azureTransport struct{ client *http.Client }
 

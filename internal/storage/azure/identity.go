@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// azureIdentity fetches Entra ID tokens. If environment variables name an application, it authenticates with that
+// azureIdentity fetches Entra ID tokens. If environment variables name an application, azureIdentity authenticates with that
 // application's secret or with the token file that Kubernetes mounts. Otherwise it uses the machine's managed identity.
 type azureIdentity struct {
 	client   *http.Client // reaches Entra ID

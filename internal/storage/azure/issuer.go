@@ -89,7 +89,8 @@ func (a azureIssuer) sign(ctx context.Context, host string, values sas.BlobSigna
 	if err != nil {
 		return sas.QueryParameters{}, err
 	}
-	// Leave values.Version unset. The text to sign depends on the protocol version, and the library always builds it for its own version.
+	// Leave values.Version unset. The text to sign depends on the protocol version, and the library always builds that text for its
+	// own version. With any other version, the signature would be invalid.
 	return values.SignWithUserDelegation(key)
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// PartBytes returns a block size that allows a blob of 390 GiB, because a blob can have 50,000 blocks.
+// PartBytes returns the block size. A blob can have 50,000 blocks, so this size allows a blob of 390 GiB.
 func (*dialect) PartBytes() int { return 8 << 20 }
 
 // transfer uploads blocks, and then commits the list of blocks to create the blob. Azure deletes uncommitted blocks after a week,
@@ -22,7 +22,7 @@ func (*dialect) PartBytes() int { return 8 << 20 }
 type transfer struct {
 	dialect  *dialect
 	location string
-	// own is part of each block name of this upload, so that isComplete can recognize the upload's blocks.
+	// own is a token that identifies this upload. Each block name contains it, so that isComplete can recognize the upload's blocks.
 	own string
 }
 
@@ -30,7 +30,7 @@ func (a *dialect) StartUpload(_ context.Context, location string) (storage.Trans
 	return &transfer{dialect: a, location: location, own: rand.Text()}, nil
 }
 
-// blockID returns the name of a block. All names of a blob's blocks must have the same length.
+// blockID returns the name of a block. Azure requires all block names within a blob to have the same length.
 func (t *transfer) blockID(number int) string {
 	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%s-%06d", t.own, number))
 }

@@ -104,8 +104,8 @@ func (c googleCredentials) find(ctx context.Context) (oauth2.TokenSource, error)
 			return source, err
 		}
 	}
-	// Request a token without checking for a metadata service first. If that service is late at boot, the check would
-	// fail, and its result would hold until the process ends.
+	// Request a token without checking for a metadata service first. If that service starts late at boot, the check would fail, and
+	// the library would cache the failure until the process ends.
 	return google.ComputeTokenSource("", c.scope), nil
 }
 

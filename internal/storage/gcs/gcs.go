@@ -203,8 +203,8 @@ func classify(response *http.Response) error {
 	return r.Classify()
 }
 
-// newRequest returns a request whose body is the concatenation of parts, without copying them. The transport can resend the body,
-// which is needed if an idle connection turns out to be dead.
+// newRequest returns a request whose body is the concatenation of parts, without copying them. The request lets the transport
+// resend the body, which is necessary if an idle connection turns out to be dead.
 func newRequest(ctx context.Context, method, target string, parts ...[]byte) (*http.Request, error) {
 	r, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
 	if err != nil {

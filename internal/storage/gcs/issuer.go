@@ -23,8 +23,8 @@ const (
 	// googleCloudScope is the scope of tokens that can be exchanged.
 	googleCloudScope = "https://www.googleapis.com/auth/cloud-platform"
 
-	// googleLifetime is the assumed lifetime of a downscoped token. Most last an hour. But a downscoped token expires
-	// with the machine's own token, which may have only five minutes left.
+	// googleLifetime is the assumed lifetime of a downscoped token. Most such tokens last an hour. But a downscoped token expires
+	// together with the machine's own token, which may have only five minutes left.
 	googleLifetime = 10 * time.Minute
 
 	accessTokenType = "urn:ietf:params:oauth:token-type:access_token"
@@ -47,7 +47,8 @@ func NewIssuer(cfg storage.Config) (storage.Issuer, error) {
 	return storage.NewCloudIssuer(cfg, store, issuer, googleLifetime), nil
 }
 
-// Issue exchanges the token without the downscope package, whose errors don't say whether a retry may help.
+// Issue exchanges the node's token for a downscoped token. It does not use Google's downscope package, because that package's
+// errors don't say whether a retry may help.
 func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issued, error) {
 	boundary, err := accessBoundary(grant)
 	if err != nil {
@@ -96,8 +97,8 @@ func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issu
 	}}, nil
 }
 
-// Try tests a downscoped token by listing objects, because Google refuses such tokens for buckets without uniform
-// access.
+// Try tests a downscoped token by listing objects. The test is needed because Google refuses such tokens for buckets without
+// uniform bucket-level access.
 func (g gcsIssuer) Try(ctx context.Context, issued storage.Issued, location string) error {
 	client := &dialect{client: g.client, endpoint: g.endpoint, tokens: &storage.Bearer{Fetch: func(context.Context) (string, time.Time, error) {
 		return issued.Settings["gcs.oauth2.token"], issued.Expires, nil

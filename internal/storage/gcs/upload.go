@@ -58,8 +58,7 @@ func (t *transfer) Send(ctx context.Context, part storage.UploadPart, again bool
 // Complete does nothing: the store creates the object when it has the last part.
 func (*transfer) Complete(context.Context, []string, bool) error { return nil }
 
-// sendPart sends the bytes of a part that the session does not have yet. total is the object's size, or "*" before the
-// last part.
+// sendPart sends a part, but omits the bytes that the session has already received. total is the object's size, or "*" before the last part.
 func (t *transfer) sendPart(ctx context.Context, part storage.UploadPart, total string, again bool) error {
 	from, end := part.Offset, part.Offset+int64(len(part.Body))
 	if again {

@@ -86,8 +86,8 @@ func (r *folderRemoval) isMarked(root rootFolder) bool {
 	return err == nil
 }
 
-// removalRetries limits the attempts of despiteRemoval. It exceeds the number of nested directories that one purge can remove
-// from the path of a write.
+// removalRetries limits the attempts of despiteRemoval. A purge removes nested directories one by one, and each removal can make
+// one attempt fail. The limit exceeds the number of directories that one purge can remove from a path.
 const removalRetries = 16
 
 // despiteRemoval runs step, which creates a file or directory. It retries if a concurrent purge has removed an empty directory on the path.

@@ -23,8 +23,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// Permissions of new files and folders, reduced by the process's umask. They are deliberately wide: engines that run
-// as other users write their data into the same folders, and the operator's umask decides whether they may.
+// Permissions of new files and directories, before the process's umask is applied. They are deliberately wide, because engines that
+// run as other users write their data into the same directories. The operator can restrict that access with the umask.
 const (
 	folderMode = 0o777
 	fileMode   = 0o666
@@ -34,9 +34,9 @@ const (
 
 // Backend keeps objects in files below one root directory.
 //
-// Each call opens the root anew, so that it sees a file system that was mounted again or a folder that was replaced. All
-// names are resolved beneath it. A symbolic link that leads outside is refused, even if somebody creates it between check
-// and use.
+// Each call opens the root anew, so that it sees a file system that was mounted again or a directory that was replaced. All names
+// are resolved beneath the root. A symbolic link that leads outside the root is refused, even if somebody creates the link between
+// the check of a path and its use.
 type Backend struct {
 	root    string // canonical location
 	path    string // of the root directory
@@ -336,8 +336,8 @@ func readFolder(root *os.Root, name string, _ *storage.Budget) ([]fs.FileInfo, e
 // Close implements storage.Backend.
 func (s *Backend) Close() error { return nil }
 
-// rootFailure returns the error for a root that can't be opened. The root is not created again, because another disk
-// may have been mounted in its place.
+// rootFailure returns the error for a root that can't be opened. The root is not created again, because its file system may have
+// been unmounted or replaced, and the new directory would then be on the wrong disk.
 func rootFailure(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: err}

@@ -29,7 +29,8 @@ type folderSync struct {
 	synced int64      // the requests that are served
 }
 
-// sync makes the directory's current entries durable. It skips call if another caller's sync has already covered them.
+// sync makes the directory's current entries durable. The function call performs the sync. It is not run if another caller's sync
+// has already covered these entries.
 func (s *folderSyncs) sync(id inode, call func() error) error {
 	f := s.use(id)
 	defer s.leave(id, f)
@@ -67,8 +68,8 @@ func (s *folderSyncs) leave(id inode, f *folderSync) {
 	}
 }
 
-// close makes a folder's entries durable and closes it. If the file system can't sync folders, which it reports as
-// EINVAL or "not supported", there is nothing more to do.
+// close makes a directory's entries durable, and closes the directory. Some file systems can't sync directories, and return EINVAL
+// or "not supported". close ignores these errors.
 func (s *folderSyncs) close(f folder) error {
 	var stat unix.Stat_t
 	err := unix.Fstat(int(f.Fd()), &stat)

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// write creates a file and makes it durable. It never replaces a file. With Config.InPlace, the file has its final name
-// from the start, so a crash can leave a part of it. Otherwise a crash can only leave a file with a temporary name.
+// write creates a file and makes it durable. It never replaces a file. With Config.InPlace, the file has its final name from the
+// start, so a crash can leave a partial file under that name. Otherwise a crash can only leave a file with a temporary name.
 func (s *Backend) write(root rootFolder, name string, body [][]byte) error {
 	at := path.Dir(name)
 	in, err := s.openFolder(root, at)
@@ -43,7 +43,7 @@ func (s *Backend) writeIn(in folder, name string, body [][]byte) error {
 
 func temporaryName() string { return ".floeberg-" + rand.Text() + ".tmp" }
 
-// writeSynced creates a file with its content on disk. A failed call leaves no file of its own.
+// writeSynced creates a file, writes body to it, and syncs it to disk. After a failure, it removes the file if it has created one.
 func (s *Backend) writeSynced(in folder, name string, body [][]byte) error {
 	f, err := in.create(name, fileMode&s.mask)
 	if err != nil {
@@ -88,9 +88,9 @@ func (s *Backend) publish(in folder, temporary, name string) error {
 	return s.publishByRename(in, temporary, name)
 }
 
-// publishByRename replaces publish on network and removable file systems without hard links. It first reserves the name with an
-// empty file that nothing refers to, then renames the finished file over the empty file. Like publish, it never overwrites
-// another writer's file. But a crash between the two steps leaves the empty file.
+// publishByRename is used instead of publish if the file system has no hard links, as on some network and removable file systems.
+// It first reserves the name with an empty file that nothing refers to, then renames the finished file over the empty file. Like
+// publish, it never overwrites another writer's file. But a crash between the two steps leaves the empty file.
 func (s *Backend) publishByRename(in folder, temporary, name string) error {
 	if err := s.writeSynced(in, name, nil); err != nil {
 		return err
@@ -112,7 +112,7 @@ func discard(in folder, name string) error {
 	return nil
 }
 
-// openFolder opens a folder, and creates it and its parents if necessary. They are durable after syncParents.
+// openFolder opens a directory, and creates it and its parents if necessary. New directories are durable only after a call to syncParents.
 func (s *Backend) openFolder(root rootFolder, name string) (folder, error) {
 	opened, err := root.folder(name)
 	if !errors.Is(err, fs.ErrNotExist) || name == "." {
@@ -133,8 +133,9 @@ func (s *Backend) openFolder(root rootFolder, name string) (folder, error) {
 	return root.folder(name)
 }
 
-// syncParents makes the entries of a directory and of all its parents durable. Otherwise a power loss could remove the directory
-// of a synced file. This includes directories that another process created, because it may have crashed before syncing them.
+// syncParents makes the entries of a directory and of all its parents durable. Otherwise a power loss could remove the directory of
+// a synced file. syncParents also covers directories that another process created, because that process may have crashed before
+// syncing them.
 func (s *Backend) syncParents(root rootFolder, name string) error {
 	if name == "." || s.isDurable(name) {
 		return nil

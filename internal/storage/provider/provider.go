@@ -1,5 +1,5 @@
-// Package provider opens stores and credential issuers, and picks the provider by the scheme of the location. It also has
-// the node's identity at the clouds.
+// Package provider opens stores and credential issuers, and picks the provider by the scheme of the location. It also provides the
+// credentials with which the node itself authenticates to the cloud providers.
 package provider
 
 import (
@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// Open opens the stores that hold root and the further roots of cfg. A local root is created if it does not exist.
-// Nothing is sent over the network yet, so that a dead object store does not keep a node from starting.
+// Open opens the stores that hold root and the additional roots in cfg.AllowLocations. A local root is created if it does not
+// exist. Nothing is sent over the network yet, so that a dead object store does not keep a node from starting.
 func Open(root string, cfg storage.Config) (storage.Store, error) {
 	return storage.New(root, cfg, func(cfg storage.Config, roots []string) (storage.Backend, error) {
 		switch storepath.Scheme(roots[0]) {

@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// PutWithTrailer writes a small object to the S3 store behind s as AWS's SDKs do since 2025: in chunks, without a length, and
-// with a checksum in a trailer. The catalog never writes its own files this way.
+// PutWithTrailer writes a small object to s, which must be an S3 store. It writes the way that AWS's SDKs have since 2025: in
+// chunks, without a length, and with a checksum in a trailer. The catalog never writes its own files this way.
 func PutWithTrailer(ctx context.Context, s storage.Store, location, region string, body []byte) error {
 	store, err := backendOf(s)
 	if err != nil {
@@ -68,8 +68,8 @@ func (s *Backend) send(request *http.Request) error {
 
 const maxErrorResponse = 1 << 16
 
-// DeletesInBatch reports whether the S3 store behind s deletes an object in a batch, as Java clients do. The catalog
-// itself falls back to single requests.
+// DeletesInBatch reports whether the S3 store s accepts a batch request to delete an object. Java clients delete in batches. The
+// catalog itself does not depend on batches, because it falls back to single requests.
 func DeletesInBatch(ctx context.Context, s storage.Store, location string) (bool, error) {
 	store, err := backendOf(s)
 	if err != nil {

@@ -101,8 +101,8 @@ func awsEndpoint(host string) (region string, ok bool) {
 	return s3utils.GetRegionFromURL(u), s3utils.IsAmazonEndpoint(u)
 }
 
-// anyRegion sends requests to the region that they are signed for. The client library uses the host of us-east-1 for
-// regions that it does not know.
+// anyRegion sends each request to the AWS region that the request is signed for. Without anyRegion, the client library would use
+// the host of us-east-1 for regions that it does not know.
 type anyRegion struct {
 	http.RoundTripper
 	creds *credentials.Credentials
@@ -177,9 +177,9 @@ func newCredentials(cfg storage.S3Config, t storage.Timeouts) (*credentials.Cred
 	return credentials.New(&required{Chain: chain}), nil
 }
 
-// required is a chain that fails if it finds no credentials. The library's own chain would continue without signing,
-// and the store would respond with "access denied". If a renewal fails, required keeps credentials that are still
-// valid.
+// required is a chain of credential providers that fails if it finds no credentials. The library's own chain would send unsigned
+// requests instead, and the store would respond with "access denied". If a renewal fails, the chain keeps using the old credentials
+// while they are valid.
 type required struct {
 	*credentials.Chain
 	last  credentials.Value

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// classify converts an error of the client library to an error class of package storage. It checks the store's error
-// code first, then the HTTP status: compatible stores agree on the codes better than on the statuses.
+// classify converts an error of the client library to an error class of package storage. It checks the store's error code first,
+// and then the HTTP status, because the codes vary less between S3-compatible stores than the statuses do.
 func classify(err error) error {
 	if err == nil || errors.Is(err, storage.ErrTooLarge) {
 		return err

@@ -30,13 +30,14 @@ type policyStatement struct {
 	Condition any `json:",omitempty"`
 }
 
-// seaweedActions returns the further actions that SeaweedFS 4.18 demands on the files of a grant. They allow nothing
-// more in other stores.
+// seaweedActions returns the additional policy actions that SeaweedFS 4.18 requires for access to the files of a grant. In other
+// stores, these actions give no extra access.
 func seaweedActions(g storage.Grant) []string {
 	actions := []string{"s3:ListBucket"} // It takes the prefix of a listing for the resource.
 	if g.Write {
-		// Uploads in parts need s3:CreateMultipartUpload, s3:UploadPart and s3:CompleteMultipartUpload. AWS has no such actions,
-		// and MinIO refuses their names. So use wildcard patterns, which MinIO accepts if they also match an action of AWS.
+		// For multipart uploads, SeaweedFS requires s3:CreateMultipartUpload, s3:UploadPart and s3:CompleteMultipartUpload. AWS has
+		// no such actions, and MinIO refuses their names. So use wildcard patterns: MinIO accepts a pattern if it also matches an
+		// action that AWS defines.
 		actions = append(actions, "s3:*MultipartUpload", "s3:*UploadPart*")
 	}
 	return actions
@@ -94,8 +95,8 @@ func sessionPolicy(partition string, ofAWS bool, g storage.Grant, moreActions []
 	return string(text), nil
 }
 
-// escapeBeyondLatin1 returns the same JSON without characters above U+00FF, which AWS refuses in the text of a policy.
-// A wildcard in their place would also match the folders of other tables.
+// escapeBeyondLatin1 escapes the characters above U+00FF in a JSON text, because AWS refuses them in a policy. Replacing these
+// characters with wildcards would be unsafe: the policy could then match the directories of other tables.
 func escapeBeyondLatin1(text []byte) []byte {
 	var out []byte
 	for _, r := range string(text) {

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// dialect uses S3's API through minio-go, which handles signatures, bucket regions, host
-// names or paths for buckets, and the peculiarities of many compatible stores.
+// dialect uses S3's API through minio-go, which handles signatures, bucket regions, path-style and host-style addressing, and the
+// peculiarities of many compatible stores.
 type dialect struct {
 	core       *minio.Core
 	creds      *credentials.Credentials
@@ -48,8 +48,8 @@ func (e encryption) Marshal(h http.Header) {
 	}
 }
 
-// Create signs the whole body in one request. This avoids chunked encoding and checksum headers, which older stores
-// refuse, and a multipart upload, which a crash could leave behind.
+// Create signs the whole body and sends it in one request. It uses no chunked encoding or checksum headers, because older stores
+// refuse them. It uses no multipart upload, because a crash could leave the parts behind.
 func (d *dialect) Create(ctx context.Context, location string, body []byte) error {
 	bucket, key := storepath.SplitBucket(location)
 	return d.writeIfAbsent(ctx, location, func(options minio.PutObjectOptions) error {
@@ -153,8 +153,8 @@ func concernsOneKey(err error) bool {
 	return errors.As(err, &response) && response.StatusCode == 0
 }
 
-// Page returns the objects whose keys sort after from. The library makes as many requests as the store needs for a page. After an
-// error, Page returns the objects read so far, and the next page starts after them.
+// Page returns the objects whose keys sort after the key in the parameter from. The library makes as many requests as the store
+// needs for a page. After an error, Page returns the objects read so far, and the next page starts after them.
 func (d *dialect) Page(ctx context.Context, b *storage.Budget, location, from string) (objects []storage.Object, next string, err error) {
 	bucket, key := storepath.SplitBucket(location)
 	last := from

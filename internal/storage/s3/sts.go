@@ -39,8 +39,9 @@ type stsIssuer struct {
 	plainSince struct{ read, write atomic.Int64 }
 }
 
-// plainFor is how long the plain session policy is tried first after the store has refused the extended one. This
-// preference must expire, because SeaweedFS also accepts the plain policy, but then denies multipart uploads.
+// plainFor is how long the plain session policy is tried first after the store has refused the extended one. This preference must
+// expire. SeaweedFS accepts the plain policy too, so the issuer would never return to the extended one, and the vended credentials
+// could never make multipart uploads.
 const plainFor = 10 * time.Minute
 
 func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
@@ -161,8 +162,8 @@ func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued,
 	return issued, nil
 }
 
-// mayRefusePolicy reports whether another policy may succeed after an error. Early RustFS responds with InternalError
-// to a policy that it can't parse.
+// mayRefusePolicy reports whether err may mean that the STS has refused the session policy, so that another policy may succeed.
+// Early versions of RustFS respond with InternalError to a policy that they can't parse.
 func mayRefusePolicy(err error, attempt int) bool {
 	if errors.Is(err, errInternal) {
 		return attempt > 1

@@ -66,7 +66,8 @@ func FuzzSTSSecret(f *testing.F) {
 	})
 }
 
-// FuzzSTSEndpoint checks that an accepted endpoint has no password and reads back, and that errors quote no password.
+// FuzzSTSEndpoint checks that an accepted endpoint has no password, and stays the same if it is formatted and parsed again. It also
+// checks that errors quote no password.
 func FuzzSTSEndpoint(f *testing.F) {
 	for _, text := range []string{"sts.example.com", "http://[::1]:9000/sts", "https://ann:hunter2@example.com", "ftp://a?b#c"} {
 		f.Add(text)

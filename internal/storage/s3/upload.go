@@ -61,9 +61,9 @@ func (t *transfer) Abort(ctx context.Context) error {
 	return classify(t.dialect.core.AbortMultipartUpload(ctx, t.bucket, t.key, t.id))
 }
 
-// PutMultipart writes a small object to the S3 store behind client as an upload of one part, as PyIceberg writes all
-// files. The location must be canonical. After a failure, owner aborts the upload, because client may lack that
-// permission too.
+// PutMultipart writes a small object to S3 through the parameter client. It uses a multipart upload with one part, as PyIceberg
+// does for all files. The location must be canonical. After a failure, PutMultipart aborts the upload through owner, because client
+// may lack the permission to abort.
 func PutMultipart(ctx context.Context, client, owner storage.Store, location string, body []byte) error {
 	writer, err := backendOf(client)
 	if err != nil {

@@ -93,8 +93,8 @@ func checkKey(location, key string) (string, error) {
 	return key, checkSegments(location, key, maxKeyBytes)
 }
 
-// isBucket reports whether s is a bucket name of S3 or of a compatible store. It allows AWS's own rules and the
-// capitals and underscores of older buckets, but nothing that could be read as credentials, a port or a path.
+// isBucket reports whether s is a bucket name of S3 or of a compatible store. It accepts the names that AWS allows today, and also
+// the capitals and underscores of older buckets. It refuses anything that could be read as credentials, a port or a path.
 func isBucket(s string) bool {
 	if len(s) < 3 || len(s) > 63 || strings.Contains(s, "..") {
 		return false
@@ -110,8 +110,8 @@ func isBucket(s string) bool {
 	return true
 }
 
-// isGCSBucket reports whether s is a bucket name of Google's. Such names are lower case. They may be longer than
-// others if they are domains, with up to 63 bytes in each part.
+// isGCSBucket reports whether s is a valid bucket name in Google Cloud Storage. Such names are lower case and have up to 63 bytes.
+// A name with dots may be longer, with up to 63 bytes in each part.
 func isGCSBucket(s string) bool {
 	if len(s) < 3 || len(s) > 222 || !isLowerAlnum(s[0]) || !isLowerAlnum(s[len(s)-1]) {
 		return false
@@ -131,8 +131,8 @@ func isGCSBucket(s string) bool {
 
 func isLowerAlnum(c byte) bool { return 'a' <= c && c <= 'z' || '0' <= c && c <= '9' }
 
-// isDataLakeHost reports whether host is account.dfs.core.windows.net or its counterpart in another cloud: lower-case
-// labels, of which one after the first is "dfs".
+// isDataLakeHost reports whether host is account.dfs.core.windows.net or its counterpart in another Azure cloud. The host must
+// consist of lower-case DNS labels, and a label other than the first must be "dfs".
 func isDataLakeHost(host string) bool {
 	labels := strings.Split(host, ".")
 	lake := false

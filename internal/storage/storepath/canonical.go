@@ -42,9 +42,9 @@ const (
 // Schemes and hosts are lower case; s3a:// and s3n:// become s3://, and abfs:// becomes abfss://; file:/x and
 // file://localhost/x become file:///x; one trailing slash is dropped.
 //
-// Clients interpret some locations differently. They are refused and not repaired, because checks for confinement and
-// overlap would otherwise be unreliable: empty segments (a//b is not a/b in an object store), "." and "..",
-// backslashes, control characters, invalid UTF-8, and "?" and "#" (clients cut the location there).
+// Clients interpret some locations differently. Canonical refuses such locations instead of repairing them, because checks for
+// confinement and overlap would otherwise be unreliable. It refuses empty segments (a//b is not a/b in an object store), "." and
+// "..", backslashes, control characters, invalid UTF-8, and "?" and "#" (clients cut the location there).
 //
 // Percent signs stand for themselves: %2F is three characters of a name, in a file system as in a bucket. Clients
 // read locations like this too; none of them decodes.
@@ -70,9 +70,9 @@ func Canonical(location string) (string, error) {
 	}
 }
 
-// CanonicalFile returns the canonical form of a file's location. Unlike Canonical, it accepts doubled slashes, because
-// some clients append to a location that ends in a slash. They are preserved in an object store's key, and collapsed in
-// a file system path.
+// CanonicalFile returns the canonical form of a file's location. Unlike Canonical, it accepts doubled slashes, because some clients
+// append to a location that ends in a slash. Doubled slashes are preserved in an object store's key, and collapsed in a file system
+// path.
 func CanonicalFile(location string) (string, error) {
 	start := strings.Index(location, "://") + len("://")
 	doubled := strings.Index(location[min(start, len(location)):], "//")
@@ -91,10 +91,10 @@ func CanonicalFile(location string) (string, error) {
 	return strings.TrimSuffix(canonical, single) + tail, nil
 }
 
-// CanonicalObject returns the canonical location of a file that is to be deleted. Unlike CanonicalFile, it accepts "#",
-// "?" and backslashes, because writers don't escape partition names and values in paths. Some stores read a backslash
-// as a slash, so "." and ".." are also refused between backslashes. Within returns false for locations with these
-// characters, so compare them by prefix instead.
+// CanonicalObject returns the canonical location of a file that is to be deleted. Unlike CanonicalFile, it accepts "#", "?" and
+// backslashes, because writers don't escape partition names and values in paths. Some stores read a backslash as a slash, so "."
+// and ".." are also refused between backslashes. The function Within returns false for a location with "#", "?" or a backslash, so
+// compare such locations by prefix instead.
 func CanonicalObject(location string) (string, error) {
 	first := strings.IndexAny(location, `#?\`)
 	if first < 0 {
@@ -126,8 +126,8 @@ func Scheme(location string) string {
 	return scheme
 }
 
-// Within reports whether location is root or lies below it, by whole segments: s3://b/wh2 is not within s3://b/wh. It
-// returns false if either is not canonical, so that an unchecked spelling can't pass.
+// Within reports whether location equals root or lies below root. It compares whole segments: s3://b/wh2 is not within s3://b/wh.
+// It returns false if either argument is not canonical, so that an unchecked spelling can't pass.
 func Within(root, location string) bool {
 	return isCanonical(root) && isCanonical(location) && Below(root, location)
 }

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// escape starts a byte that is written as two hexadecimal digits. It is the tilde and not the percent sign
-	// because no client, proxy or signer decodes or re-encodes it: it is an unreserved character of URLs.
+	// escape is the character that precedes the two hexadecimal digits of an encoded byte. Unlike the percent sign, the tilde is an
+	// unreserved character in URLs, so no client, proxy or signer decodes or re-encodes it.
 	escape = '~'
 
 	// marker can't occur in an escaped name, because a hexadecimal digit always follows the escape character. On its own, marker
@@ -21,15 +21,15 @@ const (
 	hexDigits = "0123456789ABCDEF"
 )
 
-// Join returns the location of names below root, one segment for each name. A name may hold any bytes. The result is
+// Join returns a location below root, with one path segment for each of the given names. A name may hold any bytes. The result is
 // the same on every node and in every version of floeberg, because locations are stored but also recomputed.
 //
 // ASCII letters, digits, "_", "-" and "." are copied unchanged. Every other byte is encoded as "~" and two hexadecimal
 // digits. So different names give different locations, and no name leads out of its folder. A name that would take more
 // than 255 bytes is cut and ends in its SHA-256.
 //
-// Join(root, "a", "b") is the same place for table b of namespace a and for namespace a.b; a caller with both must
-// keep them apart. With many levels the result can be too long for a store, which Canonical reports.
+// Join(root, "a", "b") is the location both of table b in namespace a and of namespace a.b. A caller that has both must keep them
+// apart. With many levels the result can be too long for a store, which Canonical reports.
 func Join(root string, names ...string) string {
 	var b strings.Builder
 	b.WriteString(strings.TrimSuffix(root, "/"))

@@ -1,5 +1,5 @@
-// Package heads stores in the replicated state how far each node's audit log has come.
-// A verification then notices if records were cut off the end of a log.
+// Package heads stores the last position of each node's audit log in the replicated state. A verification then notices if records
+// were cut off the end of a log.
 package heads
 
 import (

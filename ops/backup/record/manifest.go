@@ -17,7 +17,7 @@ type Manifest struct {
 	// Abandoned is not stored: a listing sets it.
 	Abandoned bool `json:"abandoned,omitempty" doc:"The backup is of an earlier line, and may have changes that the cluster has lost. Only a restore that names it uses it."`
 
-	// Index and Term are those of the last log entry in the snapshot, Revision that of the last change.
+	// Index and Term identify the last log entry in the snapshot. Revision is the revision of the last change.
 	Index         uint64    `json:"index" doc:"The last log entry in the backup."`
 	Term          uint64    `json:"term"`
 	Time          time.Time `json:"time" doc:"The replicated time at that entry."`
@@ -28,7 +28,8 @@ type Manifest struct {
 	Predecessors []string `json:"predecessors,omitempty" doc:"The clusters from which this one was recovered, the latest first. Missing if there are none."`
 	RestoredFrom string   `json:"restored_from,omitempty" doc:"The cluster whose backup was last restored into this one. Missing if there is none."`
 
-	// Object is beside the manifest. Bytes and SHA256 are its size and hash as stored: compressed and possibly encrypted.
+	// Object is the name of the snapshot's object, which is in the same directory as the manifest. Bytes and SHA256 are the
+	// object's size and hash as stored: compressed and possibly encrypted.
 	Object      string `json:"object" doc:"The name of the object in the store."`
 	Bytes       int64  `json:"bytes"`
 	SHA256      string `json:"sha256" doc:"Checksum of the stored object."`

@@ -17,8 +17,8 @@ const (
 	LabelsPath     = "/management/v1/labels"
 )
 
-// Paths in the namespace that MakeTable and MakeView use. The constants that begin with Client belong to the Iceberg REST
-// API.
+// Paths in the namespace in which MakeTable and MakeView create their objects. The constants whose names begin with Client are
+// paths of the Iceberg REST API.
 const (
 	TablesPath   = WarehousesPath + "/default/namespaces/a%1Fb.c/tables"
 	ClientTables = "/v1/default/namespaces/a%1Fb.c/tables"

@@ -38,7 +38,8 @@ type Image struct {
 	Changes []string
 }
 
-// Docker starts the box's only workstation. Docker and Podman each get a stand-in for alpine:3 that trusts the host's CAs.
+// Docker starts the box's only workstation. Docker and Podman each get a substitute for the image alpine:3. The substitute trusts
+// the host's CAs.
 func (b *Box) Docker() *Docker {
 	b.t.Helper()
 	m := b.newMachine("workstation", 0)
