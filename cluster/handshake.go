@@ -118,7 +118,9 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Handshake) (*Hands
 	return own, nil // the caller finds a conflict by itself
 }
 
-// compare checks the other node's committed entries against this node's. It also checks whether this node is an old copy; see checkOwnMark.
+// compare checks the peer's committed entries against this node's. If the peer has committed an entry that differs from this node's, or that
+// this node lacks although it is the leader, compare returns that entry's index and errConflict. If there is no conflict, it also checks
+// whether this node was started from an old copy of its data directory; see checkOwnMark.
 func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	if predates(own, peer) || predates(peer, own) {
 		return 0, port.ErrOtherCluster

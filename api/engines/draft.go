@@ -60,22 +60,22 @@ func (d *draft) chooseVersion() error {
 	return nil
 }
 
-// key returns the text to use as the API key in the configuration. If the target has no key, the method adds a note on how to supply a key.
-// It then returns the argument variable, which is the engine's expression for reading keyVariable from the environment. If that argument is
-// empty, the method returns KeyPlaceholder.
-func (d *draft) key(variable string) string {
+// key returns the text to use as the API key in the configuration: the target's key, if it has one. Otherwise it adds a note on how to supply
+// a key, and returns envExpr, or KeyPlaceholder if envExpr is empty. envExpr is the engine's syntax for reading keyVariable from the
+// environment.
+func (d *draft) key(envExpr string) string {
 	switch {
 	case d.Key != "":
 		return d.Key
-	case d.TokenCommand != nil && variable != "":
+	case d.TokenCommand != nil && envExpr != "":
 		d.noteCommands("Give your token to "+d.engine.Name+", and again after each login:", "export "+keyVariable+"=$("+d.tokenCommand(usertext.ShellWord, " ")+")")
-		return variable
+		return envExpr
 	case d.TokenCommand != nil:
 		d.note("Put the output of floeberg token in place of %s, or add --with-key.", KeyPlaceholder)
 		return KeyPlaceholder
-	case variable != "":
+	case envExpr != "":
 		d.note("Set %s to an API key or token in the environment of %s.", keyVariable, d.engine.Name)
-		return variable
+		return envExpr
 	}
 	d.note("Put an API key or token in place of %s", KeyPlaceholder)
 	return KeyPlaceholder

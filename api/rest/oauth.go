@@ -199,8 +199,8 @@ func readForm(g *gin.Context) (url.Values, error) {
 	return form, nil
 }
 
-// credentials returns the client's credentials from the header or the form, or nil if there are none. It ignores a bearer token
-// in the header, which is the token to exchange and does not authenticate the client.
+// credentials returns the client's credentials from the header or the form, or nil if there are none. It ignores a bearer token in the header,
+// because such a token does not authenticate the client.
 func credentials(r *http.Request, form url.Values) (*identity.ClientCredentials, error) {
 	id, secret, basic := r.BasicAuth()
 	if !basic {

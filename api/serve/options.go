@@ -101,8 +101,8 @@ type Options struct {
 	// PackedBytes limits the cache of compressed documents. The default is 32 MiB, which holds about ten times as much
 	// uncompressed data. The cache of schemas for read restrictions is limited to half of this value.
 	PackedBytes int64
-	// MaxRequests limits the concurrent reads of one client, and separately its concurrent changes. An additional third
-	// of this number is reserved for other clients. Default 1536.
+	// MaxRequests limits the concurrent reads of one client. The pool that all clients share is a third larger than this limit, so one client
+	// can't fill it. Changes have their own pool, with the same limits. Default 1536.
 	MaxRequests int
 }
 

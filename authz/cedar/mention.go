@@ -50,8 +50,8 @@ func (s *Set) Mentions(text string) iter.Seq[Mention] {
 	}
 }
 
-// resourceOf reverses resourceUID for a valid id. It returns no kind for entities outside of
-// warehouses.
+// resourceOf is the inverse of resourceUID for a valid id. It returns the zero Resource for an entity that belongs to no warehouse, such as a
+// user.
 func resourceOf(uid types.EntityUID) authz.Resource {
 	if _, ok := warehouseOf(uid); !ok {
 		return authz.Resource{}

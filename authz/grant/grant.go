@@ -48,7 +48,8 @@ type Place struct {
 	key []byte
 }
 
-// locate looks up the object that has a name.
+// locate returns the Place that r names, and records in it whether an object exists there. If r.Name is set, it tries a table first, then a
+// view.
 func locate(v *state.View, r authz.Resource) (Place, error) {
 	readings := []Place{{Resource: r, key: state.WarehouseKey(r.Warehouse)}}
 	switch {

@@ -29,7 +29,7 @@ const (
 
 // Transport is raft's network transport with four additions: it records which peers accept this node as leader (see acks), it
 // announces commits (see pipeline), it waits for peers that are down (see awaitReturn), and it can give up leadership (see
-// withdrawal). Transport must have the method RequestPreVote, because otherwise raft silently turns pre-vote off.
+// withdrawal). Transport must have the method RequestPreVote, because otherwise raft turns pre-vote off.
 type Transport struct {
 	*raft.NetworkTransport
 	acks     *acks

@@ -172,7 +172,7 @@ func TestFollowerCommitsOnlyComparedEntries(t *testing.T) {
 	}
 }
 
-// Raft silently turns pre-vote off if its transport lacks the method RequestPreVote.
+// If the transport lacks the method RequestPreVote, raft turns pre-vote off and only logs a warning.
 func TestTransportInterfaces(t *testing.T) {
 	t.Parallel()
 	var tr any = &Transport{}

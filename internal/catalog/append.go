@@ -69,8 +69,8 @@ type pendingAppend struct {
 // local reads this node's own state.
 var local = ledger.Read{Consistency: cluster.Local}
 
-// rebasable describes a table that allows a rebase according to this node's local state, which may be stale. The batch
-// checks again when it commits.
+// rebasable describes a table whose appends may be rebased. findRebasable decides that from this node's local state, which may be stale, so
+// Rebase.allows is checked again when the batch of appends commits.
 type rebasable struct {
 	files          snapshotFiles
 	commandVersion uint32 // the command version in use in the cluster

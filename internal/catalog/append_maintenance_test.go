@@ -238,7 +238,8 @@ func TestMaintenanceFollowsOnlyAppends(t *testing.T) {
 	}
 }
 
-// An append that is repeated after a rollback and maintenance keeps its manifest list.
+// An append is committed and rolled back, and then maintenance runs. If the client sends the append again, the append keeps its original
+// manifest list.
 func TestRepeatedAppendIsNotRebased(t *testing.T) {
 	t.Parallel()
 	m := newMaintainedTable(t, 2)

@@ -28,7 +28,8 @@ type Change struct {
 	// Path is the name after the change, and From the one before a rename.
 	Path, From Path
 	Revision   uint64
-	// Transaction is a random number that identifies the revision. Number is the position of the change within the revision.
+	// Transaction is part of the transaction's random id. It distinguishes this revision from one with the same number in another history, such as
+	// after a restore. Number is the position of the change within the revision.
 	Transaction              uint64
 	Number                   int
 	Time                     time.Time

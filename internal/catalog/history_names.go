@@ -18,7 +18,7 @@ const maxPageEntries, maxPageHidden = 30_000, 1000
 type ListChanges struct {
 	// Path is empty for the whole warehouse.
 	Path Path
-	// OnlyTables selects only the tables whose name is exactly Path. The request fails if no table has had that name.
+	// OnlyTables selects only the tables whose name is exactly Path. If Before is 0 and no table has had that name, the request fails.
 	OnlyTables bool
 	// Before limits the page to changes before this revision; 0 means no limit. A page never splits a revision, so it may exceed Size.
 	Before      uint64

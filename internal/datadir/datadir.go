@@ -193,7 +193,7 @@ func (d *Dir) Path() string { return d.path }
 // Join returns the path of a file in the directory.
 func (d *Dir) Join(name string) string { return filepath.Join(d.path, name) }
 
-// NewName returns an unused path in the directory, whose name is a prefix and a time.
+// NewName returns an unused path in the directory. The file name is prefix followed by a UTC timestamp.
 func (d *Dir) NewName(prefix string, now time.Time) string {
 	for ; ; now = now.Add(time.Second) {
 		if path := d.Join(prefix + now.UTC().Format("20060102T150405Z")); !exists(path) {

@@ -152,7 +152,7 @@ func NoSuchWarehouse(name string) error {
 	return Refuse(KindNoSuchWarehouse, "Warehouse does not exist: %s", name)
 }
 
-// MessageOf returns the part of an error that clients may read.
+// MessageOf returns the client-facing message of an *Error, or the text of any other error. Both are shortened by Brief.
 func MessageOf(err error) string {
 	var e *Error
 	if errors.As(err, &e) {

@@ -232,7 +232,8 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	})
 }
 
-// anyHasEnded reports whether any of the tables has been unregistered or overwritten since it was listed.
+// anyHasEnded reports whether one of the tables is now gone for good, for example because it was unregistered or overwritten. It ignores
+// tables that had already left the catalog when UnsearchedTables returned them.
 func anyHasEnded(tx *catalog.Tx, tables []*catalog.Unsearched) (bool, error) {
 	for _, t := range tables {
 		table, err := catalog.LocateTable(tx.View, tx.Warehouse.Name, t.Record.Id, t.Name.Path())

@@ -147,7 +147,8 @@ func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
 // manifests of the table.
 func (s *clusterSettings) gatherMs() uint64 { return s.delayMs / inherit.GatherShare }
 
-// horizon is the time up to which unused files may be deleted.
+// horizon is a cutoff for deletions. A file may be deleted if it has been unused since timeMs or earlier. A file counts as unused from the
+// time when its snapshot expired, or when it was found as an orphan.
 type horizon struct {
 	timeMs uint64
 	// backups says why backups still block the deletion of files whose delete delay is over.

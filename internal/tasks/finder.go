@@ -87,7 +87,7 @@ func (f *finder) repair(ctx context.Context, tx *command.Transaction) bool {
 	return revision != 0
 }
 
-// readFronts calls readFront for each known kind of task in the index.
+// readFronts adds the due tasks of each known kind to the candidates. The due tasks are at the front of that kind's range in the index.
 func (f *finder) readFronts(v *state.View, now uint64, stale *command.Transaction) (failed error) {
 	for rest := state.SpaceRange(state.SpaceTaskDue); ; {
 		var first []byte

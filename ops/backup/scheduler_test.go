@@ -400,7 +400,7 @@ func TestStopInAnUpload(t *testing.T) {
 	})
 }
 
-// A former leader stops reporting its failure once another node has written a snapshot.
+// A former leader stops warning about its failed backup once it finds a newer backup in the store.
 func TestFailureEndsWithAnothersSuccess(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

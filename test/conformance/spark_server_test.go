@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 
 // sparkTools has the paths that are needed to run Spark.
 type sparkTools struct {
-	// python is an interpreter with PySpark and PyIceberg, and jars a folder with Iceberg's runtime.
+	// python is an interpreter that has PySpark and PyIceberg. jars is a directory that contains Iceberg's runtime.
 	python, jars string
 }
 

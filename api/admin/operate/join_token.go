@@ -25,8 +25,8 @@ type JoinTokens interface {
 	Revoke(ctx context.Context, change ledger.Change, id string) (uint64, error)
 }
 
-// guardJoinTokens requires the group admin, because a join token gives access to all secrets. A new Cedar action for join tokens would not
-// be safe: existing policies that permit all actions would automatically permit the new action too.
+// guardJoinTokens requires a member of the group admin who has no tenant, because a join token gives access to all secrets. A new Cedar action
+// for join tokens would not be safe: existing policies that permit all actions would automatically permit the new action too.
 func guardJoinTokens[Request, Response any](a *API, handle route.Handler[Request, Response]) route.Handler[Request, Response] {
 	return func(ctx context.Context, c *serve.Call, payload route.Body[Request]) (*route.Reply[Response], error) {
 		switch {

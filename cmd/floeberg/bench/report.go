@@ -48,7 +48,7 @@ type Result struct {
 // rounded rounds x to two decimal places.
 func rounded(x float64) float64 { return math.Round(x*100) / 100 }
 
-// Table holds results as rows of cells. Its columns have the same names as the JSON fields.
+// Table holds results as rows of cells. Its columns are named after the JSON fields of Result.
 type Table struct {
 	Title   string     `json:"title"`
 	Columns []string   `json:"columns"`

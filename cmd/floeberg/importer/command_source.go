@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// The defaults of --source-token and --source-credential.
+// The environment variables that supply the defaults of --source-token and --source-credential.
 const (
 	sourceTokenEnv      = "FLOEBERG_SOURCE_TOKEN"
 	sourceCredentialEnv = "FLOEBERG_SOURCE_CREDENTIAL"

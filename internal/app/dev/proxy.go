@@ -30,8 +30,8 @@ var (
 	errLost        = errors.New("the node was lost before it responded")
 )
 
-// proxy forwards requests to the nodes. If a connection breaks before the response, the proxy repeats the request at the next
-// node, as deploy/haproxy does. So clients do not notice when a node is killed.
+// proxy forwards requests to the nodes. If a connection breaks before the response, the proxy repeats the request at the next node, as
+// deploy/haproxy does. So clients rarely notice when a node is killed; see undecided for an exception.
 type proxy struct {
 	nodes     []*node
 	transport *http.Transport

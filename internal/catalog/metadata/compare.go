@@ -47,9 +47,9 @@ type Difference struct {
 	File    string `json:"file"`
 }
 
-// Compare compares a table in the state with its metadata file, and records the differences in the argument found. It
-// reads the stored parts and bypasses the cache, because the stored parts may be damaged while the cached copy is intact.
-func Compare(v *state.View, id []byte, file *iceberg.Table, found *Verification) error {
+// Compare compares a table in the state with its metadata file, and writes the differences to result. It bypasses the cache, because the
+// stored metadata may be damaged while the cached copy is intact.
+func Compare(v *state.View, id []byte, file *iceberg.Table, result *Verification) error {
 	head, err := ReadHead(v, id)
 	var parts []iceberg.Part
 	if err == nil {
@@ -60,7 +60,7 @@ func Compare(v *state.View, id []byte, file *iceberg.Table, found *Verification)
 		})
 	}
 	if err != nil {
-		found.Problem = "The table's metadata in the catalog is damaged: " + err.Error()
+		result.Problem = "The table's metadata in the catalog is damaged: " + err.Error()
 		return nil //nolint:nilerr // the damage is the finding
 	}
 	if iceberg.IsSmallHead(head) {
@@ -68,17 +68,17 @@ func Compare(v *state.View, id []byte, file *iceberg.Table, found *Verification)
 	}
 	stored, err := iceberg.JoinParts(head, slices.Values[[]iceberg.Part](nil))
 	if err != nil {
-		found.Problem = "The table's metadata in the catalog is damaged: " + err.Error()
+		result.Problem = "The table's metadata in the catalog is damaged: " + err.Error()
 		return nil //nolint:nilerr // the damage is the finding
 	}
 	expected, err := iceberg.JoinParts(file.Head(), slices.Values[[]iceberg.Part](nil))
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	cmp := comparison{found: found}
+	cmp := comparison{found: result}
 	cmp.raw("", stored, expected)
 	cmp.parts(parts, file.Parts())
-	found.Matches = len(found.Differences) == 0
+	result.Matches = len(result.Differences) == 0
 	return nil
 }
 

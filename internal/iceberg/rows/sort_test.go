@@ -247,8 +247,8 @@ func TestSortInParts(t *testing.T) {
 	}
 }
 
-// Reading back a new file compares it only with the rows that left the sort, so the sort must check its own rows. Here the temporary
-// file returns valid records of other rows.
+// A rewrite verifies each new file only against the sort's output, so the sort must check that its output has the same rows as its input. Here
+// the temporary file returns well-formed rows that differ from those written to it.
 func TestSortChecksRows(t *testing.T) {
 	t.Parallel()
 	run := func(other []byte, data ...row) ([]byte, error) {

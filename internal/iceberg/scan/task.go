@@ -9,7 +9,8 @@ type Task struct {
 	// never nil, because clients disagree about a missing filter: PyIceberg treats it as true, while others apply the
 	// request's filter.
 	Residual []byte
-	// Scope identifies the spec and the partition for equality deletes. It is set only with [Scan.UnverifiedDeletes].
+	// Scope identifies the data file's spec and partition, so that the caller can match it with [EqualityFile.Scope]. It is set only if the task
+	// was planned with an index from [Scan.UnverifiedDeletes].
 	Scope string
 }
 

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/box"
 )
 
-// TestPodsWithIPv6 gives new addresses to pods that have only IPv6. The Helm release, the namespace and the user differ from the manual's.
+// TestPodsWithIPv6 deletes IPv6-only pods, and checks that the cluster recovers with their new addresses. It uses a different Helm release
+// name, Kubernetes namespace and uid than the manual.
 func TestPodsWithIPv6(t *testing.T) {
 	const image = "localhost/floeberg:1"
 	b := box.New(t)

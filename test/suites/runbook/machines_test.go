@@ -227,7 +227,7 @@ func (m *machines) run(binary string, args ...string) {
 	}
 }
 
-// linearizable returns a client of some nodes whose reads are linearizable, whatever the nodes' default is.
+// linearizable returns a client for the given nodes. The client requests linearizable reads, whatever the nodes' default is.
 func (m *machines) linearizable(nodes ...*cluster.Node) *client.Client {
 	transport := &http.Transport{}
 	m.t.Cleanup(transport.CloseIdleConnections)
