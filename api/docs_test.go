@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// row is a row of a table whose first cell is code.
+// row matches a row of a Markdown table if the first cell is a URL path in backticks.
 var row = regexp.MustCompile("(?m)^\\| `(/[^`]*)` \\| (.*) \\|$")
 
 // TestDocsListWhatIsServed checks that the table of paths in docs/api.md lists exactly the served routes and their

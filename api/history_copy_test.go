@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// After the backup was taken, the original cluster undropped the table and committed to it. The backup is then restored into
-// another cluster. The restored cluster must not purge that table.
+// A backup contains a dropped table that waits for its purge. After the backup was taken, the original cluster undropped the table and
+// committed to it. The backup is then restored into another cluster. The restored cluster must not purge that table.
 func TestCopyPurgesNoTableThatItsOriginalHasBroughtBack(t *testing.T) {
 	t.Parallel()
 	l := newSharedLake(t)

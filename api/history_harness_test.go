@@ -174,7 +174,7 @@ func (l *lake) preview(as, name, to, by string) management.UndoPreview {
 	return apitest.Decode[management.UndoPreview](l.t, l.doAs(as, 200, "GET", ownPath+"/undo?"+query.Encode(), nil))
 }
 
-// undoOf returns an undo request that confirms a preview of the current state.
+// undoOf returns a request that applies an undo. The request acts as if the caller had just previewed the undo at the newest revision.
 func (l *lake) undoOf(name, to string) *management.UndoRequest {
 	return &management.UndoRequest{Path: levels(name), To: to, UnchangedSince: l.history().NewestRevision}
 }

@@ -70,7 +70,8 @@ func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
 	return revisions
 }
 
-// The index is first built in the middle of a history, as happens after a restart, after an upgrade, or on a new node.
+// Queries that use the history's index must return the same revisions as a full scan. The test first builds the index when the history already
+// has changes, as happens after a restart, after an upgrade, or on a new node.
 func TestIndexedHistoryEqualsAFullScan(t *testing.T) {
 	t.Parallel()
 	l, r := newLakeAt(t, command.HoldsVersion), rand.New(rand.NewPCG(1, 80))

@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// shortcuts is an authorizer that counts decisions. While its field off is true, it uses neither prefilters nor caches.
+// shortcuts is an authorizer that counts decisions. Setting its field "off" disables the prefilters and the caches.
 type shortcuts struct {
 	serve.Authorizer
 	uncached  serve.Authorizer
@@ -197,7 +197,7 @@ func TestQuietTeamFindsItsChanges(t *testing.T) {
 	wantFewDecisions("ann", ownPath+"/changes", ownPath+"/dropped", ownPath+"/reclaimable", usagePath)
 	wantFewDecisions("admin", usagePath)
 
-	// With labels, each change needs a decision of its own.
+	// If a policy tests labels, a listing of changes needs a separate authorization decision for each change.
 	want := l.changesAt("ann", "/changes?path=")
 	l.PutPolicies("", allConnect+`permit (principal, action, resource is Floeberg::Table) when { resource.labels.contains("public") };`)
 	firstPage := func(path string) management.ChangeList {

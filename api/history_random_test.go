@@ -213,7 +213,8 @@ func (l *lake) wantReplayed(events []wire.Event) {
 			if err != nil {
 				l.t.Fatal(err)
 			}
-			// An undo may narrow a column, which is allowed only together with new content.
+			// An undo may narrow a column's type. Apply allows this only in a commit that replaces the table's content, so replaying an undo can
+			// fail. The test then skips the table.
 			next, _, err := iceberg.Apply(l.t.Context(), iceberg.Env{NowMs: e.TimestampMs}, tables[id], nil, updates)
 			if err != nil && strings.Contains(err.Error(), "olumn") {
 				next = nil

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// policiesByLabel hide a table from readers, mask its columns for them, and forbid everyone to drop it.
+	// policiesByLabel are policies that depend on labels. Depending on its labels, a table is hidden from readers, has columns that are masked
+	// for readers, or can't be dropped by anyone.
 	policiesByLabel = `permit (principal in Floeberg::Group::"admin", action, resource);
 		permit (principal in Floeberg::Group::"writer", action in [Floeberg::Action::"Read", Floeberg::Action::"Write"], resource);
 		@column_mask("{\"labels\":{\"secret=yes\":\"replace-with-null\"}}")

@@ -71,7 +71,7 @@ func DescriptionYAML() ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// Open returns the route of the description, which needs no authentication.
+// Open returns the route that serves the OpenAPI description. The route needs no authentication.
 func Open() []serve.OpenRoute {
 	return []serve.OpenRoute{{Method: http.MethodGet, Path: "/openapi.json", Handle: func(g *gin.Context) {
 		doc, err := DescriptionJSON()

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 )
 
-// plain returns a value as a client reads it from JSON.
+// plain encodes a value as JSON and decodes it again. The result consists of generic maps and slices, as a client would see them.
 func plain(t *testing.T, value any) (out any) {
 	t.Helper()
 	text, err := json.Marshal(value)

@@ -51,7 +51,7 @@ type direction bool
 
 const inRequest, inResponse direction = true, false
 
-// schemas derives JSON schemas from Go types. DESIGN.md lists the rules and the tags of fields.
+// schemas derives JSON schemas from Go types. DESIGN.md lists the rules for this, and the supported struct tags.
 type schemas struct {
 	names map[reflect.Type]string
 	// named collects the named schemas that have been referenced so far.
@@ -159,7 +159,7 @@ func withKeywords(schema object, text string) (object, error) {
 	return merge(schema, keywords), err
 }
 
-// boolTag returns the value of a tag, or usual if the field lacks the tag.
+// boolTag returns the value of a boolean struct tag. If the field lacks the tag, boolTag returns the parameter usual.
 func boolTag(f reflect.StructField, tag string, usual bool) bool {
 	if value, ok := f.Tag.Lookup(tag); ok {
 		return value == "true"

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// lent gives the tenant beta all permissions in the shared warehouse, with a filter that hides all rows.
+// lent extends tenantPolicies. It gives the tenant beta all permissions in the shared warehouse, but with a row filter that hides all rows.
 const lent = tenantPolicies + `
 	@id("lent") @row_filter("false")
 	permit (principal in Floeberg::Tenant::"beta", action, resource in Floeberg::Warehouse::"default");`

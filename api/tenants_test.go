@@ -89,7 +89,7 @@ func (r onRecord) VerifyAll(ctx context.Context) ([]audit.NodeVerification, erro
 	return r.Trail.VerifyAll(ctx, nil)
 }
 
-// openLog opens an audit log that refuses a change if it can't record it.
+// openLog opens an audit log that refuses any change that it can't record.
 func openLog(t *testing.T, sinks ...audit.Sink) *audit.Log {
 	t.Helper()
 	log, err := audit.Open(audit.Options{Node: "n1", Sinks: sinks, OnFailure: audit.Refuse})
@@ -216,7 +216,7 @@ var bodies = map[string][]string{
 	"POST /management/v1/warehouses/{warehouse}/grants/revoke": {`{"level":"own","holder":"key:NS","path":["NS","t"]}`},
 }
 
-// perTenant maps the routes that return each tenant's own data to the tests that cover them.
+// perTenant lists the routes that return each tenant's own data. Each value names the test that covers the route.
 var perTenant = map[string]string{
 	"GET /v1/config":                "TestTenantsListTheirOwn",
 	"GET /management/v1/warehouses": "TestTenantsListTheirOwn",
@@ -297,7 +297,7 @@ func (s *tenants) alike(t *testing.T, as, me, method, path, body string, pair [2
 	}
 }
 
-// pairs returns the places of the other tenant, each paired with a place that does not exist.
+// pairs takes the name of one tenant, and returns the places of the other tenant. Each place is paired with a place that does not exist.
 func pairs(me string) [][2]place {
 	other := otherThan(me)
 	return [][2]place{

@@ -73,9 +73,9 @@ func TestTrapNamesThatAreTakenForEachOther(t *testing.T) {
 	}
 }
 
-// The character that separates namespace levels in a URL path is not a separator in a request body. A name must not contain that separator,
-// a zero-width character or a bidirectional control character. A request with such a name is refused or gets "not found", regardless of the
-// caller's permissions.
+// A control character separates the levels of a namespace in a URL path. In a request body, this character is not a separator. A name must not
+// contain this character, a zero-width character or a bidirectional control character. A request with such a name is refused or gets "not
+// found", regardless of the caller's permissions.
 func TestTrapNamesThatForge(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -308,7 +308,8 @@ func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 	}
 }
 
-// The stored response of one principal is never replayed to another, and does not stop another principal from using the same idempotency key.
+// Idempotency keys are separate for each principal. If two principals use the same key, both requests run, and neither principal gets the
+// other's stored response.
 func TestTrapAnothersIdempotencyKey(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -356,7 +357,8 @@ func TestTrapAnothersTag(t *testing.T) {
 	s.ask("acme", "GET", "/v1/default/namespaces/acme/tables/t", "").Want(t, s, 401)
 }
 
-// A location that is taken always gets the same refusal, which reveals neither the owner nor the kind of object.
+// A request for a location that is already in use always gets the same refusal. The refusal reveals neither the owner of the location nor the
+// kind of object that is stored there.
 func TestTrapPlacesThatAreTaken(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)

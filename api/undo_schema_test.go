@@ -73,7 +73,8 @@ func (m layout) columns() string {
 	return ""
 }
 
-// write adds a snapshot without files to main, like a client that sets the snapshot's schema id.
+// write adds a snapshot without files to the branch main. The snapshot records the table's current schema id, as snapshots from real clients
+// do.
 func (l *lake) write(name string) int64 {
 	l.t.Helper()
 	id, table := client.NewSnapshotID(), l.load(name)

@@ -11,7 +11,7 @@ import (
 // Decision is the result of authorizing a request, with its reasons.
 type Decision struct {
 	Allowed bool
-	// Granted is true if only a grant allows the request.
+	// Granted is true if a grant allows the request, and the policies alone would not allow it.
 	Granted bool
 	// Missing is the resource to report as "not found" when access is denied; nil if the
 	// principal may know that the resource exists.

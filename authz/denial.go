@@ -32,7 +32,7 @@ func (d *Denial) Permission() string {
 // Unwrap makes the error match ErrDenied.
 func (d *Denial) Unwrap() error { return ErrDenied }
 
-// FilesDenied returns the denial of an access to the files of a table.
+// FilesDenied returns the Denial for a principal that lacks the given access to a table's files.
 func FilesDenied(table Resource, access Access) *Denial {
 	if access == AccessWrite {
 		return &Denial{ActionCommitTable, table, access}

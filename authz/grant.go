@@ -29,7 +29,7 @@ const (
 	HolderUser  = "user:"
 )
 
-// Holders returns the holders whose grants the principal has.
+// Holders returns all holders that stand for the principal. A grant to any of these holders is a grant to the principal.
 func (p *Principal) Holders() []string {
 	out := make([]string, 0, len(p.Groups)+2)
 	for _, group := range p.Groups {
@@ -48,7 +48,7 @@ type Grant struct {
 	Holder string
 	// KeyName is the name of the holder if that is an API key.
 	KeyName string
-	// On is a warehouse, a namespace or a table. Tables and views share their names, so KindTable stands for both.
+	// On is a warehouse, a namespace or a table. A table and a view can't have the same name, so KindTable stands for both.
 	On Resource
 	// Tenant limits a group's grant to the members in that tenant. It is "" if there is no limit.
 	Tenant string

@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// maxCachedGrants limits how many grant records of a holder are scanned to refill the cache after grants have changed.
+// maxCachedGrants limits the cost of refilling the cache after grants have changed. If a holder has more grant records than this, the scan
+// stops, and the holder is assumed to have grants everywhere in the warehouse.
 const maxCachedGrants = 256
 
 // holdersAround returns those holders of the principal whose grants may affect r. It omits a holder if the cache shows that the

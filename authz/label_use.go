@@ -6,6 +6,6 @@ type LabelUse struct {
 	Any bool
 	// CanPermit is true if adding a label to an object can give a principal access to that object.
 	CanPermit bool
-	// Tested has the labels that policies may name, as KEY or KEY=VALUE.
+	// Tested has each label that a policy might depend on, as KEY or KEY=VALUE. It may also have strings that are not labels.
 	Tested map[string]bool
 }

@@ -16,9 +16,9 @@ const (
 	OpCreate   Operation = "create"
 	OpRegister Operation = "register"
 	OpUpdate   Operation = "update"
-	// OpChangeInherited is checked if a namespace update changes inherited properties such as a retention or purge on drop.
-	// These properties can cause the deletion of files in all tables below the namespace, including hidden tables. So the
-	// operation needs the same permission as OpPurge.
+	// OpChangeInherited is checked if a namespace update changes a property that tables inherit, such as a retention period or the setting to
+	// purge dropped tables. These properties can cause the deletion of files in all tables below the namespace, including hidden tables. So the
+	// operation needs ActionLoadDropped, as OpPurge does.
 	OpChangeInherited Operation = "change inherited properties of"
 	// OpChangeRetention is checked if a commit or a table creation changes the row retention. It needs unrestricted
 	// read access, because a preview of the retention reveals the table's partitions and counts.
@@ -37,8 +37,8 @@ const (
 	OpRestore Operation = "restore"
 	// OpRevert gives an object its earlier metadata or properties, by an undo.
 	OpRevert Operation = "revert"
-	// OpOperate covers the other operations that reveal a table's file names or commit to it, but read no rows.
-	// Examples are verifying, exporting and setting properties.
+	// OpOperate covers the remaining operations that read no rows, but reveal a table's file names or commit to the table. Examples are
+	// verifying, exporting and setting properties.
 	OpOperate Operation = "operate"
 	// opRestoreAs restores an object from the history under a different name.
 	opRestoreAs Operation = "restore and rename"
@@ -56,9 +56,8 @@ const (
 	onParentUnlessOwner
 	// onName requires the permission on the new name. Otherwise a conflict error would reveal that a hidden object has that name.
 	onName
-	// unrestricted requires that no row filter or mask restricts the principal on the object. Restrictions that the principal may
-	// drop don't count; see Binding. The rule exists because restrictions are attached to names: under another name, the same files
-	// would be unrestricted.
+	// unrestricted requires that no row filter or mask restricts the principal on the object. Restrictions are attached to names, so the same
+	// files would be unrestricted under another name. A restriction doesn't count if the principal has the permission to remove it; see Binding.
 	unrestricted
 	// ifNewOwner requires the permission on the object in one case only: the object moves to another namespace, and the grants
 	// there would make the principal its owner. As the owner, the principal could purge the object. A rename within a namespace is
@@ -138,9 +137,9 @@ type Checker interface {
 	RequireUnrestricted(table Resource) error
 }
 
-// Binding filters a set down to the restrictions that the principal may not drop. Only these restrictions block the principal's
-// operations on the object. A restriction from a policy is always in the result. A mask or filter is in the result unless the
-// principal owns the resource that it is attached to, which may be a parent namespace.
+// Binding returns the restrictions in set that the principal has no permission to remove. Only these restrictions block the principal's
+// operations on the object. A restriction from a policy is always in the result. A stored mask or filter is attached to a resource, which may
+// be a parent namespace. If the principal owns that resource, the result omits the mask or filter.
 func Binding(c Checker, object Resource, set restriction.Set) (binding restriction.Set, _ error) {
 	for _, r := range set {
 		var drops Decision
@@ -177,7 +176,8 @@ func (op Operation) On(object Resource) Change { return Change{op, object, objec
 // Move returns a Change that applies op to an object and changes the object's name.
 func (op Operation) Move(from, to Resource) Change { return Change{op, from, to} }
 
-// Check returns the checker's error for the first permission that is missing. It denies an operation that is not in the table.
+// Check checks the permissions that the operation requires, and returns c's error for the first missing one. It denies an operation that has
+// no entry in the map "permissions".
 func (ch Change) Check(c Checker) error {
 	op, hide := ch.Operation, ch.Operation != OpRestore // a restore hides nothing: the principal has seen the object in the history
 	if op == OpRestore && !ch.From.Is(ch.To) {
@@ -213,8 +213,8 @@ func (ch Change) Check(c Checker) error {
 	return nil
 }
 
-// holder returns ch.To as a table or as a view, depending on which of the two the given action loads. Tables and views share their
-// names, so either kind of object could already have the new name.
+// holder returns ch.To with its kind set to match the parameter load: a table for ActionLoadTable, and a view for ActionLoadView. Both kinds
+// are needed because either a table or a view could already have the new name.
 func (ch Change) holder(load Action) Resource {
 	for _, kind := range []Kind{KindTable, KindView} {
 		if load == kind.LoadAction() {

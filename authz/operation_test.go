@@ -27,8 +27,8 @@ func (l lacking) Require(action authz.Action, on authz.Resource, _ bool) (authz.
 
 func (lacking) RequireUnrestricted(authz.Resource) error { return nil }
 
-// This test checks the entries of the permissions table that the tests in api/admin can't reach. In those tests, the route or the
-// search in the history refuses the request before the table is consulted.
+// This test checks the entries of the map "permissions" that the tests in api/admin can't reach. In those tests, an earlier step refuses the
+// request: either the route's own check, or the search for the object in the history.
 func TestTableDoesNotRelyOnEarlierChecks(t *testing.T) {
 	t.Parallel()
 	named := func(kind authz.Kind, name string) authz.Resource {

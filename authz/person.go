@@ -14,7 +14,7 @@ const (
 // NameID returns the id of a verified name at an issuer.
 func NameID(issuer, name string) string { return NamePrefix + issuer + "#" + FoldName(name) }
 
-// SplitID returns the issuer and the subject or name of an id with the prefix.
+// SplitID splits an id into the issuer and the subject or name. The result ok is false if the id lacks the given prefix or the "#".
 func SplitID(id, prefix string) (issuer, rest string, ok bool) {
 	if id, ok = strings.CutPrefix(id, prefix); !ok {
 		return "", "", false
@@ -22,7 +22,8 @@ func SplitID(id, prefix string) (issuer, rest string, ok bool) {
 	return strings.Cut(id, "#")
 }
 
-// FoldName lowers only ASCII letters, because Unicode's rules would turn a look-alike such as the Kelvin sign into "k".
+// FoldName converts a name to lower case. It converts only ASCII letters, because Unicode's rules would turn a look-alike such as the Kelvin
+// sign into "k".
 func FoldName(name string) string {
 	folded := []byte(name)
 	for i, b := range folded {

@@ -8,10 +8,10 @@ type Principal struct {
 	ID string
 	// Name is for display.
 	Name string
-	// VerifiedName is the user's name as verified by the identity provider in ID, or "". It is normalized with FoldName. A grant
-	// can identify its holder by this name.
+	// VerifiedName is the user's name as verified by the user's identity provider, or "". It is normalized with FoldName. A grant can identify
+	// its holder by this name.
 	VerifiedName string
-	// Email is the address in a provider's token, after FoldName. It may be unverified, so it must never give access.
+	// Email is the email address in the identity provider's token, normalized with FoldName. It may be unverified, so it must never give access.
 	Email string
 	// Tenant is the principal's tenant, or "" if it has none.
 	Tenant string

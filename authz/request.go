@@ -36,11 +36,12 @@ func (r *Request) AppendKey(key []byte) []byte {
 type Context struct {
 	// Time is the replicated time.
 	Time time.Time
-	// Source is the client's address, or the zero value if the address is unknown. Policies that use an unknown address permit nothing.
+	// Source is the client's address, or the zero value if the address is unknown. If the address is unknown, a policy that tests the address
+	// permits nothing.
 	Source netip.Addr
 	// Access is the requested access to the table's files.
 	Access Access
-	// ReferencedBy are the views through which the client says that it reads, outermost first.
+	// ReferencedBy lists the views through which the client claims to read the resource, the outermost view first.
 	ReferencedBy []Resource
 }
 

@@ -17,8 +17,7 @@ const (
 	KindNamespace Kind = "Namespace"
 	KindTable     Kind = "Table"
 	KindView      Kind = "View"
-	// KindPolicySet is the policies of the resource's warehouse, or of the cluster if Warehouse
-	// is "".
+	// KindPolicySet is the kind of a policy set. The set belongs to the warehouse in Resource.Warehouse, or to the cluster if that field is "".
 	KindPolicySet Kind = "PolicySet"
 )
 
@@ -42,8 +41,8 @@ type Resource struct {
 	Warehouse string
 	Namespace []string
 	Name      string
-	// Labels are the labels of a table or view. The caller sets them if the request is about a past version of the object.
-	// Otherwise the authorizer reads them if a policy uses labels.
+	// Labels are the labels of a table or view. If the request is about a past version of the object, the caller sets this field. Otherwise the
+	// authorizer fills it in when a policy needs labels.
 	Labels *state.Labels
 	// ModelLabels are the labels of the dbt model, if Name is a temporary name that dbt uses to build that model. The
 	// authorizer reads them together with Labels.
@@ -101,8 +100,8 @@ func (r *Resource) ReadMissingLabels(v *state.View) (read []KeyRevision, err err
 	return read, err
 }
 
-// Model returns the dbt model that is being built under r's temporary name. The result has the merged labels of the
-// model and of r. It returns false if r's name is not a temporary dbt name.
+// Model returns the dbt model that dbt is building under r's temporary name. The returned resource has the merged labels of the model and of
+// r. If r's name is not one of dbt's temporary names, Model returns false.
 func (r Resource) Model() (Resource, bool) {
 	model := Resource{Kind: r.Kind, Warehouse: r.Warehouse, Namespace: r.Namespace, Name: state.DbtModel(r.Name)}
 	if r.Labels != nil && r.ModelLabels != nil {

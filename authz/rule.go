@@ -53,7 +53,7 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []KeyRevision, err
 	return rules, read, nil
 }
 
-// copiesFor returns a copy of the rule for each name that its column was renamed to.
+// copiesFor makes the rule follow the renames of its column. It returns one copy of the rule for each later name of the column.
 func (r Rule) copiesFor(renamed state.RenamedColumns) (copies []Rule) {
 	for _, later := range renamed.Extend(r.Rule)[1:] {
 		copies = append(copies, Rule{Rule: later, On: r.On, Original: r.Rule})
@@ -138,8 +138,9 @@ func (r Rule) Reaches(p *Principal) bool {
 	return !slices.ContainsFunc(r.GetExcept(), exempts) && (len(r.GetFor()) == 0 || slices.ContainsFunc(r.GetFor(), names))
 }
 
-// mayHaveName reports whether a holder, given as a verified name, might refer to the principal. There are two such cases:
-//   - The principal has the holder's issuer, but its token has no verified name to compare.
+// mayHaveName reports whether a holder might refer to the principal. It considers only holders that identify a user by verified name. There
+// are two cases:
+//   - The principal has the holder's issuer, but the principal's token has no verified name to compare.
 //   - The principal is a Trino user with the holder's name, regardless of the issuer.
 func (p *Principal) mayHaveName(holder string) bool {
 	if _, name, ok := SplitID(holder, HolderUser+NamePrefix); ok && p.AuthMethod == AuthTrino && name == FoldName(p.Name) {
@@ -149,7 +150,7 @@ func (p *Principal) mayHaveName(holder string) bool {
 	return ok && p.VerifiedName == "" && strings.HasPrefix(holder, HolderUser+NameID(issuer, ""))
 }
 
-// Restriction returns the rule's effect on the principals that it reaches.
+// Restriction converts the rule to the restriction that it puts on the affected principals.
 func (r Rule) Restriction() *restriction.Restriction {
 	out := restriction.OfRule(r.String(), r.Rule)
 	out.Scope = r.On.RuleScope()

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// ClosedRulesOver returns the rules on r and its ancestors that deny definer views, regardless of which principals they restrict. A
-// definer view is a view that Trino runs as its creator.
+// ClosedRulesOver returns the rules that deny reading r through a definer view, which is a view that Trino runs as its creator. The rules are
+// attached to r or to an ancestor of r. It does not matter which principals a rule restricts.
 func ClosedRulesOver(v *state.View, r Resource) (Rules, error) {
 	rules, _, err := RulesOver(v, r)
 	return slices.DeleteFunc(rules, func(r Rule) bool { return !r.DeniesDefinerViews() }), err

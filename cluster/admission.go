@@ -31,7 +31,8 @@ type admission struct {
 	others func() []string
 	// admitted is set if this node has Raft state on disk, or has been allowed to take part with an empty log.
 	admitted atomic.Bool
-	// oldCopy is set while this node has forgotten entries or votes, and may still be counted as a voter.
+	// oldCopy is set if this node was started from an old copy of its data directory, and so has forgotten entries or votes. It stays set while
+	// the cluster may still count the node as a voter.
 	oldCopy atomic.Bool
 	// readmitted is set once a leader has made this node a nonvoter, during the life of this process. A nonvoter counts toward no
 	// quorum, so its forgotten entries and votes no longer matter.
@@ -70,7 +71,7 @@ func (a *admission) takesPart() error {
 	return nil
 }
 
-// guard wraps a listener so that writes to its streams fail while this node must not take part in Raft.
+// guard wraps a listener. While this node must not take part in Raft, writes to the listener's streams fail.
 func (a *admission) guard(streams net.Listener) net.Listener {
 	return &checkedListener{Listener: streams, check: a.takesPart}
 }
@@ -90,7 +91,7 @@ func (a *admission) accepts(hash []byte, node string) error {
 	case own != nil && known && string(hash) != string(own):
 		return port.ErrOtherCluster
 	case own == nil && known && a.alone():
-		// This node bootstraps a cluster of its own, which has no id yet.
+		// The sender belongs to an existing cluster. This node is bootstrapping a separate cluster, which has no id yet.
 		return port.ErrOtherCluster
 	case !a.admitted.Load():
 		return errNotAdmitted

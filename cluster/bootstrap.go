@@ -52,8 +52,8 @@ type joining struct {
 	clusterID   func() string
 	// adoptRecovered sets this node's cluster id to the id of a recovered cluster.
 	adoptRecovered func(id string)
-	// recoveredAt applies if the cluster was recovered from this node's data. It returns this node's last log index at the time of
-	// the recovery.
+	// recoveredAt returns this node's last log index at the time when the cluster was recovered from this node's data. It returns an error if
+	// there was no such recovery.
 	recoveredAt func() (uint64, error)
 	logger      *slog.Logger
 

@@ -122,7 +122,7 @@ func TestInterruptedBootstrap(t *testing.T) {
 	}
 }
 
-// A node with the only vote has no leader to wait for, neither when it is new nor after a restart.
+// The only voter of a cluster becomes the leader without waiting for a timeout, both at its first start and after a restart.
 func TestOnlyVoterLeadsAtOnce(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -79,8 +79,8 @@ func behindText(delay time.Duration) string {
 const (
 	// catchUpPoll is how often the node checks how far behind it is.
 	catchUpPoll = 50 * time.Millisecond
-	// steadyAfter is how long a node's lag must have stopped shrinking before the node counts as caught up. This applies only if
-	// the node is at most ReadyLag entries behind.
+	// steadyAfter applies to a node that is at most ReadyLag entries behind. If that node's lag has not shrunk for this long, the node counts as
+	// caught up.
 	steadyAfter = time.Second
 )
 
@@ -133,7 +133,7 @@ func (c *catchUp) run(ctx context.Context, readIndex func(context.Context) (uint
 	}
 }
 
-// why returns the reason why a node that catches up is not ready.
+// why returns the not-ready reason for a node that is still catching up.
 func (c *catchUp) why() string {
 	if behind := c.behind.Load(); behind > 0 {
 		return fmt.Sprintf("catching up after the start, %d entries behind", behind)

@@ -181,7 +181,7 @@ func TestCatchUpBySnapshot(t *testing.T) {
 	})
 }
 
-// Without a leader there is no progress.
+// A restarted node reports no progress in catching up while the cluster has no leader.
 func TestCatchUpWithoutALeader(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

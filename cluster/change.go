@@ -73,8 +73,8 @@ func (c *changer) lock(ctx context.Context) bool {
 
 func (c *changer) unlock() { <-c.changing }
 
-// change makes a membership change on the leader. Changes are serialized, and raft refuses one if the configuration has
-// changed since it was checked.
+// change makes a membership change on the leader. Only one change runs at a time. Each change is checked against the current configuration. If
+// the configuration is replaced after that check, raft refuses the change.
 func (c *changer) change(ctx context.Context, req *MembershipRequest) *MembershipResponse {
 	if !c.lock(ctx) {
 		return notLeader("another change is under way")
@@ -162,8 +162,8 @@ func (c *changer) checkQuorum(ctx context.Context, b *basis, doing, id string) e
 	return nil
 }
 
-// add adds a node as a nonvoter. The leader must reach it at its address, and the node
-// must confirm its id and belong to no other cluster.
+// add adds a node as a nonvoter. The leader must be able to reach the node at the given address. The node must confirm that it has the given
+// id, and must not belong to another cluster.
 func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 	if id == "" || address == "" {
 		return refuse("a node is let in by id and cluster address")
@@ -184,8 +184,8 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 		return err
 	}
 	if known && string(was.Address) != address {
-		// Refuse a second node with the same id. A response from the member's old address indicates such a duplicate, unless the
-		// responding node advertises the new address. In that case both addresses lead to the same node.
+		// A member has asked to join from a new address. If a node still responds at the old address, two nodes have the same id, so refuse the
+		// request. The exception is a responding node that advertises the new address: both addresses then lead to the same node.
 		there, err := c.statusPoller.status(ctx, id, string(was.Address))
 		if err == nil && there.GetClusterAddress() != address {
 			return refuse("%s is a member already, at %s, and responds there: each node needs an id of its own", id, was.Address)
@@ -221,8 +221,8 @@ func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
 	return nil
 }
 
-// demoteBlank demotes a voter that was restarted without its data, or with an old copy. The voter has forgotten its
-// votes and the entries that it acknowledged, so it must not count toward a quorum until it has caught up.
+// demoteBlank demotes a voter that was restarted with an empty data directory, or with an old copy of that directory. The voter has forgotten
+// its votes and the entries that it acknowledged, so it must not count toward a quorum until it has caught up.
 func (c *changer) demoteBlank(ctx context.Context, b *basis, id string) error {
 	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which restarted without its data or with an old copy,", id); err != nil {
 		return err
@@ -308,7 +308,8 @@ func (c *changer) demote(ctx context.Context, b *basis, id string) error {
 			return c.stepDown(ctx)
 		}
 	}
-	// Record the demotion first, so that the autopilot does not promote the node again in between.
+	// First mark the member as held, which stops the autopilot from promoting it. With the opposite order, the autopilot could undo the demotion
+	// between the two steps.
 	if err := c.records.put(ctx, id, &state.Member{Held: true}); err != nil || !isVoter(s) {
 		return err
 	}

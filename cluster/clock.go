@@ -32,13 +32,13 @@ type clock struct {
 	// lower and upper are bounds for the median of the voters' clocks. A majority of the clocks shows lower or a later time, and a
 	// majority shows upper or an earlier time. The two bounds can differ if not all voters respond. Only the leader knows upper.
 	lower, upper reading
-	// leaped is set if the voters' clocks have jumped away from replicated time. It is then a copy of the field lower or upper,
-	// whichever is closer to replicated time.
+	// leaped is the time to which the voters' clocks have jumped. It is set only if that time is far from replicated time. The leader takes it
+	// from the field lower or upper, whichever is closer to replicated time.
 	leaped reading
-	// measured is true while there is a comparison that has not been announced yet. compare sets it, and announce clears it.
+	// measured is true if the method compare has measured the voters' clocks, and the method announce has not returned that result yet.
 	measured bool
-	// own tracks how far this machine's clock is from lower. replicated tracks how far replicated time is ahead of
-	// upper.
+	// The field "own" tracks how far this machine's clock is from the bound c.lower. The field "replicated" tracks how far replicated time is
+	// ahead of the bound c.upper.
 	own, replicated difference
 }
 
@@ -88,9 +88,9 @@ func (c *clock) estimate() uint64 {
 	return max(c.last, best)
 }
 
-// now returns steady time, or this machine's wall clock if there is no steady time yet. The result is monotonic once c.found is
-// set. Until then, the result is a local estimate that includes the time since this node's start. The first leader may add that
-// period to the calendar's offset instead, and the result then steps back.
+// now returns steady time, or this machine's wall clock if there is no steady time yet. Once c.found is set, the result is monotonic. Until
+// then, the result is a local estimate that includes the time since this node's start. The first leader may add that time to the calendar's
+// offset, and not to steady time. In that case the result steps back.
 func (c *clock) now() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,8 +123,8 @@ func (c *clock) heard(leader uint64) {
 	}
 }
 
-// known returns steady time, or 0 until this node has learned it from a leader. Use it for deadlines and for messages
-// to other nodes, because a restarted node's own estimate resumes at the time when it stopped.
+// known returns steady time, or 0 until this node has learned the time from a leader. Use it for deadlines and for messages to other nodes.
+// The node's own estimate is unsuitable for these, because after a restart the estimate resumes from the time at which the node stopped.
 func (c *clock) known() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -135,8 +135,8 @@ func (c *clock) known() uint64 {
 	return c.last
 }
 
-// compare learns the time from the clocks of the voters. It returns the time that a majority has reached, or 0 if too
-// few have responded.
+// compare updates the bounds c.lower and c.upper from the voters' clocks. It returns the latest time that a majority of these clocks has
+// reached, or 0 if too few voters have responded.
 func (c *clock) compare(members []memberStatus) uint64 {
 	var clocks []uint64
 	for _, m := range members {
@@ -168,8 +168,8 @@ func (c *clock) compare(members []memberStatus) uint64 {
 // isLeap reports whether two times differ by more than calendar.MaxStepMs.
 func isLeap(a, b uint64) bool { return max(a, b)-min(a, b) > calendar.MaxStepMs }
 
-// leap returns the time of most voters' clocks if it differs from replicated time by more than calendar.MaxStepMs;
-// otherwise 0.
+// leap detects a jump of the voters' clocks. If most of these clocks differ from replicated time by more than calendar.MaxStepMs, leap returns
+// the time that the clocks show. Otherwise it returns 0.
 func (c *clock) leap() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -197,9 +197,9 @@ func (c *clock) stepWarnings() []string {
 // read returns the time of this machine's clock.
 func (c *clock) read() uint64 { return uint64(max(c.wall().UnixMilli(), 1)) }
 
-// announce returns the time that a majority of the voters' clocks has reached. It returns the result of each comparison only once,
-// and 0 afterwards, because a process pause can distort a comparison. If members received a distorted result repeatedly, they would
-// warn that their own clocks are wrong.
+// announce returns the time that a majority of the voters' clocks has reached, as measured by compare. It returns each measurement only once,
+// and then 0 until the next measurement. A process pause can distort a measurement. If members received a distorted time repeatedly, they
+// would warn that their own clocks are wrong.
 func (c *clock) announce() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -20,8 +20,7 @@ type clocks [3]atomic.Int64
 
 func (c *clocks) set(i int, off time.Duration) { c[i].Store(int64(off)) }
 
-// adjust gives a node its clock. The first node wins the first election, because the others wait
-// longer for a leader.
+// adjust gives node i its clock. It also makes the first node win the first election, by giving the other nodes a longer heartbeat timeout.
 func (c *clocks) adjust(i int, o *cluster.Options) {
 	o.Wall = func() time.Time { return time.Now().Add(time.Duration(c[i].Load())) }
 	o.StatusInterval = 20 * time.Millisecond

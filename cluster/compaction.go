@@ -118,8 +118,8 @@ func (c *compaction) snapshotBySize() error {
 	return c.snapshot()
 }
 
-// cover makes sure that a snapshot includes the entry at index, and takes a new snapshot if needed. It returns false if that
-// is not possible yet.
+// cover makes sure that a snapshot includes the entry at index, and takes a new snapshot if needed. It returns false if no snapshot can
+// include the entry yet.
 func (c *compaction) cover(index uint64) (bool, error) {
 	// A snapshot can't include an entry that raft has not delivered yet. No snapshot can be taken while raft replays old entries.
 	if c.progress.delivered.Load() < index || c.progress.redelivers() {

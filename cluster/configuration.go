@@ -41,7 +41,7 @@ func (c *configuration) applyEntries(logs []*raft.Log) {
 	}
 }
 
-// committed returns the configuration and its index; 0 if there is none.
+// committed returns the last committed configuration and its log index. The index is 0 if no configuration is known.
 func (c *configuration) committed() (index uint64, servers []raft.Server) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

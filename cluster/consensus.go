@@ -24,14 +24,14 @@ type consensus struct {
 	// openTerm is the term in which this node, as leader, has applied an entry of
 	// its own; 0 if none. The commit index is valid for reads in that term only.
 	openTerm atomic.Uint64
-	// leaderChanged is signaled when the leader or this node's role changes. It is also signaled when this node opens its
-	// term, resigns, withdraws, returns to service or stops.
+	// leaderChanged is signaled when the leader or this node's role changes. It is also signaled when this node opens its term, resigns or
+	// stops, and when it starts or stops refusing requests because its disk hangs.
 	leaderChanged *wake.Signal
 	raftEnded     chan struct{} // closed when raft has stopped
 
 	// withdrawn is nil unless this node refuses requests because its disk hangs.
 	withdrawn atomic.Pointer[withdrawal]
-	// resignedTerm is the last term in which this node gave up leadership. resigned signals each resignation.
+	// resignedTerm is the last term in which this node gave up leadership. The field "resigned" is signaled at each resignation.
 	resignedTerm atomic.Uint64
 	resigned     *wake.Signal
 	// mute stops this node from sending further leader messages in a term.

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// fallbackFactor times Options.HeartbeatTimeout gives raft's own timeouts and its leader lease. Raft's timeouts are only a
+// fallbackFactor is the factor by which raft's own timeouts and its leader lease exceed Options.HeartbeatTimeout. Raft's timeouts are only a
 // fallback: they matter if the failure detector does not manage to replace the leader first.
 const fallbackFactor = 2
 
@@ -76,7 +76,7 @@ func (d *failureDetector) run(ctx context.Context) {
 	}
 }
 
-// silence returns the time since the last message of the leader, or since the last check.
+// silence returns the time since the leader's last message or since the last check, whichever is shorter.
 func (d *failureDetector) silence() time.Duration {
 	return min(time.Since(d.raft.LastContact()), time.Since(d.checked))
 }
@@ -100,8 +100,7 @@ func (d *failureDetector) awaitSuspicion(ctx context.Context, changed <-chan str
 // check calls the leader. It returns the reason if the leader is lost, and nil otherwise.
 func (d *failureDetector) check(ctx context.Context, id, address string) error {
 	began := time.Now()
-	// Always wait at least half of the timeout for a response, because this node may have stalled instead of the
-	// leader.
+	// Always wait at least half of the timeout for a response, because the silence may mean that this node has stalled while the leader works.
 	ctx, cancel := context.WithTimeout(ctx, max(d.timeout-d.overdue(id), d.timeout/2))
 	defer cancel()
 	for pauses := leaderPauses(); ctx.Err() == nil; {

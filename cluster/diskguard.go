@@ -35,13 +35,13 @@ const (
 	// An access counts as hung after hangHeartbeats heartbeat timeouts, but not before minHang.
 	hangHeartbeats = 6
 	minHang        = 2 * time.Second
-	// fasterBy is how many times faster than this node's disk the disks of a quorum must be. Only then does this node withdraw and
-	// leave the work to that quorum. The factor is large because an election needs eight sequential syncs, which take long on slow
-	// disks.
+	// fasterBy is a speed ratio. If a quorum of voters has disks that are this many times faster than this node's disk, this node withdraws and
+	// leaves the work to that quorum. The ratio is large because an election needs eight sequential syncs, which take long on slow disks.
 	fasterBy = 16
 	// unknownSyncTime is the sync time assumed for a node with an older binary, which does not measure its disk.
 	unknownSyncTime = time.Second
-	// hopelessAfter is how long a disk must hang before its node refuses requests even if no other nodes can take over.
+	// hopelessAfter limits how long a node tolerates a hanging disk. If the disk hangs for longer, the node refuses requests, even if no other
+	// nodes can take over.
 	hopelessAfter = 15 * time.Second
 )
 
@@ -98,7 +98,8 @@ func (g *diskGuard) runProbes(ctx context.Context) {
 	}
 }
 
-// measure returns how long a small write takes with its sync. It needs no probe if the log has just been synced.
+// measure returns how long it takes to write and sync a small amount of data. If the Raft log has just been synced, measure returns the
+// duration of that sync and skips the probe.
 func (g *diskGuard) measure(probe *disk.Probe) time.Duration {
 	if last := g.lastSync(); last != nil && time.Since(last.Began) < diskProbeInterval {
 		return last.Took
@@ -138,7 +139,8 @@ func (g *diskGuard) syncMs() uint32 {
 	return uint32(min(max(g.slowest().took.Milliseconds(), 1), math.MaxUint32))
 }
 
-// freeBytes returns the free space of the disk, or the last known one if the disk does not respond; 0 if it is unknown.
+// freeBytes returns the free space of the disk. If the disk does not respond, freeBytes returns the last known value. The result is 0 if the
+// free space is unknown.
 func (g *diskGuard) freeBytes() uint64 {
 	// Keep the timeout short: a leader that hands over waits only briefly for the status of its successor.
 	free, _ := g.free.Get(100*time.Millisecond, func() (int64, error) { return disk.Free(g.dir) }) // 0 after an error
@@ -241,8 +243,8 @@ func (g *diskGuard) askVoters(ctx context.Context) (voters int, others []memberS
 	})
 }
 
-// countFaster counts the members that are able to lead and whose disks sync more than fasterBy times as fast as this node's disk.
-// The argument own is this node's sync time.
+// countFaster counts the members that are able to lead and have a much faster disk than this node. The parameter own is this node's sync time.
+// A member must sync more than fasterBy times as fast.
 func countFaster(members []memberStatus, own time.Duration) (n int) {
 	for _, m := range members {
 		takes := cmp.Or(time.Duration(m.status.GetDiskSyncMs())*time.Millisecond, unknownSyncTime)

@@ -29,7 +29,7 @@ var (
 	// ErrUnsettled is returned with ErrUnavailable when a read could return older data than this node served before its
 	// restart.
 	ErrUnsettled = errors.New("since its start this node may lack data that it has shown before; it waits for a leader")
-	// ErrLogCut is returned when a snapshot has replaced entries of the log.
+	// ErrLogCut is returned when a requested entry is no longer in the log, because a snapshot has replaced it.
 	ErrLogCut = errors.New("cluster: the entry was cut off the log")
 	// ErrTooOld is returned when the log holds commands that this binary does not know.
 	ErrTooOld = errors.New("cluster: this binary is too old for its data directory")
@@ -37,7 +37,7 @@ var (
 	ErrDamaged = raftstore.ErrDamaged
 	// ErrDiverged is the reason for stopping a node if its state differs from the others'.
 	ErrDiverged = errors.New("its state differs from that of the other nodes")
-	// ErrLostChanges is the reason for stopping a node if its leader lacks committed entries.
+	// ErrLostChanges is the reason for stopping a node if the leader lacks committed entries that the node has.
 	ErrLostChanges = raftstore.ErrLostChanges
 	// ErrStopped is returned when a node must not run with its data directory.
 	ErrStopped = raftstore.ErrStopped
@@ -71,5 +71,5 @@ var (
 	errTermNotOpen = errors.New("the leader has not yet applied an entry of its term")
 )
 
-// foreignDataHint is appended to the name of a node that has the data of another cluster.
+// foreignDataHint is advice for the operator. It is appended to error messages about a node that has the data of another cluster.
 const foreignDataHint = `its data directory may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside ("floeberg cluster reset")`

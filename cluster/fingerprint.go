@@ -16,7 +16,7 @@ func (n *Node) Fingerprint() fsm.Fingerprint {
 	return f
 }
 
-// fingerprintAt builds a fingerprint from the log entry at index and the hash of the first command of term. Unknown
+// fingerprintAt builds a fingerprint from two sources: the log entry at index, and the hash of the first command in the given term. Unknown
 // fields are 0; for example, Term is 0 if the log lacks the entry.
 func (n *Node) fingerprintAt(index, term uint64) fsm.Fingerprint {
 	f := fsm.Fingerprint{Index: index}

@@ -14,14 +14,14 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// nameServer serves the DNS queries of this process: every name is 127.0.0.1, or unknown until known is set.
+// nameServer serves the DNS queries of this process. While the field known is false, no name resolves. Afterwards, every name resolves to
+// 127.0.0.1.
 type nameServer struct {
 	known   atomic.Bool
 	refused atomic.Int32 // queries for unknown names
 }
 
-// serveNames makes this process ask the returned server until the end of the test, which must not be
-// parallel.
+// serveNames sends the DNS queries of this process to a new nameServer until the test ends. The test must not be parallel.
 func serveNames(t *testing.T) *nameServer {
 	t.Helper()
 	s := &nameServer{}
@@ -35,7 +35,7 @@ func serveNames(t *testing.T) *nameServer {
 	return s
 }
 
-// respond handles one query, as DNS over TCP does.
+// respond handles one query in the format of DNS over TCP.
 func (s *nameServer) respond(conn net.Conn) {
 	defer conn.Close()
 	var size [2]byte

@@ -70,7 +70,8 @@ func (h *handshakes) newHandshake(to string) *Handshake {
 		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.divergence.markOf(to), Readmitted: h.admission.readmitted.Load(),
 	}
 	if own.GetHasLog() {
-		// Read the term after the spans. This order guarantees that no entry in the spans was committed in a later term than the reported one.
+		// Read the term after the spans, which describe the committed entries. This order guarantees that the reported term is at least the term
+		// in which any of those entries was committed.
 		own.Own = &LogMark{Index: applied, Term: r.CurrentTerm()}
 	}
 	return own
@@ -118,9 +119,10 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Handshake) (*Hands
 	return own, nil // the caller finds a conflict by itself
 }
 
-// compare checks the peer's committed entries against this node's. If the peer has committed an entry that differs from this node's, or that
-// this node lacks although it is the leader, compare returns that entry's index and errConflict. If there is no conflict, it also checks
-// whether this node was started from an old copy of its data directory; see checkOwnMark.
+// compare checks the peer's committed entries against this node's entries. There is a conflict if the two nodes have committed different
+// entries at one index. There is also a conflict if this node leads and lacks an entry that the peer has committed. For a conflict, compare
+// returns the entry's index and errConflict. Otherwise it goes on to check whether this node was started from an old copy of its data
+// directory; see checkOwnMark.
 func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	if predates(own, peer) || predates(peer, own) {
 		return 0, port.ErrOtherCluster
@@ -154,9 +156,9 @@ func predates(node, other *Handshake) bool {
 	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
 }
 
-// missingInLog checks this leader's log against the entries that a peer has committed. Raft requires a leader to have all entries
-// that were committed in its term or before. Only indexes greater than the argument known are checked. The result is the index of a
-// missing or different entry. It is 0 if there is no such entry, or if this node does not lead.
+// missingInLog returns the index of an entry that the peer has committed, but that is missing or different in this leader's log. Raft requires
+// a leader to have all entries that were committed in its term or before. Only indexes greater than the parameter known are checked. The
+// result is 0 if there is no such entry, or if this node does not lead.
 func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) {
 	term := h.leadingTerm()
 	if term == 0 || term < peer.GetOwn().GetTerm() {
@@ -181,8 +183,8 @@ func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) 
 	return lacks
 }
 
-// checkOwnMark marks this node as an old copy if its term or last index has gone back. The peer remembers both values from earlier
-// handshakes with this node.
+// checkOwnMark compares this node's term and last index with the values that the peer remembers from earlier handshakes. If either value has
+// decreased, checkOwnMark records that this node runs on an old copy of its data directory.
 func (h *handshakes) checkOwnMark(peer *Handshake) {
 	r, was := h.raft.Load(), peer.GetRemembered()
 	applied, _ := h.termHistory.machine.Applied() // a snapshot updates this index before it updates raft's LastIndex

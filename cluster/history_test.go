@@ -50,8 +50,8 @@ func disturb(ctx context.Context, t *testing.T, c *clustertest.Cluster, random *
 // think pauses a client between two requests. This limits the load, and lets time advance even if a node refuses every request immediately.
 func think(random *rand.Rand) { time.Sleep(time.Duration(random.Int64N(int64(8 * time.Millisecond)))) }
 
-// Each transaction has the precondition that it has not been applied before. So if the cluster proposed a transaction twice,
-// the second copy would be rejected.
+// No transaction is proposed twice, even while leaders fail. Each transaction has the precondition that it has not been applied before, so a
+// second copy would be rejected and would fail the test.
 func TestProposalsAreAppliedOnce(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

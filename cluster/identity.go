@@ -50,8 +50,8 @@ func (i *identity) clusterID() string {
 	return ""
 }
 
-// recall loads the cluster's id from its note at startup. Older binaries wrote no note, so it falls back to the state
-// and the log.
+// recall loads the cluster's id from the note clusterNote at startup. Older binaries did not write that note. If the note is missing, recall
+// looks for the id in the state, and then in the log.
 func (i *identity) recall(log *raftstore.Log) error {
 	noted, err := i.notes.Note(clusterNote)
 	if err != nil {
@@ -135,7 +135,7 @@ func hasTransaction(data []byte) bool {
 	return err == nil && slices.ContainsFunc(entry.GetCommands(), func(c *command.Command) bool { return c.GetTransaction() != nil })
 }
 
-// adopt writes an id to the disk and then uses it. It does nothing if the id is empty.
+// adopt saves id on disk, and then makes it the cluster id of this node. It does nothing if id is empty.
 func (i *identity) adopt(id string) {
 	if id == "" {
 		return
@@ -159,7 +159,7 @@ func (i *identity) use(id string) {
 	i.logger.Info("node belongs to a cluster", "cluster", id)
 }
 
-// watch learns the cluster's id as soon as it is in the state, and then calls learned.
+// watch waits until the cluster's id appears in the state. It then adopts the id, and calls the given callback.
 func (i *identity) watch(ctx context.Context, learned func()) {
 	for i.clusterID() == "" {
 		index, _ := i.machine.Applied()
@@ -212,7 +212,7 @@ func proposeID(ctx context.Context, nowMs func() uint64, propose proposeFunc) er
 	return err
 }
 
-// clusterIdentity provides ClusterID and InCluster to Node and to its exported parts.
+// clusterIdentity provides the methods ClusterID and InCluster. Node and some of its exported components embed it.
 type clusterIdentity struct {
 	clusterID func() string
 	inCluster func() bool

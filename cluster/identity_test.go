@@ -29,8 +29,8 @@ func dropNote(t *testing.T, c *clustertest.Cluster, i int, name string) {
 	}
 }
 
-// Two nodes of a new cluster crash before their first flush, and a new cluster is recovered from the third node. After a
-// restart, the two still know their cluster's id, and still have the changes that the third node lacks.
+// Two of three nodes crash before they have ever flushed their state. The third node is then recovered as a separate cluster. When the two
+// nodes restart, they still know the original cluster's id, and still have the changes that the third node lacks.
 func TestMajorityReturnsFromACrashAfterARecovery(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

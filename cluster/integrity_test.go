@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// flipByte flips a byte after each occurrence of mark in a file. It first waits for mark to appear, because new log
-// entries reach raft.db with a delay.
+// flipByte damages a file: it changes the byte that follows each occurrence of the given text. It first waits until the text appears in the
+// file, because new log entries reach raft.db with a delay.
 func flipByte(t *testing.T, path, mark string) {
 	t.Helper()
 	var data []byte
@@ -140,8 +140,8 @@ func TestDamagedLogDoesNotStart(t *testing.T) {
 	})
 }
 
-// The log store passes a large entry to Raft without its data. Damage to that data must still be detected before the
-// entry is replayed.
+// The log store omits the data of a large entry when it passes the entry to Raft. Damage to that data must still be detected before the entry
+// is replayed.
 func TestDamagedLargeEntryIsNotApplied(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -91,7 +91,7 @@ func TestFullBatcher(t *testing.T) {
 	if b.enqueue(ps[3]) {
 		t.Error("a third one was let into a queue of two")
 	}
-	// A queued proposal can be withdrawn, but a delivered one can't.
+	// A proposal can be withdrawn while it is queued, but not after the batcher has taken it into a batch.
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	if v := b.await(ended, ps[1]); v.GetStatus() != ProposalResult_STATUS_NOT_PROPOSED {
@@ -144,7 +144,7 @@ func TestBatcherLimitsEntries(t *testing.T) {
 	}
 }
 
-// A caller never gets the result of a request that was sent before its call.
+// A caller of join never gets the result of a request that was sent before join was called.
 func TestRounds(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Uint64
@@ -249,7 +249,7 @@ func TestClock(t *testing.T) {
 		if got := c.stamp(); got != m.ms+3 {
 			t.Errorf("stamp behind a leader that was ahead: %d, want %d", got, m.ms+3)
 		}
-		// Steady time is now ahead, so it advances more slowly until it is correct again.
+		// Steady time is now ahead of the voters' clocks, so steady time advances more slowly until the clocks have caught up.
 		for range 20 {
 			before := c.stamp()
 			time.Sleep(time.Second)

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// clusterNode is a member of an existing cluster that a new node has found by gossip.
+// clusterNode is a node that a new node has found by gossip, and that already belongs to a cluster.
 type clusterNode struct {
 	member gossip.Member
 	hello  *HelloResponse
@@ -21,9 +21,9 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	var ids []string
 	for _, s := range seen {
 		if s.hello.GetOnlyFounded() {
-			// The cluster never had a leader, so this node can't have forgotten any of its votes or entries. If the cluster was
-			// recovered from an older cluster, adopt the new id now. With that id, this node refuses the old cluster's nodes, so
-			// they can neither mark it as an old copy nor win its vote.
+			// The cluster has never had a leader, so this node can't have forgotten a vote or an entry in that cluster. If the cluster was recovered
+			// from an older cluster, adopt the new cluster id now. This node then refuses the old cluster's nodes. Those nodes could otherwise win
+			// this node's vote, or make this node conclude that its data directory is an old copy.
 			if id := s.hello.GetClusterId(); id != "" && j.clusterID() == "" {
 				j.adoptRecovered(id)
 				j.gossip.Refresh()

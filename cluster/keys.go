@@ -53,7 +53,7 @@ func (r *KeyRotation) Keyring(ctx context.Context) []GossipKeys {
 	return r.askAll(ctx, &KeyringRequest{Operation: KeyringRequest_OPERATION_LIST})
 }
 
-// InstallGossipKey adds a key to every node's keyring. Nodes only decrypt with it until UseGossipKey is called.
+// InstallGossipKey adds a key to every node's keyring. Until UseGossipKey is called, the nodes use the key only for decryption.
 func (r *KeyRotation) InstallGossipKey(ctx context.Context, key []byte) ([]GossipKeys, error) {
 	return r.request(ctx, &KeyringRequest{Operation: KeyringRequest_OPERATION_INSTALL, Key: key, KeyId: GossipKeyID(key)})
 }
@@ -154,8 +154,8 @@ func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*Keyr
 	term := r.consensus.openedTerm()
 	if err := checkKeyChange(req, r.Keyring(ctx)); err != nil {
 		if !r.consensus.leads() || r.consensus.openedTerm() != term {
-			// The refusal may only mean that this node was partitioned and could not reach the others. This node has lost
-			// leadership since, so let the next leader decide.
+			// This node lost leadership during the check. The check may have failed only because a partition cut this node off from the others, so
+			// let the next leader decide.
 			return &KeyringResponse{NotLeader: true}, nil
 		}
 		return &KeyringResponse{Refused: err.Error()}, nil

@@ -44,7 +44,7 @@ type leaderLog struct {
 	entries, transactions atomic.Uint64
 }
 
-// reopenPause is the pause before a leader retries to open its term.
+// reopenPause is how long a new leader waits after a failed attempt to open its term, that is, to write the term's first entry.
 const reopenPause = 20 * time.Millisecond
 
 // openTerms opens each term in which this node leads. To open a term, the leader determines the cluster time and writes a first
@@ -89,8 +89,7 @@ func (l *leaderLog) open() bool {
 		l.logger.Debug("opening the term failed", "term", term, "error", err)
 		return false
 	}
-	// The node may have lost and won leadership meanwhile. Then the entry may belong to
-	// either term.
+	// The node may have lost leadership and won it again during the write. In that case the entry may belong to the old term or to the new one.
 	if l.consensus.term() != term {
 		return false
 	}

@@ -23,8 +23,8 @@ const (
 
 func leaderPauses() backoff.Pauses { return backoff.Pauses{First: firstPause, Longest: lastPause} }
 
-// pause waits for a signal on the given channel, but at most for the given duration, because the caller may have missed the signal.
-// It returns an error if the context ends, or if the node stops or is removed.
+// pause waits for a signal on the given channel. The parameter "longest" limits the wait, because the caller may have missed the signal. If
+// the context ends, or if the node stops or is removed, pause returns an error.
 func (l *lifetime) pause(ctx context.Context, changed <-chan struct{}, longest time.Duration) error {
 	timer := time.NewTimer(longest)
 	defer timer.Stop()

@@ -25,10 +25,9 @@ type Machine interface {
 	WaitApplied(ctx context.Context, index uint64) error
 	// SteadyMs returns the timestamp of the last command and when it was applied here.
 	SteadyMs() (steady uint64, appliedAt time.Time)
-	// Calendar returns the relation of replicated time to steady time.
+	// Calendar returns the conversion between the cluster's two times. Steady time never jumps, and replicated time is the date that users see.
 	Calendar() calendar.Calendar
-	// CommandVersions returns the command version that is in use in the cluster and
-	// the newest one that this machine applies.
+	// CommandVersions returns two command versions: the version that the cluster uses, and the newest version that this state machine can apply.
 	CommandVersions() (inUse, newest uint32)
 	// ChecksumAt returns the checksum of the state after an entry, and the entry's term. ok is false if the machine does not
 	// remember that checksum.
@@ -73,7 +72,8 @@ func newestCommand(m versioned) uint32 {
 type watchedMachine struct {
 	Machine
 	log *raftstore.Log
-	// configuration is updated with a committed membership change before raft responds to the caller that made the change.
+	// configuration holds the cluster's members. ApplyBatch records each committed membership change here, before raft responds to the caller
+	// that requested the change.
 	configuration *configuration
 	catchUp       *catchUp
 	termHistory   *termHistory

@@ -18,9 +18,9 @@ type memberVersion struct {
 	manual, down bool
 }
 
-// advertisedVersions returns the command versions that this node publishes in its status and in gossip. A node with ManualUpgrade
-// offers only command.FirstVersion. This blocks the upgrade even if the leader runs an older release. For such a node, the second
-// result is the newest version that the node really supports.
+// advertisedVersions returns the command versions that this node publishes in its status and in gossip. Normally, "offered" is the newest
+// version that the node supports, and "held" is 0. If the node runs with ManualUpgrade, "offered" is command.FirstVersion, and "held" is the
+// newest supported version. Offering only the first version blocks an automatic upgrade, even if the leader runs an older release.
 func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 	if manual {
 		return command.FirstVersion, newestCommand(machine)

@@ -183,8 +183,9 @@ func (m *memberCheck) handleMember(ctx context.Context, req *MemberCheckRequest)
 	if _, in := find(servers, req.GetId()); in {
 		return &MemberCheckResponse{Certain: true, Member: true}, nil
 	}
-	// The other node is not a member, so handshakes don't cover it. Check here whether it has committed entries that this leader
-	// lacks. This leader has applied every entry that was committed before the request, so the other node must not be ahead.
+	// The other node is not a member, so the leader's periodic handshakes don't compare logs with it. Check here whether the other node has
+	// committed entries that this leader lacks. This leader has applied every entry that was committed before the request, so the other node
+	// must not be ahead.
 	ours := m.spans()
 	lacks := contradiction(ours, req.GetSpans())
 	if last := lastOf(req.GetSpans()); lacks == 0 && last > lastOf(ours) {
@@ -196,7 +197,8 @@ func (m *memberCheck) handleMember(ctx context.Context, req *MemberCheckRequest)
 	return &MemberCheckResponse{Certain: true, Lacks: lacks}, nil
 }
 
-// updateAddress asks the leader to record this node's address if it has changed. It returns the reason if that fails.
+// updateAddress checks whether this node's address has changed. If so, it asks the leader to record the new address. If that request fails,
+// updateAddress returns the reason.
 func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
 	servers, err := m.consensus.servers()
 	if err != nil {

@@ -291,8 +291,8 @@ func (m *namelessMachine) View() (*state.View, error) {
 	return m.Machine.View()
 }
 
-// A node without a leader reaches the leader of another cluster, which has no id yet. That leader does not list the node
-// as a member. The node must not conclude that it was removed.
+// A node has no leader, and reaches the leader of another cluster. The other cluster has no id yet, and its leader does not list the node as a
+// member. The node must not conclude that it was removed.
 func TestNoRemovalByAnotherCluster(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -28,7 +28,8 @@ type Membership struct {
 	caller *calls.Caller
 	// change makes a change while this node leads.
 	change func(context.Context, *MembershipRequest) *MembershipResponse
-	// commitIndex returns the commit index, which becomes the minVoteIndex of a newly admitted node.
+	// commitIndex returns raft's commit index. The leader sends this index to a node that it admits. The admitted node uses the index to avoid
+	// unsafe votes until it has caught up; see minVoteIndex.
 	commitIndex func() uint64
 
 	// The fields below are used by Join. notJoined returns why this node is in no cluster yet.
@@ -90,8 +91,8 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 	defer cancel()
 	pauses := leaderPauses()
 	maybeMade := false
-	// formerLeader is the node that was asked to transfer leadership to any other voter. Once a different node leads, for any
-	// reason, the request counts as done. It must not be retried, because the new leader might transfer leadership back.
+	// formerLeader is the leader that was asked to hand over to any other voter. Once a different node leads, for any reason, the request counts
+	// as done. The request must then not be retried, because the new leader might transfer leadership back.
 	formerLeader := ""
 	toAnyNode := req.GetKind() == MembershipRequest_KIND_TRANSFER && req.GetId() == ""
 	for {
@@ -128,7 +129,7 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 	}
 }
 
-// requestOnce sends a change to the leader that this node knows, which may be itself.
+// requestOnce sends a change to the last known leader. If this node is the leader, it makes the change itself.
 func (m *Membership) requestOnce(ctx context.Context, req *MembershipRequest) (asked string, resp *MembershipResponse, err error) {
 	if m.consensus.isLeader() {
 		return m.self, m.change(ctx, req), nil

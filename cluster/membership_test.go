@@ -16,7 +16,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// quick shortens the autopilot's intervals, and makes n1 bootstrap a cluster that the others join.
+// quick returns a function that adjusts the options of each node. It shortens the autopilot's intervals. The parameter founders is the number
+// of nodes that bootstrap the cluster, starting with n1. The remaining nodes join that cluster.
 func quick(founders int, more ...func(i int, o *cluster.Options)) func(int, *cluster.Options) {
 	return func(i int, o *cluster.Options) {
 		o.StatusInterval, o.StabilizeAfter = 20*time.Millisecond, 100*time.Millisecond
@@ -165,8 +166,8 @@ func TestChangesKeepTheQuorum(t *testing.T) {
 	})
 }
 
-// An isolated leader reaches no voters. A membership change must not be refused for that reason, because the next leader
-// can apply it.
+// A membership change starts on an isolated leader, which reaches no voters. The change must not be refused because the voters are
+// unreachable: the next leader can apply it.
 func TestChangeDuringAnElection(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

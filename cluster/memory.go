@@ -11,14 +11,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// The type memory stores its data under these names, as notes in the Raft log's database; see notes.
+// The type "memory" stores its data in notes with these names. A note is a small named value in the Raft log's database.
 const (
 	termHistoryNote = "lineage"
 	divergenceNote  = "witness"
 )
 
-// memory persists the results of handshakes in the background. Commits don't wait for these writes. Losing a result can't cause a
-// false alarm: a healthy node is never mistaken for an old copy or a diverged node because of it.
+// memory persists the results of handshakes in the background. Commits don't wait for these writes. A lost result can't cause a false alarm:
+// the loss never makes a healthy node appear to have diverged, or to run on an old copy of its data directory.
 type memory struct {
 	notes       notes
 	termHistory *termHistory

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// A node that was removed while it was down still has the old voter configuration. One of those voters has since lost its disk
-// and rejoined, but has no log entry yet. If this emptied node voted for the removed node, the log would fork.
+// Node A was removed while it was down, so it still has the old list of voters. Voter B has since lost its disk and rejoined, but has no log
+// entry yet. B must not vote for A, because the log would fork.
 func TestRemovedNodeGetsNoVoteFromAnEmptiedOne(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -131,9 +131,9 @@ func (n *Node) Votes() bool {
 // CommitIndex returns the last entry that this node knows to be committed.
 func (n *Node) CommitIndex() uint64 { return n.raft.CommitIndex() }
 
-// Committed returns committed entries of this node's log in order, beginning with from. Committed entries are the same on every
-// node and never change. maxEntries and maxBytes limit the result, but the first entry may exceed maxBytes. The result is empty
-// if from is not committed yet. It returns ErrLogCut if a snapshot has replaced the entries.
+// Committed returns committed entries of this node's log in order. The parameter from is the index of the first entry. Committed entries are
+// the same on every node and never change. maxEntries and maxBytes limit the result, but the first entry may exceed maxBytes. If the first
+// entry is not committed yet, the result is empty. If a snapshot has replaced the first entry, the error is ErrLogCut.
 func (n *Node) Committed(from uint64, maxEntries, maxBytes int) ([]fsm.Entry, error) {
 	log, commit := n.store.Log(), n.raft.CommitIndex()
 	var out []fsm.Entry
@@ -177,8 +177,8 @@ func (n *Node) stopForGood(reason error) {
 	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.StoppedHint(reason)))
 }
 
-// stopForLoss stops this node because its leader lacks committed entries. It shuts raft down at once, so that no read
-// uses a read index from the leader's conflicting log.
+// stopForLoss stops this node because the leader lacks entries that this node has committed. It triggers an immediate shutdown of raft, so
+// that no read uses a read index from the leader's conflicting log.
 func (n *Node) stopForLoss(reason error) {
 	n.stopForGood(reason)
 	wake.One(n.lost)

@@ -61,8 +61,8 @@ func warningsOf(t *testing.T, n *cluster.Node) string {
 	return strings.Join(o.Warnings, "\n")
 }
 
-// Node A restarts from an old copy. Node B lacks the last changes, but remembers that A was further ahead. A and B elect no leader,
-// even after restarts. So nothing is lost when node C, which has the changes, returns.
+// Node A restarts from an old copy of its data directory. Node B lacks the last changes, but remembers that A was further ahead. A and B elect
+// no leader, even after restarts. So nothing is lost when node C, which has the changes, returns.
 func TestOldCopyAbstains(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestOldCopyAbstains(t *testing.T) {
 			}
 			c.KillNodes(old, observer)
 		}
-		// The node remembers that it is an old copy, even without the peer that detected it.
+		// The node remembers that its data directory is an old copy, even while the peer that detected this is down.
 		c.StartNode(old)
 		if err := c.Node(old).Ready(); err == nil || !strings.Contains(err.Error(), "old copy") {
 			t.Errorf("after a restart: %v", err)
@@ -111,7 +111,8 @@ func TestOldCopyAbstains(t *testing.T) {
 	})
 }
 
-// A node is not mistaken for an old copy after a crash. Nor is a replaced node, even by a peer that has missed the replacement.
+// A node is not wrongly suspected of running on an old copy of its data directory. The test covers nodes that have crashed, and a node that
+// was replaced by an empty one while a peer was down.
 func TestNoFalseOldCopy(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -146,9 +147,9 @@ func TestNoFalseOldCopy(t *testing.T) {
 	})
 }
 
-// Node A restarts from an old copy, and node B can't detect this. Together they form a quorum that lacks acknowledged changes. Node
-// C has those changes. When C returns, it stops, regardless of how Raft would treat it. The changes can then be recovered from C's
-// directory.
+// Node A restarts from an old copy of its data directory, and node B can't detect this. Together they form a quorum that lacks acknowledged
+// changes. Node C has those changes. When C returns, it must stop, whichever side has the longer log or the later term. The changes can then
+// be recovered from C's directory.
 func TestNodeWithLostChangesStops(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -301,7 +302,8 @@ func TestForgottenNodeStops(t *testing.T) {
 	}
 }
 
-// checkStopsForLoss checks that a node stops permanently, and serves nothing before or after that.
+// checkStopsForLoss checks that node i stops permanently with ErrLostChanges. The node must serve no read, neither before it stops nor
+// afterwards.
 func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 	t.Helper()
 	n := c.Node(i)
@@ -324,8 +326,8 @@ func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 	}
 }
 
-// A node of the old cluster still runs during a recovery. It remembers the log position that a member had reached before that
-// member was emptied. The old node must not mark the member as an old copy.
+// A cluster is recovered while node A of the old cluster still runs. Node B is emptied and joins the recovered cluster. A remembers that B's
+// log was further ahead. B must not conclude from this that it runs on an old copy of its data directory.
 func TestOldClusterDoesNotMarkRecoveredNodesAsOldCopies(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 // Dial opens a connection to another node's cluster address.
 type Dial func(ctx context.Context, address string) (net.Conn, error)
 
-// Options configure a node. A zero value means the default that the field names.
+// Options configure a node. A field with the zero value gets the default that is named in its comment.
 type Options struct {
 	// ID is the node's unique and stable name. Required.
 	ID string
@@ -49,7 +49,7 @@ type Options struct {
 	GossipKey []byte
 	// KeyringFile stores the gossip keys, which can change while the node runs. Default: the keys are not persisted.
 	KeyringFile string
-	// Join are gossip addresses of other nodes. This node's own may be among them.
+	// Join lists the gossip addresses of other nodes. The list may include this node's own address.
 	Join []string
 	// BootstrapExpect is how many new nodes bootstrap the cluster. With NeverBootstrap, this
 	// node only joins an existing cluster. Default: 1.
@@ -75,7 +75,7 @@ type Options struct {
 	// SnapshotThreshold is the number of entries after which a snapshot is taken and the log is compacted. Snapshots
 	// are only needed for log compaction, because the state machine is durable. Default: 32768.
 	SnapshotThreshold uint64
-	// SnapshotInterval is how often the threshold is checked. Default: 2 min.
+	// SnapshotInterval is how often the node checks whether it has reached SnapshotThreshold. Default: 2 min.
 	SnapshotInterval time.Duration
 	// TrailingLogs is how many entries remain after log compaction, so that a restarted node can catch up from the log.
 	// Default: 65536.

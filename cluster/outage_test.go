@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// Raft's replication to a node that is down pauses for up to ten seconds. The leader must notice at
-// once that the node is back.
+// While a node is down, raft pauses for up to ten seconds between attempts to replicate to it. When the node is back, the leader must notice
+// at once, without waiting for the end of the pause.
 func TestReplicationAfterARestart(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -29,8 +29,7 @@ const (
 	HealthUnreachable = "unreachable"
 )
 
-// Overview is the leader's view of the cluster. Without a leader it is this node's view,
-// and Leader is empty.
+// Overview is the leader's view of the cluster. If there is no leader, Overview is this node's view, and the field Leader is empty.
 type Overview struct {
 	ClusterID   string
 	Leader      string
@@ -84,8 +83,8 @@ func (n *Node) bestOverview(ctx context.Context) (Overview, error) {
 		return o, nil
 	}
 	o, members := n.overview(ctx)
-	// This node may know no leader only because the leader can't connect to it. Calls from this node to the leader may still work,
-	// so try each member that claims to lead.
+	// A leader may exist but be unable to connect to this node, so that this node has not heard of it. Calls from this node to the leader may
+	// still work, so try each member that claims to lead.
 	for _, m := range members {
 		if o.Leader == "" && m.status.GetState() == raft.Leader.String() {
 			if o, ok := n.overviewOf(ctx, string(m.server.ID), string(m.server.Address)); ok {
@@ -96,7 +95,7 @@ func (n *Node) bestOverview(ctx context.Context) (Overview, error) {
 	return o, ctx.Err()
 }
 
-// overviewOf asks another node for its overview; ok is false unless it leads and responds.
+// overviewOf asks another node for its overview. The result ok is true only if the other node responds and is the leader.
 func (n *Node) overviewOf(ctx context.Context, id, address string) (_ Overview, ok bool) {
 	if n.consensus.isLeader() || id == "" || id == n.opts.ID {
 		return Overview{}, false
@@ -157,7 +156,7 @@ func fromOverviewResponse(clusterID, leader string, resp *OverviewResponse) Over
 	return o
 }
 
-// overview asks every member for its status, and also returns their responses.
+// overview asks every member for its status, and builds an Overview from the responses. It also returns the responses.
 func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 	servers, err := n.consensus.servers()
 	if err != nil {

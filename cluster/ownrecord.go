@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// updateRecord changes the cluster's record (state.Cluster), and waits until this node has applied the change. It retries after
-// a conflict, so change may be called several times.
+// updateRecord changes the cluster's record (state.Cluster), and waits until this node has applied the change. It retries after a conflict, so
+// it may call the callback several times.
 func (n *Node) updateRecord(ctx context.Context, change func(*state.Cluster)) error {
 	ctx, cancel := n.life.withDeadline(ctx)
 	defer cancel()

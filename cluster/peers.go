@@ -11,7 +11,7 @@ import (
 
 // peers knows the other nodes and their addresses, from the configuration and from gossip.
 type peers struct {
-	// self has this node's ID, Cluster, HTTP and Version.
+	// self describes this node. Only the fields ID, Cluster, HTTP and Version are set.
 	self    Peer
 	servers func() ([]raft.Server, error)
 	gossip  *gossip.Gossip // nil without gossip

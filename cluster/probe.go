@@ -83,7 +83,7 @@ func (p *probe) failing() bool {
 	return began != nil && time.Since(*began) > p.timeout
 }
 
-// why explains why the node is not ready while the probe is failing.
+// why returns the reason that this node reports for not being ready. It is called while the probe is failing.
 func (p *probe) why(leader string) string {
 	if leader == p.self {
 		return "this node is the leader, but no quorum responds to its calls; check that it may connect to the cluster ports of the others"

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// readyNodesServe fails if a node is ready and can't read or write. It returns the ready nodes.
+// readyNodesServe fails the test if a node reports that it is ready, but can't read or write. It returns the ready nodes.
 func readyNodesServe(t *testing.T, c *clustertest.Cluster) (ready []int) {
 	t.Helper()
 	for i := range c.Len() {
@@ -85,7 +85,8 @@ func TestNobodyCanCallLeader(t *testing.T) {
 	})
 }
 
-// A firewall may keep open connections but drop new ones. If a node can then read but not write, it must not report that it is ready.
+// A firewall may let existing connections continue, but block new connections. If a node can then read but not write, the node must not report
+// that it is ready.
 func TestOnlyOpenConnectionsWork(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -69,7 +69,8 @@ func (n *Node) joinProblems(o Overview) []health.Problem {
 	return out
 }
 
-// memberProblems returns why a member is not healthy, and the problems that it reports itself.
+// memberProblems returns the problems that a member reports in its status. If the member is not healthy, the result also has a problem that
+// says why.
 func memberProblems(m MemberInfo, status *StatusResponse) []health.Problem {
 	var out []health.Problem
 	if m.Health != HealthHealthy {
@@ -103,7 +104,7 @@ func (n *Node) machineProblems() []health.Problem {
 	return append(out, n.OtherClusterProblems()...)
 }
 
-// OtherClusterProblems returns a problem if this node sees nodes of another cluster. Overview includes this problem too.
+// OtherClusterProblems returns a problem if this node sees nodes of another cluster. The result of Node.Overview includes this problem too.
 func (n *Node) OtherClusterProblems() []health.Problem {
 	foreign := n.ForeignNodes()
 	if len(foreign) == 0 {
@@ -114,8 +115,7 @@ func (n *Node) OtherClusterProblems() []health.Problem {
 	return []health.Problem{problem.WithPublic("nodes of another cluster respond in this cluster's network")}
 }
 
-// encodeProblems encodes problems as JSON for other nodes. It also returns the plain messages, for nodes before release
-// 0.7.
+// encodeProblems encodes problems as JSON for other nodes. It also returns the plain messages, for nodes that run a release older than 0.7.
 func encodeProblems(problems []health.Problem) (encoded []byte, warnings []string) {
 	if len(problems) == 0 {
 		return nil, nil

@@ -2,9 +2,9 @@ package cluster
 
 import "fmt"
 
-// CheckPromoted returns ErrNotReady while this node waits to be promoted to voter. It returns nil for a voter, and for a node
-// that is configured as a nonvoter or was demoted by an operator. The result is current only if Ready returns nil. Ready must
-// not include this check, because the autopilot promotes only ready nodes.
+// CheckPromoted returns ErrNotReady while this node waits to be promoted to voter. It returns nil for a voter, and for a node that is
+// configured as a nonvoter or was demoted by an operator. While Node.Ready returns an error, the result may be outdated. This check must not
+// become part of Node.Ready, because the autopilot promotes only ready nodes.
 func (n *Node) CheckPromoted() error {
 	if n.opts.Nonvoter {
 		return nil

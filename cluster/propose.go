@@ -117,8 +117,8 @@ func (q *proposals) complete(ctx context.Context, tx *command.Transaction) error
 	return nil
 }
 
-// A transaction's deadline is slightly earlier than the deadline of its context. The margin is a tenth of the remaining time,
-// but at most maxMargin. A retry within this margin gets a definite result.
+// A transaction's deadline is slightly earlier than the deadline of the caller's context. The margin is a tenth of the remaining time, but at
+// most maxMargin. The margin leaves time for a last retry, which learns definitely whether the transaction was applied or has expired.
 const (
 	marginShare = 10
 	maxMargin   = 500 // in milliseconds
@@ -138,7 +138,7 @@ type attempts struct {
 	tx        *command.Transaction
 	requestID string
 	span      *trace.Span
-	// ownDeadline is set if the deadline was taken from the context.
+	// ownDeadline is set if the caller gave the transaction no deadline, so that Propose derived one from the context.
 	ownDeadline bool
 	// maybeLogged is set once an attempt may have put the transaction into a log. From
 	// then on only the state machine knows the outcome: a later attempt that fails says
@@ -158,8 +158,8 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 			Revision: proposed.GetRevision(), Index: proposed.GetIndex(),
 		}
 		if result.Outcome == command.Forgotten && t.maybeLogged {
-			// The state machine forgets a transaction's id some time after the transaction's deadline. So the outcome of the
-			// earlier attempt is unknown.
+			// The state machine forgets a transaction's id some time after the transaction's deadline. This retry arrived later than that, so it
+			// can't find out whether an earlier attempt was applied.
 			return command.Result{}, true, fmt.Errorf("%w: the retry arrived long after the deadline", ErrUnknown)
 		}
 		if result.Outcome == command.Forgotten {
@@ -188,9 +188,9 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 	return command.Result{}, false, nil
 }
 
-// renewDeadline recomputes the transaction's deadline from the context, and reports whether it did. This is safe only if the
-// transaction was never appended to a log. A renewal is needed because the transaction's deadline can pass before the context ends:
-// steady time can jump slightly to follow the clocks of most nodes.
+// renewDeadline recomputes the transaction's deadline from the context, and reports whether it did. This is safe only if the transaction was
+// never appended to a log. A renewal is needed because the transaction's deadline can pass before the context ends. The transaction's deadline
+// is measured on the cluster's clock (steady time), which can jump forward slightly to follow the clocks of most nodes.
 func (t *attempts) renewDeadline(ctx context.Context) bool {
 	if !t.ownDeadline || t.maybeLogged || ctx.Err() != nil {
 		return false

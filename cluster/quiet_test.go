@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// countedDisk counts the accesses to the Raft log and the probes.
+// countedDisk has two counters: one for the accesses to the Raft log, and one for the probes of the disk.
 type countedDisk struct {
 	cluster.DiskWatch
 	log, probes *atomic.Int64

@@ -37,8 +37,8 @@ func countResponding(n int) string {
 	return fmt.Sprintf("%d respond", n)
 }
 
-// lossOf checks that a quorum would still respond after the voter id is demoted or removed. It returns "" if so, and otherwise the
-// reason for refusing the change. The argument doing describes the change for that message, as in "removing n2".
+// lossOf checks that a quorum would still respond after the voter with the given id is demoted or removed. It returns "" if so, and otherwise
+// the reason for refusing the change. The parameter "doing" describes the change, as in "removing n2", and becomes part of the reason.
 func lossOf(doing, id string, voters, responding []string) string {
 	if len(voters) == 1 {
 		return fmt.Sprintf("%s would leave no voter: it is the only one", doing)

@@ -30,7 +30,8 @@ type readIndexes struct {
 	onRequest  func(took time.Duration, err error) // see Events.ReadIndex
 	logger     *slog.Logger
 
-	// confirming batches the leader's leadership checks, and asking batches a follower's requests for a read index.
+	// confirming and asking each combine concurrent calls into one request. The leader uses "confirming" to check that it still leads. A
+	// follower uses "asking" to request a read index.
 	confirming, asking *rounds
 	voters             *voters
 	toLeader           *termStream
@@ -110,8 +111,8 @@ func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
 	return resp.GetIndex(), nil
 }
 
-// handleReadIndex serves a read index over HTTP. Nodes use this call until they know that all members support term
-// streams.
+// handleReadIndex serves a read index over HTTP. Nodes use this call until they know that all members support term streams, which are a
+// cheaper kind of connection for such requests.
 func (r *readIndexes) handleReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
 	a := r.handleTerm(ctx, "", r.consensus.term())
 	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil

@@ -43,18 +43,18 @@ type reads struct {
 	inCluster func() bool
 	unsettled func() error
 	readIndex func(context.Context) (uint64, error)
-	// writes, progress and readyDelay show whether this node's disk can follow the leader.
+	// writes, progress and readyDelay are used to decide whether this node's disk can keep up with the leader.
 	writes     *raftstore.Writes
 	progress   *catchUp
 	readyDelay time.Duration
 	checkDisk  func() error
 
-	// confirmed is the latest read index that this node has applied. pending is a later read index that was received
-	// before this node had applied it.
+	// confirmed is the latest read index up to which this node has applied the log. pending is a later read index, which this node had not
+	// reached yet when the index arrived.
 	confirmed, pending atomic.Pointer[readIndex]
 }
 
-// readIndex is a log index that contains everything acknowledged before a point in time.
+// readIndex is a log index with a time. The log up to the index contains every change that was acknowledged before that time.
 type readIndex struct {
 	at    time.Time
 	index uint64
@@ -99,9 +99,9 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	return r.machine.View()
 }
 
-// MonotonicView returns a state that is at least as new as every earlier read on this node. A restart can lose state that was
-// already served, so a member fetches a read index once after each start. All later calls use the local state. The caller closes
-// the view.
+// MonotonicView returns a state that is at least as new as every earlier read on this node. After a restart, the local state may be older than
+// a state that the node has already served. So a member fetches a read index once after each start. All later calls use the local state. The
+// caller closes the view.
 func (n *Node) MonotonicView(ctx context.Context) (*state.View, error) {
 	return n.reads.monotonicView(ctx)
 }

@@ -39,7 +39,7 @@ type Facts struct {
 	LastIndex, LastTerm uint64
 	// SnapshotIndex and SnapshotTerm are the position of the newest snapshot; 0 if there is none.
 	SnapshotIndex, SnapshotTerm uint64
-	// ChangedMs is the replicated time of the last command in the log; 0 if it has none.
+	// ChangedMs is the replicated time of the last command in the log; 0 if the log has no command.
 	ChangedMs uint64
 	// Servers is the newest configuration.
 	Servers []Server
@@ -121,8 +121,8 @@ func serversOf(config raft.Configuration) []Server {
 	return out
 }
 
-// ClusterID returns the cluster's id; "" if it never got one. If the state was not flushed
-// before a crash, the id is in the snapshot or in the log.
+// ClusterID returns the cluster's id; "" if the cluster never got an id. A crash may have lost the id from the state machine, so ClusterID
+// also searches the snapshot and the log.
 func (r *RaftFiles) ClusterID(machine *fsm.Machine) (string, error) {
 	view, err := machine.View()
 	if err != nil {
@@ -259,7 +259,8 @@ func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) 
 	if err != nil {
 		return 0, err
 	}
-	// Carry over the old cluster's Successor, because that successor cluster still writes to the same tables.
+	// The old cluster may already have a successor: another cluster that was recovered or restored from it. Keep the field Successor, because
+	// that other cluster still writes to the same tables.
 	value, err := state.Encode(&state.Cluster{
 		Id: uuid.NewString(), CreatedMs: now, Predecessors: append([]string{was.GetId()}, was.GetPredecessors()...), Successor: was.GetSuccessor(),
 		Drill: was.GetDrill(),
@@ -286,9 +287,9 @@ func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) 
 	return index, machine.Replay([]fsm.Entry{{Index: index, Term: r.facts.LastTerm, Type: uint8(raft.LogCommand), Data: data}})
 }
 
-// Found writes the Raft files of a recovered cluster into a new directory. They consist of the old term and vote, and a
-// snapshot of machine with servers as its configuration. The machine must have replayed the whole log. The recovered cluster
-// gets a new id.
+// Found creates a recovered cluster, which gets a new id. It writes the cluster's Raft files into a new directory. The files hold the old
+// term, the old vote and a snapshot of the state machine. The parameter servers becomes the Raft configuration. The state machine must have
+// replayed the whole log.
 func (r *RaftFiles) Found(dir string, machine *fsm.Machine, servers []Server) (err error) {
 	lastIndex, err := r.newIdentity(machine)
 	if err != nil {
@@ -319,7 +320,7 @@ func (r *RaftFiles) Found(dir string, machine *fsm.Machine, servers []Server) (e
 	defer snap.Release()
 	// Raft uses the transport only to encode addresses.
 	_, addresses := raft.NewInmemTransport("")
-	// Give the configuration index 1, as raft's own recovery does, so that every later membership change supersedes it.
+	// Record the configuration at log index 1, as raft's own recovery does. Every later membership change then supersedes this configuration.
 	const configuredAt = 1
 	sink, err := s.Snapshots().Create(raft.SnapshotVersionMax, lastIndex, r.facts.LastTerm, config, configuredAt, addresses)
 	if err != nil {

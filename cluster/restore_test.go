@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// backup returns the snapshot of a state with rows that no test writes otherwise.
+// backup returns the snapshot of a state with the given number of rows. The rows have keys that the tests don't use elsewhere.
 func backup(t *testing.T, rows int) (stream []byte, header fsm.Header) {
 	t.Helper()
 	m, err := fsm.Open(fsm.Options{Dir: filepath.Join(t.TempDir(), "backup"), Halt: func(err error) { t.Error(err) }})

@@ -24,7 +24,8 @@ func takeImage(t *testing.T, c *clustertest.Cluster, i int) (putBack func()) {
 	}
 }
 
-// All nodes are reverted to disk images that were taken seconds apart. Two of the nodes are then old copies, so there is no quorum.
+// Without a leader, the overview advises which nodes to start and which node to recover from. The test reverts all nodes to disk images that
+// were taken seconds apart. Two of the nodes have then lost entries, so there is no quorum.
 func TestAdviceWithoutALeader(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -93,8 +94,8 @@ func TestFingerprintsTellHistoriesApart(t *testing.T) {
 			t.Fatalf("%+v has not passed %+v in its term", now, abandoned)
 		}
 		check("ahead of it")
-		// A leader that resumes from a memory image continues its term, so only the content distinguishes its entries from the
-		// abandoned ones.
+		// If a leader resumes from a memory image, it stays in the same term. Its new entries then differ only in content from the entries that
+		// the revert has discarded.
 		resumed := n.Fingerprint()
 		if resumed.Content += 2; n.HasApplied(resumed) {
 			t.Error("the node has another entry of its own term")

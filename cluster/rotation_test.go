@@ -191,7 +191,8 @@ func TestCARotation(t *testing.T) {
 			reload(i)
 			proposeAll()
 		}
-		// The node's pending responses arrive first, and then the connection closes.
+		// The node must close the connection that was opened with a certificate of the old CA. Responses may still arrive before the close, so
+		// read until an error.
 		if err := left.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
 			t.Fatal(err)
 		}

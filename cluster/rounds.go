@@ -32,7 +32,8 @@ func newRounds(timeout time.Duration, ask func(context.Context) (uint64, error))
 	return &rounds{ask: ask, timeout: timeout, ctx: ctx, cancel: cancel}
 }
 
-// join waits for the result of the next round, whose request is sent after join was called.
+// join waits for the result of the next round. A round is one call to r.ask, and all callers that have joined the round share the result. The
+// round always starts after the call to join.
 func (r *rounds) join(ctx context.Context) (uint64, error) {
 	r.mu.Lock()
 	if r.closed {

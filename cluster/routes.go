@@ -42,6 +42,6 @@ func (n *Node) serveCalls() *calls.Server {
 	return s
 }
 
-// Reachable reports whether a node responds at a cluster address, with or without TLS. An accepted connection is not
-// enough: firewalls and gateways accept connections for dead hosts, and some of them do TLS too.
+// Reachable reports whether a node responds at a cluster address, with or without TLS. An accepted connection is not enough. Firewalls and
+// gateways accept connections on behalf of dead hosts, and may even complete a TLS handshake.
 func Reachable(ctx context.Context, address string) bool { return calls.Reachable(ctx, address) }

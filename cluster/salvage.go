@@ -11,9 +11,9 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// SalvageRaftFiles is like OpenRaftFiles, but also opens a directory that a node would refuse to start with. A node refuses if the
-// files have lost data, or if the node was stopped permanently. In that case the result lost is the reason for the refusal. The
-// returned files have all entries that are left in the log, the journal, the snapshot and the state.
+// SalvageRaftFiles is like OpenRaftFiles, but it also opens files that have lost data, and the files of a node that was stopped permanently. A
+// node refuses to start from such files. The result named lost is the reason for that refusal, or nil if a node would start. The returned
+// files have all entries that are left in the log, the journal, the snapshot and the state.
 func SalvageRaftFiles(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *RaftFiles, lost, err error) {
 	r, lost := OpenRaftFiles(dir, logger)
 	if lost == nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/cluster/calls"
 )
 
-// Service handles requests from any node, including this one, for a component outside this package. An error means that
-// the call failed. If the component itself refuses a request, it must say that in the response.
+// Service is a request handler that a component outside this package provides. Requests can come from any node, including this one. An error
+// means that the call failed. If the component refuses a request, the handler must report the refusal in the response, not as an error.
 type Service func(ctx context.Context, request []byte) (response []byte, err error)
 
 // HandleService registers the handler of a service. Until then, this node refuses the service's requests.

@@ -60,7 +60,8 @@ func (m flushingMachine) Flush() error {
 	return m.Machine.Flush()
 }
 
-// A node flushes its state before it uses the cluster's id. The node is not ready until then, because backups need the id.
+// A node does not use the cluster's id until it has flushed its state to disk. Backups need the id, so the node must not be ready before that
+// flush.
 func TestReadyNeedsTheClusterID(t *testing.T) {
 	t.Parallel()
 	flushed := make(chan struct{})

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// The leader stalls while it sends a snapshot, and its connection stays open. The next election needs the vote of the
-// snapshot's receiver. In some runs, the leader's retry arrives after the receiver has become a candidate.
+// An election must succeed after the leader stalls in the middle of sending a snapshot. The leader's connection stays open, and the election
+// needs the vote of the snapshot's receiver. In some runs, the leader sends the snapshot again after the receiver has become a candidate.
 func TestElectionAfterAStalledSnapshot(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

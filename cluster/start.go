@@ -102,7 +102,7 @@ func (n *Node) openStore(ctx context.Context, logger *logging.Raft) (err error) 
 	return err
 }
 
-// openPort opens the cluster port, and creates the components that use the port before gossip has started.
+// openPort opens the cluster port. It also creates the components that use the port and must exist before gossip starts.
 func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, err error) {
 	n.admission = &admission{
 		self: n.opts.ID, clusterID: n.clusterID, expect: n.opts.expects(), others: func() []string { return found.Load().Others() },
@@ -152,8 +152,8 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 	}
 	ref.Store(n.raft)
 	n.consensus.raft, n.consensus.writes, n.consensus.mute = n.raft, n.store.Writes(), n.transport.Resign
-	// Admit the node if it has Raft state. A node without a term may have a replaced disk, and so may have forgotten
-	// earlier votes.
+	// If this node has Raft state, it may take part in Raft at once. A node without a term must wait for admission, because its disk may have
+	// been replaced. Such a node would have forgotten its earlier votes.
 	n.admission.admitted.Store(n.InCluster() || n.raft.CurrentTerm() > 0)
 	n.handshakes.raft.Store(n.raft)
 
@@ -248,8 +248,8 @@ func (n *Node) raftConfig(logger *logging.Raft) *raft.Config {
 	return conf
 }
 
-// committedIn returns the commit index; ok is false if r does not lead in the term. The current term must be read after the index.
-// Terms only grow, so a matching term shows that the index is not from a later term.
+// committedIn returns the commit index; ok is false if r does not lead in the given term. The function must read the index first and the
+// current term second. Terms only grow. So if the current term still matches, the index can't be from a later term.
 func committedIn(r *raft.Raft, term uint64) (index uint64, ok bool) {
 	if r == nil {
 		return 0, false

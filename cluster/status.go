@@ -20,14 +20,14 @@ type Status struct {
 	State string
 	// LeaderID is empty while no leader is known.
 	LeaderID string
-	// LeaderHTTP is where clients reach the leader; empty until it is known by gossip.
+	// LeaderHTTP is the address at which clients reach the leader. It is empty until this node has learned the address through gossip.
 	LeaderHTTP   string
 	Term         uint64
 	CommitIndex  uint64
 	AppliedIndex uint64
 	// LastContact is when this node last heard from the leader; zero if never.
 	LastContact time.Time
-	// NotReady is why the node should get no requests; empty if it should.
+	// NotReady is the reason why the node is not ready for requests; empty if the node is ready.
 	NotReady string
 	// CommandVersion is the command version in use in the cluster. NewestCommand is the newest version that this node
 	// supports.
@@ -166,7 +166,8 @@ func (n *Node) lastTerm() (term uint64) {
 	return term
 }
 
-// ForeignNodes returns the nodes of other clusters that gossip has seen in the last minute, and the Predecessors.
+// ForeignNodes returns the nodes of other clusters that gossip has seen in the last minute. It adds the hosts of predecessor clusters that
+// have called this node; see Predecessors.
 func (n *Node) ForeignNodes() []string {
 	return append(n.gossip.ForeignNodes(time.Time{}), n.Predecessors()...)
 }
@@ -228,8 +229,8 @@ func (n *Node) Stats() (Stats, error) {
 // other new nodes, or for an operator.
 func (n *Node) FoundNoCluster() bool { return !n.InCluster() && n.joining.foundNoCluster.Load() }
 
-// LastProgress returns when this node last made progress in catching up after its start, by log entries or by a
-// snapshot. It is zero if the node has not heard from a leader.
+// LastProgress returns when this node last made progress in catching up after its start. Both log entries and snapshot data count as progress.
+// The result is zero if the node has not heard from a leader.
 func (n *Node) LastProgress() time.Time {
 	if at := n.catchUp.progress.Load(); at != nil {
 		return *at

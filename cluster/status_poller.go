@@ -73,8 +73,8 @@ func (s *statusPoller) statusWith(ctx context.Context, id, address string, major
 	return resp, nil
 }
 
-// unhealthy returns why a member that responds is not fit to vote; "" if it is. A fit member has heard from its leader
-// lately and is not far behind.
+// unhealthy checks a member's status, and returns why the member is not fit to vote; "" if the member is fit. A fit member has heard from its
+// leader lately and is not far behind.
 func unhealthy(s *StatusResponse, clusterID string) string {
 	switch {
 	case s.GetClusterId() != clusterID:

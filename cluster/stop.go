@@ -13,7 +13,7 @@ func (n *Node) HandOver(ctx context.Context) {
 	n.draining.Store(true)
 	resigned := n.consensus.resigned.Next()
 	if !n.consensus.isLeader() || n.handover.isOnlyVoter() || n.store.EndedRaft() {
-		// Either there is no leadership to transfer, or file damage has stopped raft, so that a transfer would block forever.
+		// There is no leadership to transfer, or file damage has stopped raft. If raft has stopped, a transfer would block forever.
 		return
 	}
 	// Cancel the transfer if this node resigns because its disk hangs: raft does not respond while it waits for the

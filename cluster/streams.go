@@ -44,7 +44,7 @@ func (s *raftStreams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	return s.open(ctx, port.RaftHeader(s.clusterID(), node), node, address)
 }
 
-// openTerms opens a term stream to a node.
+// openTerms opens a term stream, on which this node asks the given node for its term or for a read index.
 func (s *raftStreams) openTerms(ctx context.Context, node, address string) (net.Conn, error) {
 	return s.open(ctx, port.TermHeader(s.clusterID(), node, s.self), node, address)
 }
@@ -125,9 +125,9 @@ func (l servedListener) Accept() (net.Conn, error) {
 	return &servedConn{Conn: conn, ended: l.ended}, nil
 }
 
-// servedConn is an accepted stream that closes itself if the sender stalls in the middle of a request. Raft receives
-// snapshots in its main loop, so a stalled snapshot would block this node from voting. TCP keep-alive does not detect a
-// sender whose process or disk hangs.
+// servedConn is an accepted stream that closes itself if the sender stalls in the middle of a request. Raft receives snapshots in its main
+// loop, so a stalled snapshot would block this node from voting. TCP keep-alive does not help, because it does not detect a hanging process or
+// disk on the sender.
 type servedConn struct {
 	net.Conn
 	// inRequest is set from the first byte of a request until its response.

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// successionInterval is how often a node looks for a successor.
+	// successionInterval is how often a node looks for a successor: a cluster that was restored or recovered from this cluster.
 	successionInterval = time.Second
 	// predecessorMemory is how long a call from a predecessor cluster is remembered. Running nodes of that cluster call
 	// again within that time.
@@ -74,8 +74,8 @@ func (s *succession) callers() []string {
 	return slices.Sorted(maps.Keys(s.predecessors))
 }
 
-// meet records a successor: a cluster that names this one as its predecessor. The address belongs to the successor's node that has
-// responded. It is empty if the successor was found in the backup store.
+// meet records a successor: a cluster that names this cluster as its predecessor. If a node of the successor has responded to a call, the
+// parameter address is that node's address. If the successor was found in the backup store, the address is empty.
 func (s *succession) meet(clusterID, address string) {
 	if s.met.Load().GetId() == clusterID || slices.Contains(s.record().GetDismissedSuccessors(), clusterID) {
 		return
@@ -136,9 +136,9 @@ func supersededWarning(by *state.Successor) string {
 		by.GetId(), by.GetAddress())
 }
 
-// watchSuccession calls the nodes of other clusters that are visible in gossip, because only the response to a call shows
-// whether a cluster is a successor. It writes a successor into the replicated state, so that all nodes know the successor, even
-// after a restart.
+// watchSuccession looks for a successor among the other clusters that gossip sees. It calls their nodes, because gossip alone does not show
+// whether a cluster is a successor. Once a successor is found, watchSuccession records it in the replicated state. All nodes then know the
+// successor, even after a restart.
 func (n *Node) watchSuccession(ctx context.Context) {
 	s := n.succession
 	for {
@@ -160,7 +160,7 @@ func (n *Node) watchSuccession(ctx context.Context) {
 	}
 }
 
-// knownSuccessor returns the successor for the status and the metrics, which must not block on the disk. It therefore
+// knownSuccessor returns the successor, or nil. The status and the metrics use this method, and must not block on the disk. So the method
 // reads the state only if this process has already seen a successor.
 func (n *Node) knownSuccessor() *state.Successor {
 	if !n.succession.seen.Load() {

@@ -38,7 +38,7 @@ type takeover struct {
 	canLead func() bool
 	logger  *slog.Logger
 
-	// lostTerm is the term whose leader this node tries to replace; 0 if there is none.
+	// lostTerm is the term of the leader that this node tries to replace; 0 if the node tries to replace no leader.
 	lostTerm atomic.Uint64
 }
 
@@ -53,7 +53,8 @@ func (t *takeover) votes() bool {
 	return err == nil && slices.Contains(votersOf(servers), t.self)
 }
 
-// replace makes this node forget the leader of the given term. It then polls the voters, and starts an election if this node is the successor.
+// replace makes this node forget the leader of the given term, and then polls the voters. If the poll shows that this node should lead next,
+// replace starts an election.
 func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint64) {
 	t.lostTerm.Store(term)
 	t.transport.ForgetLeader(term)
@@ -67,7 +68,8 @@ func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint6
 	t.transport.Campaign()
 }
 
-// awaitQuorum polls the voters until a quorum would elect this node. It returns false if a leader or an election comes first.
+// awaitQuorum polls the voters until a quorum would elect this node. If this node hears from a leader or an election begins in the meantime,
+// awaitQuorum returns false.
 func (t *takeover) awaitQuorum(ctx context.Context, leader raft.ServerID, term uint64) bool {
 	servers, err := t.servers()
 	if err != nil {
@@ -110,7 +112,7 @@ func (t *takeover) poll(ctx context.Context, voters []raft.Server) (statuses []*
 	return statuses
 }
 
-// mayBeRival reports whether a voter could start an election at the same time as the successor. There are two such cases:
+// mayBeRival reports whether a voter could start a competing election while this node takes over. There are two such cases:
 //   - The voter still knows a leader, and so has not offered to take over yet.
 //   - Raft's timeout has made the voter a candidate.
 func mayBeRival(s *StatusResponse) bool {
@@ -148,7 +150,7 @@ func successorAmong(statuses []*StatusResponse, term uint64, needed int) string 
 	return successor.GetId()
 }
 
-// compareLogs orders nodes without a leader by the ends of their logs, as an election does.
+// compareLogs compares the logs of two leaderless nodes as an election does: first by last term, then by last index.
 func compareLogs(a, b *StatusResponse) int {
 	return cmp.Or(cmp.Compare(a.GetLastTerm(), b.GetLastTerm()), cmp.Compare(a.GetLastIndex(), b.GetLastIndex()))
 }

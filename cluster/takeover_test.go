@@ -79,7 +79,8 @@ func TestTakeoverAfterSilence(t *testing.T) {
 	}
 }
 
-// The unfit follower has the smallest id, so it would normally take over. The other follower must be elected instead.
+// A follower with a short log, or a follower that is stopping, must not replace a crashed leader. In the test, this unfit follower has the
+// smallest id, so it would normally take over. The other follower must be elected instead.
 func TestTakeoverPassesOverAnUnfitFollower(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(c *clustertest.Cluster, leader, follower int){
@@ -162,7 +163,7 @@ func TestNoElectionWithoutEvidence(t *testing.T) {
 	}
 }
 
-// A transfer ends the old leader's streams, which must not start a second election.
+// A leadership transfer closes the old leader's streams. The followers must not react to the closed streams with a second election.
 func TestTransferNeedsOneElection(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 // maxSpans is how many terms a termHistory remembers. A full history adds 6 KB to a handshake.
 const maxSpans = 256
 
-// termHistory records the index range (span) of each term's committed entries, and survives log compaction. It may have
-// gaps. If the spans of two nodes contradict each other, the nodes have committed different entries.
+// termHistory records, for each term, the index range of the committed entries. Such a range is called a span. The history survives log
+// compaction, but may have gaps. If the spans of two nodes contradict each other, the nodes have committed different entries.
 type termHistory struct {
 	machine applier
 	// saveSoon is signaled when a new term has begun.
@@ -46,7 +46,7 @@ func (h *termHistory) observe(index, term uint64, entries []*raft.Log) {
 	}
 }
 
-// add merges spans of committed entries.
+// add merges the given spans into the history. The spans must cover only committed entries.
 func (h *termHistory) add(spans ...*TermSpan) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

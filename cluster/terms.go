@@ -14,9 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
-// A term stream is a connection on which one node asks another for its current term. If the other node leads, it can
-// also return a read index. Every linearizable read needs such a request, so the messages are a few bytes of fixed
-// size. HTTP/2 would need eight times the CPU time.
+// A term stream is a connection on which one node asks a peer for the peer's current term. If the peer leads, it can also return a read index.
+// Every linearizable read needs such a request, so the messages are a few bytes of fixed size. HTTP/2 would need eight times the CPU time.
 const (
 	requestBytes  = 8
 	responseBytes = 24
@@ -25,7 +24,7 @@ const (
 // termResponse is the response to a request on a term stream.
 type termResponse struct {
 	term uint64
-	// index is 0 if the request was only for the term, or if the node can't confirm that it leads.
+	// index is the read index. It is 0 if the request was only for the term, or if the node can't confirm that it leads.
 	index uint64
 	nowMs uint64 // steady time, if there is an index
 }

@@ -61,8 +61,8 @@ func askForIndex(t *testing.T, c *clustertest.Cluster, address, node, asker stri
 	return binary.BigEndian.Uint64(response[8:]), err
 }
 
-// The leader can't ask any voter for its term. It then gives a read index only if the leader and the requesting node together form
-// a quorum. The requesting node counts only if it is a voter and has the leader's term.
+// The test cuts the connections on which the leader asks the voters for their terms. The leader must then give a read index only if the leader
+// and the requesting node together form a quorum. The requesting node counts only if it is a voter and has the leader's term.
 func TestReadIndexNeedsQuorum(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -8,24 +8,26 @@ import (
 	"github.com/floeberg/floeberg/fsm/calendar"
 )
 
-// SteadyMs estimates steady time, which deadlines and the expiry of values use. It never goes back once this node has
-// learned the time from a leader, or has determined it as the leader.
+// SteadyMs estimates steady time, which is the cluster's time without large jumps; see package calendar. Deadlines and the expiry of values
+// use steady time. A follower learns this time from a leader, and a new leader determines the time itself. Once the node knows the time, the
+// result never decreases.
 func (n *Node) SteadyMs() uint64 { return n.clock.now() }
 
 // Calendar returns the relation of replicated time to steady time in this node's state.
 func (n *Node) Calendar() calendar.Calendar { return n.clock.calendar() }
 
-// NowMs estimates replicated time. Before a leader has stamped an entry, it is this machine's time.
+// NowMs estimates replicated time. Until a leader has written a time into a log entry, NowMs returns this machine's time.
 func (n *Node) NowMs() uint64 { return n.Calendar().Time(n.SteadyMs()) }
 
-// LeapMs returns the time of most voters' clocks if it differs from replicated time by more than calendar.MaxStepMs (a leap); otherwise 0.
+// LeapMs returns the time of most voters' clocks if these clocks have leaped, and 0 otherwise. The clocks have leaped if they differ from
+// replicated time by more than calendar.MaxStepMs.
 func (n *Node) LeapMs() uint64 { return n.clock.leap() }
 
 // Time is the cluster's time as a node knows it.
 type Time struct {
 	// NowMs is replicated time. ClocksMs normally equals NowMs. After a leap it is the time of most voters' clocks; see Node.LeapMs.
 	NowMs, ClocksMs uint64
-	// Gaps are the skipped intervals of replicated time. Delays that protect data from deletion are paused during them.
+	// Gaps are the intervals that replicated time has skipped. A gap does not count toward the delays that protect data from deletion.
 	Gaps calendar.Gaps
 }
 

@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// timekeeper decides whether replicated time follows a leap (a large jump) of the clocks, while this node leads.
+// timekeeper runs while this node leads. When the voters' clocks leap (make a large jump), it decides whether to set replicated time to the
+// clocks.
 type timekeeper struct {
 	leapAfter    time.Duration // see Options
 	clock        *clock
@@ -34,8 +35,8 @@ type timekeeper struct {
 	term uint64
 }
 
-// takeBackAfter applies when the clocks jump back and so undo an earlier leap. It is how long the clocks must stay at the earlier
-// time before replicated time follows them. The wait is short, because commits to some tables fail during the wait.
+// takeBackAfter is how long the clocks must stay at an earlier time before replicated time is set back to match them. It applies only if the
+// jump back undoes a recent leap forward. The wait is short, because commits to some tables fail during the wait.
 const takeBackAfter = 10 * time.Second
 
 // begin determines the cluster time before a new leader writes its first entry. If this node has not learned the time
@@ -86,9 +87,9 @@ func (k *timekeeper) observe(term uint64, members []memberStatus) {
 	}
 }
 
-// timeout returns how long a leap must persist before replicated time follows it, or 0 if an operator must decide. A backward leap
-// is followed automatically only if it undoes a recent forward leap. Any other backward leap needs an operator, because setting the
-// time back triggers a repair of the tables. If the clocks were wrong, the repair would destroy the tables' snapshot timestamps.
+// timeout returns how long a leap must persist before replicated time is set to the clocks. It returns 0 if an operator must decide. A
+// backward leap needs an operator, unless it undoes a recent forward leap. The reason is that setting the time back triggers a repair of the
+// tables. If the clocks were wrong, this repair would destroy the tables' snapshot timestamps.
 func (k *timekeeper) timeout(clocksMs uint64) time.Duration {
 	dates := k.clock.calendar()
 	switch now := dates.Time(k.clock.now()); {

@@ -41,15 +41,15 @@ func inLeaping(t *testing.T, test func(*testing.T, *leaping)) {
 	})
 }
 
-// leap applies the clock offset off to the given number of nodes, beginning with node 0.
+// leap sets the clock offset of the given number of nodes, beginning with node 0.
 func (c *leaping) leap(nodes int, off time.Duration) {
 	for i := range nodes {
 		c.off.set(i, off)
 	}
 }
 
-// wantAfter waits for d. It then checks that replicated time is ahead of real time by want, and checks the number of
-// gaps.
+// wantAfter waits for d, and then checks replicated time on each node. The parameter want is how far replicated time must be ahead of real
+// time. The parameter gaps is how many intervals replicated time must have skipped.
 func (c *leaping) wantAfter(d, want time.Duration, gaps int) {
 	c.t.Helper()
 	<-time.After(d)

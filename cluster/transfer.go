@@ -43,9 +43,9 @@ func (h *handover) handOver(ctx context.Context, id string) (err error) {
 
 // handOverOnce makes one attempt to transfer leadership, and must be called on the leader.
 //
-// It first asks the successor for its status. A transfer to a node that is down takes long, and raft refuses all writes during a
-// transfer. handOverOnce does not let raft choose the successor, because raft could choose a node that is down: raft only considers
-// which entries it last sent to each node.
+// Raft refuses all writes during a transfer, and a transfer to a node that is down takes long. So handOverOnce chooses the successor itself,
+// and first checks that the successor responds to a status request. Raft could choose a node that is down, because raft considers only which
+// entries it last sent to each node.
 func (h *handover) handOverOnce(ctx context.Context, id string) error {
 	to, err := h.successor(ctx, id)
 	if err != nil {
@@ -70,7 +70,8 @@ func (h *handover) handOverOnce(ctx context.Context, id string) error {
 	}
 }
 
-// successor returns the voter that is to lead next: the voter id or, if id is empty, the first voter that has the whole log.
+// successor returns the voter that is to lead next. If id is set, successor considers only the voter with that id. Otherwise it picks the
+// first voter that has the whole log.
 func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -97,8 +98,8 @@ func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 // fitPoll is the pause between two status requests to a successor.
 const fitPoll = 5 * time.Millisecond
 
-// awaitFit waits briefly until the commit index of voter p reaches index, which shows that replication to p works. Without
-// this check, a second transfer would block in raft until replication works again, and raft refuses all writes meanwhile.
+// awaitFit waits briefly until voter p has committed the log up to the given index. This shows that replication to p works. If replication is
+// broken, a repeated transfer blocks in raft until replication works again. Raft refuses all writes during that time.
 func (h *handover) awaitFit(ctx context.Context, p Peer, index uint64) error {
 	for began := time.Now(); ; backoff.Sleep(ctx, fitPoll) {
 		asked, cancel := context.WithTimeout(ctx, h.timeout)

@@ -24,7 +24,8 @@ type lossyDialer struct {
 	came int // number of reads that returned data after the drop
 }
 
-// loseResponse waits until due returns true, and then drops the next response from the given address.
+// loseResponse makes the dialer drop one response from the given address. The dialer drops the first response that arrives while the callback
+// returns true. loseResponse itself does not wait.
 func (w *lossyDialer) loseResponse(from string, due func() bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,7 +77,7 @@ func (c *lossyConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A transfer to any voter moves leadership once, even if the leader's response is lost.
+// A transfer without a named target moves leadership only once, even if the leader's response is lost and the request is repeated.
 func TestTransferWithALostResponse(t *testing.T) {
 	t.Parallel()
 	for name, cutOff := range map[string]bool{"the next leader is heard of": false, "the next leader is not heard of at first": true} {
@@ -106,7 +107,8 @@ func TestTransferWithALostResponse(t *testing.T) {
 				if cutOff {
 					c.Await("the answer to be lost and the question to be repeated", func() string {
 						lost, came := way.seen()
-						// A new connection needs fewer than ten reads to get its first response.
+						// Wait for ten reads after the lost response. Ten reads are enough for a new connection to get the response to the repeated
+						// request.
 						if len(done) == 0 && (!lost || came < 10) {
 							return fmt.Sprintf("lost: %t, then came %d times something", lost, came)
 						}

@@ -8,8 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// unreachedPauses returns the backoff between attempts to transfer leadership. An unreachable leader may be the only node that can
-// connect to the others. In that case the same leader is reelected, so each attempt costs an election and gains nothing.
+// unreachedPauses returns the backoff between attempts to transfer leadership. The backoff is needed because a transfer may not help. A leader
+// that accepts no connections may still be the only node that can connect to the others. The same leader is then reelected, so each attempt
+// costs an election and gains nothing.
 func unreachedPauses() backoff.Pauses {
 	return backoff.Pauses{First: 10 * time.Second, Longest: 10 * time.Minute}
 }
@@ -19,15 +20,15 @@ type unreached struct {
 	handOver func(ctx context.Context, id string) error
 	logger   *slog.Logger
 
-	// reportedIn is the term of the last status poll, if a quorum of voters reported in that poll that they can't call this
-	// node. Otherwise it is 0.
+	// reportedIn describes the last status poll. If a quorum of voters reported that they can't call this node, reportedIn is the term of that
+	// poll. Otherwise it is 0.
 	reportedIn uint64
 	pauses     backoff.Pauses
 	notBefore  time.Time
 }
 
-// observe receives the result of each status poll while this node leads. It transfers leadership only after two polls in a row
-// have shown the problem, because a term's first poll may still describe the previous leader.
+// observe receives the result of each status poll while this node leads. If a quorum of voters can't call this node in two polls in a row,
+// observe transfers leadership. One poll is not enough, because a term's first poll may still describe the previous leader.
 func (u *unreached) observe(ctx context.Context, term uint64, members []memberStatus) {
 	voters := 0
 	var failing []string

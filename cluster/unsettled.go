@@ -23,7 +23,7 @@ type unsettled struct {
 	}
 	// index and term identify the last unsettled entry; 0 if there is none.
 	index, term uint64
-	// permissionKeys are the keys in these entries that affect permissions. The ranges may include other keys too.
+	// permissionKeys are key ranges that cover every permission record that the unsettled entries change. The ranges may include other keys too.
 	permissionKeys []state.KeyRange
 	// blank is set if the node started without a log. Such a node can't know which entries it served before it lost its data. So
 	// the node remains unsettled until it has caught up.
@@ -82,9 +82,9 @@ func (u *unsettled) check() error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, ErrUnsettled)
 }
 
-// PermissionsView returns this node's state for authentication and authorization. It asks no other node. After a crash, reading a
-// record fails if an unsettled log entry changes that record. So an API key whose revocation is unsettled is refused, while other
-// keys work. The caller closes the view.
+// PermissionsView returns this node's state for authentication and authorization. It asks no other node. After a crash, the last log entries
+// may be unsettled: the node does not know yet whether they are committed. If such an entry changes a permission record, reading that record
+// fails. For example, if an unsettled entry revokes an API key, that key is refused, while other keys work. The caller closes the view.
 func (n *Node) PermissionsView() (*state.View, error) {
 	refusal := n.unsettled.check() // check first, so that the view is at least as new as the check
 	view, err := n.machine.View()

@@ -30,8 +30,8 @@ func keyOn(t *testing.T, n *cluster.Node, name string) (string, error) {
 	return string(value.Data), err
 }
 
-// After a crash, a node serves a state at least as new as the one that it served before, even without a quorum and even
-// if it has lost its state.
+// After a crash, a node must not serve older data than before the crash. This holds even without a quorum, and even if the node has lost the
+// files of its state machine.
 func TestCrashDoesNotGoBack(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 // upgradePoll is how often a leader checks whether all members know a newer version.
 const upgradePoll = time.Second
 
-// upgrades raises the cluster's command version as soon as every member supports a newer version. If a member has
-// ManualUpgrade, the raise waits for FinishUpgrade.
+// upgrades raises the cluster's command version as soon as every member supports a newer version. If a member has the option ManualUpgrade,
+// the version stays unchanged until FinishUpgrade is called.
 type upgrades struct {
 	consensus interface {
 		leads() bool
@@ -141,8 +141,8 @@ func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 	if err := n.CatchUp(ctx); err != nil {
 		return 0, err
 	}
-	// Check here first, although the leader checks again: a leader of an older release would only report an unknown
-	// request.
+	// Check the members' versions on this node first, although the leader checks them again. A leader of an older release does not know this
+	// request, so its error would not name the members that are too old.
 	if inUse, to, err := n.upgrades.decide(ctx, finalVersion); err != nil || to == inUse {
 		return inUse, err
 	}
@@ -155,11 +155,11 @@ func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 	return commandVersion(n.machine), nil
 }
 
-// orFirstVersion returns the version that a node sent, or command.FirstVersion for the earliest binaries, which sent 0.
+// orFirstVersion returns the command version that a node has sent, but replaces 0 with command.FirstVersion. The earliest binaries send 0.
 func orFirstVersion(version uint32) uint32 { return max(version, command.FirstVersion) }
 
-// checkCompatible refuses a node whose binary does not support the command version in use, because that node would stop
-// at the first log entry.
+// checkCompatible refuses a node if the node's binary does not support the command version in use. Such a node would stop at the first log
+// entry.
 func checkCompatible(hello *HelloResponse, inUse uint32) error {
 	oldest, newest := orFirstVersion(hello.GetOldestCommand()), orFirstVersion(hello.GetNewestCommand())
 	switch {

@@ -105,7 +105,8 @@ func TestRollingUpgrade(t *testing.T) {
 		awaitVersion(c, newer)
 		write("c")
 
-		// An older binary refuses to start. It finds the newer version in the state, or in the log if the state is missing or behind.
+		// An older binary refuses to start on data with a newer command version. It normally finds that version in the state. If the state is
+		// missing or behind, it finds the version in the log.
 		for _, want := range []error{fsm.ErrNewerCommands, cluster.ErrTooOld} {
 			i := c.Follower()
 			c.StopNode(i)
@@ -178,8 +179,8 @@ func TestNewClusterWithManualUpgrade(t *testing.T) {
 	})
 }
 
-// One node with ManualUpgrade blocks the raise of the command version: as a follower, as the leader, while it is down,
-// and after a crash of all nodes. FinishUpgrade needs a response from all members, and can be repeated.
+// One node with ManualUpgrade is enough to keep the command version unchanged. This holds while the node follows, leads or is down, and after
+// a crash of all nodes. FinishUpgrade needs a response from all members, and can be repeated.
 func TestManualUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -22,8 +22,8 @@ import (
 const (
 	// verifyWait is how long a node may take to reach the index of a comparison.
 	verifyWait = 5 * time.Second
-	// verifyTries limits the attempts of a comparison, each at the latest applied index. A retry is needed if a node has
-	// restarted or restored a snapshot after the chosen index, and so has no checksum for that index.
+	// verifyTries limits the attempts of a comparison. Each attempt compares the states at the latest applied index. If a node has restarted or
+	// restored a snapshot after that index, the node has no checksum for the index. Another attempt is then needed.
 	verifyTries = 3
 	// maxDiskVerifyTime limits how long a member may take to verify its disk.
 	maxDiskVerifyTime = time.Hour
@@ -151,8 +151,8 @@ func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) 
 	return result, nil
 }
 
-// checksums asks all members for their checksum at index. forgotten is true if a member has applied that entry but has no
-// checksum for it. A retry at a later index may then succeed.
+// checksums asks all members for their checksum at the given index. The result named forgotten is true if a member has applied the entry at
+// that index, but has no checksum for the entry. A retry at a later index may then succeed.
 func (v *Verifier) checksums(ctx context.Context, servers []raft.Server, index uint64) (responses []NodeVerification, forgotten bool) {
 	req := &VerifyRequest{Index: index, WaitMs: uint64(verifyWait.Milliseconds())}
 	for _, response := range v.ask(ctx, servers, req, verifyWait+calls.DialTimeout) {
@@ -252,8 +252,8 @@ func (v *Verifier) verifyDisks(ctx context.Context, result *Verification) {
 	}
 }
 
-// handleVerify returns this node's checksum or, for a deep request, verifies its files. If they are damaged, the node
-// stops when the call's context ends, which is after the response.
+// handleVerify returns this node's checksum. For a deep request, it verifies the node's files instead. If the files are damaged, the node
+// first responds, and then stops when the call's context ends.
 func (v *Verifier) handleVerify(ctx context.Context, req *VerifyRequest) (*VerifyResponse, error) {
 	resp := &VerifyResponse{}
 	if req.GetDeep() {
@@ -376,8 +376,8 @@ func (v *Verifier) stopNode(ctx context.Context, s raft.Server, req *CondemnRequ
 	}
 }
 
-// handleStop stops this node permanently at the leader's request. It first confirms that its own checksum is the
-// diverging one that the request names.
+// handleStop stops this node permanently at the leader's request. The request names the checksum that differs from the majority's. The node
+// stops only if it really has that checksum.
 func (v *Verifier) handleStop(ctx context.Context, req *CondemnRequest) (*CondemnResponse, error) {
 	sum, _, known := v.machine.ChecksumAt(req.GetIndex())
 	if !known || !bytes.Equal(sum[:], req.GetChecksum()) || bytes.Equal(req.GetChecksum(), req.GetAgreedChecksum()) {

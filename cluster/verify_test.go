@@ -89,8 +89,8 @@ func halted(c *clustertest.Cluster, i int) func() string {
 	}
 }
 
-// tampered returns a cluster that compares its members' states frequently. The result odd is the index of a stopped node, whose
-// state has a row that the other nodes lack.
+// tampered returns a cluster that compares its members' states frequently. One node is stopped, and has a row in its state that the other
+// nodes lack. The result named odd is the index of that node.
 func tampered(t *testing.T, told bool) (c *clustertest.Cluster, odd int) {
 	t.Helper()
 	c = clustertest.Start(t, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.VerifyInterval = 50 * time.Millisecond }})

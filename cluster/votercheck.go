@@ -19,8 +19,7 @@ type voterCheck struct {
 	lastContact func(peer raft.ServerID, term uint64) time.Time
 }
 
-// respondingVoters returns the voters that respond now and accept this node as their
-// leader, itself included.
+// respondingVoters returns the voters that respond now and accept this node as their leader. The result includes this node.
 func (c *voterCheck) respondingVoters(ctx context.Context, servers []raft.Server) []string {
 	var out []string
 	deadline := time.Now().Add(c.silence)

@@ -15,9 +15,10 @@ type batch struct {
 	rows   *pebble.Batch
 	recent *recent
 	pos    appliedState
-	// before is the stored bookkeeping at the start of the batch.
+	// The field before holds the version and the counters that are already stored. writeBookkeeping compares them with b.pos, and writes only
+	// the changed rows.
 	before appliedState
-	// marks are the positions of the state after each entry.
+	// marks holds the state's position (log index, term and checksum) after each log entry of the batch.
 	marks []position
 	// The field moved is set once the batch contains a log entry. The field heard is set once the batch contains a command, and
 	// thus a timestamp from a leader.
@@ -32,7 +33,7 @@ type batch struct {
 	// store.
 	alone bool
 
-	// entry collects the timeline entry of the current transaction.
+	// entry collects the current transaction's timeline entry, which is the record of that transaction in the history.
 	entry state.TimelineEntry
 	// large holds the large old values that the current transaction has replaced. They may be stored as patches; see
 	// insertLarge.

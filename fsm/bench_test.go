@@ -39,8 +39,8 @@ func spread(n uint64) []byte {
 	return sum[:16]
 }
 
-// tableCommit returns the writes of a table commit: the table's record, the head of its metadata (see state.HeadKey), a
-// snapshot, a log entry, an idempotency record that expires, and an event.
+// tableCommit returns a command with the typical writes of a table commit: the table's record, the main part (the head) of the table's
+// metadata, a snapshot, a log entry, an idempotency record that expires, and an event.
 func tableCommit(n, nowMs uint64) *command.Command {
 	table := spread(n % 1000)
 	write := func(key []byte, size int, expiresMs uint64) *command.Write {
@@ -98,7 +98,7 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// filled returns a machine with so many rows that they are stored in files.
+// filled returns a machine that has applied the given number of table commits, and has flushed the rows from memory to files.
 func filled(b *testing.B, commits int) *fsm.Machine {
 	b.Helper()
 	m := openOnDisk(b)

@@ -11,10 +11,11 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// replicatedMs returns replicated time.
+// replicatedMs returns the state's current replicated time, which is the date that users see, in milliseconds since the Unix epoch.
 func (m *appliedState) replicatedMs() uint64 { return m.calendar.Time(m.steadyMs) }
 
-// calendarKey is the row of SpaceSystem with the calendar. A cluster whose time was never set has no such row.
+// calendarKey is the key of the row in SpaceSystem that stores the calendar. If a cluster's time was never set, this row does not exist. The
+// row has the following fields, with their sizes in bytes:
 //
 //	layout 1 | offset_ms 8 | for each gap: from_ms 8 | to_ms 8 | off 1
 var calendarKey = []byte{byte(state.SpaceSystem), 0x04}
@@ -75,8 +76,9 @@ func (b *batch) leapFrom(fromMs uint64, off bool) error {
 	return b.moveTimelineBack(to, fromMs-to, before)
 }
 
-// moveTimelineBack is called after replicated time was set back by byMs, to nowMs. It corrects the timeline entries that now lie in the
-// future. Each timestamp moves back by byMs minus the length of the calendar gaps after that timestamp, which keeps the timeline sorted.
+// moveTimelineBack is called after replicated time was set back by byMs, to nowMs. It corrects the history's timeline entries that now lie in
+// the future. Each timestamp moves back by byMs, minus the total length of the later gaps (see calendar.Gap). Subtracting the gaps keeps the
+// timeline sorted.
 func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	var later []uint64
 	var lowest uint64
@@ -177,7 +179,7 @@ func (b *batch) keysOf(space state.Space) (keys [][]byte, err error) {
 	return keys, nil
 }
 
-// rewrite changes a stored value without a new revision.
+// rewrite changes a stored value in place. The value keeps its revision.
 func (b *batch) rewrite(key []byte, change func(*storedValue) error) error {
 	var next []byte
 	err := readRow(b.rows, key, func(raw []byte) error {

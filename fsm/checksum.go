@@ -31,7 +31,7 @@ func (s *Sum) remove(row Sum) { s.Hi -= row.Hi; s.Lo -= row.Lo }
 // hasher hashes rows and reuses its buffer.
 type hasher struct{ buf []byte }
 
-// maxKeptBuffer is the largest buffer that is kept after a large row.
+// maxKeptBuffer is the size of the largest buffer that a hasher keeps for the next row.
 const maxKeptBuffer = 1 << 20
 
 // row returns the hash of one row. The key's length comes first, so that no other pair of key and value has the same
@@ -69,7 +69,7 @@ func (m *Machine) VerifyChecksum(ctx context.Context) (sum [16]byte, index uint6
 	return found.Bytes(), h.pos.index, h.compare(found)
 }
 
-// compare returns an error if found, the checksum computed from the rows, differs from the recorded checksum.
+// compare returns an error if the checksum that the caller has computed from the rows differs from the recorded checksum.
 func (h *pinnedState) compare(found Sum) error {
 	if found == h.pos.sum {
 		return nil

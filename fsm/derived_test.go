@@ -47,7 +47,8 @@ func TestCachesEndWithAChangeOfTheirKeyspace(t *testing.T) {
 	expect("restore", true, true)
 }
 
-// Old and new views request derived values in any order, interleaved with changes, refreshes and restores.
+// A derived value always equals the result of a full scan of the same view. The test requests derived values from old and new views in random
+// order, between changes, refreshes and restores.
 func TestDerivedValuesEqualAFullScan(t *testing.T) {
 	t.Parallel()
 	m, r := open(t, vfs.NewMem()), rand.New(rand.NewPCG(1, 2))

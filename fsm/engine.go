@@ -12,12 +12,12 @@ import (
 // the previous release can already read it.
 const engineFormat = pebble.FormatValueSeparation
 
-// bloomBitsPerKey lets 99 % of the lookups of missing keys avoid reading a file. Each creation of an object and each
-// new transaction id needs such a lookup.
+// bloomBitsPerKey sizes the Bloom filters so that 99 % of the lookups of missing keys read no file. Each creation of an object and each new
+// transaction id needs such a lookup.
 const bloomBitsPerKey = 10
 
-// baseLevelBytes is the size of the level into which flushes are merged. Each flush spans all keyspaces, so each merge
-// rewrites that whole level. With Pebble's default of 64 MB, that would be the whole state of 20,000 tables.
+// baseLevelBytes is the size of Pebble's base level, into which flushes are merged. Each flush spans all keyspaces, so each merge rewrites the
+// whole base level. With Pebble's default of 64 MB, the base level would hold the entire state of a catalog with 20,000 tables.
 const baseLevelBytes = 8 << 20
 
 // engineOptions returns the options for Pebble. Its write-ahead log is off, because the Raft log serves that purpose. The Raft

@@ -22,7 +22,8 @@ type quietLogger struct{ pebble.Logger }
 
 func (quietLogger) Infof(string, ...any) {}
 
-// uncompactedFolder returns a state with so many overlapping tables that Pebble compacts them at the next start.
+// uncompactedFolder returns a file system with a machine's state. The state has so many overlapping SSTables that Pebble compacts them at the
+// next start.
 func uncompactedFolder(t *testing.T) *vfs.MemFS {
 	t.Helper()
 	fs := usedFolder(t)

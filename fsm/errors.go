@@ -22,7 +22,7 @@ var (
 	ErrReservedKey = errors.New("fsm: key in a reserved keyspace")
 )
 
-// rebuildHint explains how to repair a damaged state in the machine's folder.
+// rebuildHint explains how to repair a damaged state in the machine's directory.
 func rebuildHint(dir string) string {
 	return "move " + dir + " away and start again: the state is rebuilt from the log and the snapshot"
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// The machine's folder:
+// The machine's directory contains:
 //
 //	LOCK          held while a machine is open
 //	FORMAT        the version of this layout
-//	CURRENT       the name of the valid state folder
+//	CURRENT       the name of the active state directory
 //	state-000001/ a database; there is a second one only while a restore builds it
 const (
 	lockFile    = "LOCK"
@@ -29,7 +29,7 @@ const (
 // FolderFormat is the newest layout of the machine's directory that this binary supports.
 const FolderFormat = 1
 
-// folder is the machine's folder on disk.
+// folder is the machine's directory on disk.
 type folder struct {
 	fs   vfs.FS
 	dir  string
@@ -38,8 +38,8 @@ type folder struct {
 
 func (f *folder) path(name string) string { return f.fs.PathJoin(f.dir, name) }
 
-// openFolder locks the folder, checks its format and removes leftovers of an interrupted restore. It returns the name
-// of the valid state folder.
+// openFolder locks the machine's directory, checks its format and removes leftovers of an interrupted restore. It also returns the name of the
+// active state directory.
 func openFolder(fs vfs.FS, dir string) (_ *folder, current string, err error) {
 	if err := fs.MkdirAll(dir, 0o700); err != nil {
 		return nil, "", fmt.Errorf("fsm: create data directory: %w", err)
@@ -67,8 +67,8 @@ func openFolder(fs vfs.FS, dir string) (_ *folder, current string, err error) {
 	return f, current, f.ensure(current)
 }
 
-// ensure creates a state folder if necessary and syncs the folders above it, because the storage engine only syncs
-// inside its own folder.
+// ensure creates a state directory if necessary. It also syncs the two directories above the state directory, because the storage engine does
+// not sync them.
 func (f *folder) ensure(name string) error {
 	if err := f.fs.MkdirAll(f.path(name), 0o700); err != nil {
 		return fmt.Errorf("fsm: create %s: %w", f.path(name), err)
@@ -137,7 +137,8 @@ func (f *folder) setCurrent(name string) error {
 	return f.replace(currentFile, name+"\n")
 }
 
-// newState creates the state directory whose number follows that of current, and returns its name.
+// newState creates a new state directory and returns its name. The number in the name is one higher than the number of the current state
+// directory.
 func (f *folder) newState(current string) (string, error) {
 	number, ok := stateNumber(current)
 	if !ok {

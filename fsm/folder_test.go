@@ -190,8 +190,8 @@ func readAll(t *testing.T, fs vfs.FS, want map[string]string) (found error) {
 		defer mu.Unlock()
 		return errors.Join(err, halted)
 	}
-	// Damage at the end of Pebble's WAL rolls the state back to an earlier index. This is harmless, because replaying
-	// the Raft log or restoring a snapshot catches up.
+	// Damage at the end of Pebble's manifest rolls the state back to an earlier index. This is harmless, because the node catches up by
+	// replaying the Raft log or restoring a snapshot.
 	if !m.NeedsRestore(200) && !cmp.Equal(want, contents(t, m)) {
 		t.Errorf("silent damage: %v", contents(t, m))
 	}

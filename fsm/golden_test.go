@@ -89,7 +89,7 @@ func TestGoldenState(t *testing.T) {
 	if diff := cmp.Diff(string(golden(t, goldenState, []byte(got))), got); diff != "" {
 		t.Errorf("the replicated format changed (-golden +now)\n%s", diff)
 	}
-	// A snapshot that an earlier version took is still restored.
+	// The machine can still restore a snapshot from an earlier release.
 	old := golden(t, goldenSnapshot, stream)
 	to := open(t, vfs.NewMem())
 	if err := restore(to, old); err != nil {

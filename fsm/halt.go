@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// halt stops the machine for good: it applies nothing any more, and waiting calls return the error. Only the first
-// reason counts.
+// halt stops the machine permanently. The machine applies no more entries, and calls that are waiting return the error. If halt is called
+// again, the machine keeps the first error.
 func (m *Machine) halt(err error) {
 	if err = m.withHint(err); m.setFailed(err) {
 		m.opts.Halt(err)

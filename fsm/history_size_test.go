@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// largeText is just large enough for a patch, and does not repeat itself.
+// largeText is just long enough for the history to store it as a patch. The text contains no repeated sections.
 var largeText = func() string {
 	var text strings.Builder
 	for i := 0; text.Len() < 2100; i++ {
@@ -44,7 +44,7 @@ func presentOf(t *testing.T, m *fsm.Machine) *state.View {
 	return v
 }
 
-// edited returns a value with parts that are replaced, removed, repeated or added.
+// edited returns a copy of value with a few random edits. Each edit replaces, removes, repeats or adds some bytes.
 func edited(r *rand.Rand, value []byte) []byte {
 	for range 1 + r.IntN(3) {
 		at, from := r.IntN(len(value)-100), r.IntN(len(value)-100)
@@ -144,7 +144,8 @@ func TestHorizonRefusesThePastOfOneWarehouse(t *testing.T) {
 	verify(t, m)
 }
 
-// The replicated format includes the encoding of patches and horizons, and the choice between a patch and a full value.
+// The stored history must match the golden file, because all releases must write the same bytes. This covers the encoding of patches and
+// horizons, and the choice between a patch and a full value.
 func TestGoldenHistory(t *testing.T) {
 	t.Parallel()
 	m := openWithPatches(t)

@@ -41,7 +41,8 @@ func (b *batch) shorten(s *command.Shorten) error {
 	return b.set(key, appendValue(nil, storedValue{revision: newest.Revision, data: newest.Horizon()}))
 }
 
-// removePassedHorizons deletes each warehouse's horizon that is no longer after the oldest revision in the cluster's history.
+// removePassedHorizons deletes the horizons that are no longer needed. A horizon marks the start of one warehouse's history. It is no longer
+// needed once the cluster's history starts at the same revision or later.
 func (b *batch) removePassedHorizons() error {
 	var passed [][]byte
 	horizons := state.SpaceRange(state.SpaceHorizon)

@@ -24,7 +24,7 @@ const (
 	// sweepPerCommand limits how many expired keys one command removes, so that many keys that expire together can't
 	// stall the log. It is well above the number of keys that one transaction can add, so sweeping keeps up.
 	sweepPerCommand = 32
-	// identityGraceMs is how long a transaction's id and outcome are remembered after its deadline. A proposer stops
+	// identityGraceMs is how long the machine remembers a transaction's id and outcome after the transaction's deadline. A proposer stops
 	// retrying at the deadline, but its last attempt may still be in flight.
 	identityGraceMs = 60_000
 	// identityStepMs rounds up the expiry of transaction ids. All ids that expire within a second are then swept
@@ -185,8 +185,8 @@ func parseCounters(raw []byte) (counters, error) {
 	}, nil
 }
 
-// versionKey is the row of SpaceSystem with the command version in use. A cluster that never raised it has no such
-// row.
+// versionKey is the key of the row in SpaceSystem that stores the command version in use. If the cluster has never raised the version, the row
+// does not exist.
 //
 //	layout 1 | version 4
 var versionKey = []byte{byte(state.SpaceSystem), 0x02}

@@ -177,8 +177,8 @@ func (m *Machine) SteadyMs() (steady uint64, appliedAt time.Time) {
 // Calendar returns the relation of replicated time to steady time.
 func (m *Machine) Calendar() calendar.Calendar { return m.pos.Load().calendar }
 
-// NeedsRestore reports whether a start must restore the latest snapshot because the state on disk is older or lost. The caller
-// must check this at each start, because both an unnecessary restore and a missing one would lose data.
+// NeedsRestore reports whether the state on disk is lost or older than the latest snapshot. If so, the node must restore that snapshot. The
+// caller must check this at each start, because both an unnecessary restore and a missing one would lose data.
 func (m *Machine) NeedsRestore(latestSnapshotIndex uint64) bool {
 	return m.pos.Load().index < latestSnapshotIndex
 }

@@ -18,7 +18,7 @@ import (
 
 const dir = "data"
 
-// open opens a machine whose halt fails the test.
+// open opens a machine. If the machine halts, the test fails.
 func open(t testing.TB, fs vfs.FS) *fsm.Machine {
 	t.Helper()
 	m, err := fsm.Open(options(fs, func(err error) { t.Errorf("halted: %v", err) }))
@@ -37,7 +37,7 @@ func options(fs vfs.FS, halt func(error)) fsm.Options {
 	return fsm.Options{Dir: dir, FS: fs, Halt: halt, CacheBytes: 1 << 20, MemTableBytes: 1 << 20, NewestCommand: newestTested}
 }
 
-// newestTested is the newest command version that machines of tests apply.
+// newestTested is the newest command version that the machines in these tests support.
 const newestTested = command.NewestVersion + 2
 
 // entryLog returns a log entry with commands at an index.

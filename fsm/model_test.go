@@ -146,7 +146,7 @@ func inRange(key string, r *command.Range) bool {
 	return key >= string(r.GetStart()) && key < string(r.GetEnd())
 }
 
-// contents is what contents(t, machine) must return.
+// contents returns the model's live values. It uses the same format as the helper function contents, which reads a real machine.
 func (m *model) contents() map[string]string {
 	out := map[string]string{}
 	for key, row := range m.rows {
@@ -157,7 +157,7 @@ func (m *model) contents() map[string]string {
 	return out
 }
 
-// other holds a state that tests restore, and its snapshot stream.
+// The type other holds a model state and the matching snapshot stream. Tests use the stream for restores.
 type other struct {
 	model
 	stream []byte

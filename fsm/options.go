@@ -24,7 +24,7 @@ const (
 
 // Options configure a Machine.
 type Options struct {
-	// Dir is the machine's own folder. It is created if it does not exist. Required.
+	// Dir is the machine's own directory. It is created if it does not exist. Required.
 	Dir string
 	// FS is the file system; nil means the operating system's.
 	FS vfs.FS
@@ -45,8 +45,8 @@ type Options struct {
 	Restored func()
 	// NewestCommand is the newest supported command version; 0 means command.NewestVersion. Tests of upgrades set it.
 	NewestCommand uint32
-	// Now returns this node's time, which is recorded when replicated time advances. It never becomes part of the
-	// state. nil means the real clock.
+	// Now reads this node's clock. The machine uses the clock to note when it applied the last command. This time never becomes part of the
+	// replicated state. If Now is nil, the machine uses the real clock.
 	Now func() time.Time
 }
 

@@ -8,13 +8,14 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// pinnedState is a fixed state: a snapshot of the store and its position. It counts its
-// references.
+// pinnedState is an unchanging state. It consists of a snapshot of the store and the snapshot's position in the log. A pinnedState is
+// reference-counted.
 type pinnedState struct {
 	store *store
 	snap  *pebble.Snapshot
 	pos   appliedState
-	// from is the machine's position if the snapshot matches it exactly, and nil otherwise.
+	// The field from points to the machine's position at the time of pinning. If a concurrent write may have made the snapshot differ from that
+	// position, the field is nil.
 	from *appliedState
 	refs atomic.Int64
 	// unpin is the release method as a function value, which views call when they are closed.
@@ -91,7 +92,7 @@ func (m *Machine) share(h *pinnedState) {
 		h.release()
 		return
 	}
-	// Stop sharing the pinned state again if, since it was pinned, the machine has applied an entry or has been closed.
+	// The machine may have applied an entry or been closed since h was pinned. In that case, stop sharing h.
 	m.current.RLock()
 	closed := m.closed
 	m.current.RUnlock()

@@ -18,7 +18,8 @@ type recent struct {
 	newest uint64
 }
 
-// recentValue is a cached value. It is valid for all states whose log index is at least from. Revision 0 stands for a missing value.
+// recentValue is a cached value. The field from holds a log index, and the value is valid at that index and all later ones. Revision 0 stands
+// for a missing value.
 type recentValue struct {
 	storedValue
 	from uint64
@@ -29,7 +30,7 @@ const (
 	maxRecentBytes = 4 << 10
 )
 
-// isRecent reports whether recent keeps the value under a key.
+// isRecent reports whether the key belongs to a keyspace that is cached.
 func isRecent(key []byte) bool {
 	switch state.Space(key[0]) {
 	case state.SpaceWarehouse, state.SpaceNamespace, state.SpaceTable, state.SpaceView, state.SpaceLabels,
@@ -40,7 +41,7 @@ func isRecent(key []byte) bool {
 	return false
 }
 
-// get returns the cached value of key as of the log index at. ok is false if the cache has no such value.
+// get returns the cached value of key as of the given log index. ok is false if the cache has no such value.
 func (r *recent) get(key []byte, at uint64) (v storedValue, ok bool) {
 	if !isRecent(key) {
 		return v, false
@@ -51,8 +52,8 @@ func (r *recent) get(key []byte, at uint64) (v storedValue, ok bool) {
 	return found.storedValue, ok && found.from <= at
 }
 
-// read returns the value of key as of the log index at. On a cache miss it reads from rows, which must hold the state at
-// that index. Revision 0 stands for a missing value. The caller must not modify the data.
+// read returns the value of key as of the given log index. On a cache miss it reads from rows, which must hold the state at that index.
+// Revision 0 stands for a missing value. The caller must not modify the data.
 func (r *recent) read(rows pebble.Reader, key []byte, at uint64) (v storedValue, err error) {
 	if v, ok := r.get(key, at); ok {
 		return v, nil
@@ -80,7 +81,7 @@ func (r *recent) advance(index uint64) {
 	r.newest = index
 }
 
-// wrote must be called after an entry has changed a row; raw is nil if it is deleted.
+// wrote updates the cache. It must be called after a log entry has changed a row. If the row was deleted, raw is nil.
 func (r *recent) wrote(key, raw []byte, index uint64) error {
 	if !isRecent(key) {
 		return nil

@@ -90,9 +90,8 @@ func (m *Machine) checkOrigin(h Header) error {
 	return nil
 }
 
-// includes reports whether the state already contains all of a snapshot. Raft can deliver a snapshot late or twice.
-// Restoring it would roll the state back, and reads would see old data until the next commit makes raft reapply the
-// later entries.
+// includes reports whether the state already contains all entries of a snapshot. Raft can deliver a snapshot late or twice. Restoring such a
+// snapshot would roll the state back. Reads would then see old data until the next commit makes raft reapply the later entries.
 func (m *Machine) includes(h Header) bool {
 	sum, _, ok := m.ChecksumAt(h.Index)
 	return h.Index > 0 && ok && sum == h.Checksum
@@ -163,7 +162,7 @@ func (m *Machine) replaceStore(old, next *store, pos appliedState) {
 	m.opts.Restored()
 }
 
-// tableWriter writes sorted rows into tables that the storage engine can ingest.
+// tableWriter writes sorted rows into SSTables that the storage engine can ingest.
 type tableWriter struct {
 	fs     vfs.FS
 	dir    string

@@ -15,17 +15,18 @@ import (
 // equal content, so these histories must not share revisions. Each restore or recovery therefore skips a random number of
 // revisions. These constants are part of the replicated format.
 const (
-	// leastSkip is the minimum skip. No history uses this many revisions, even counting the skips of size fixedSkip that restores
-	// made before command.RandomSkipVersion.
+	// leastSkip is the minimum number of revisions to skip. No history uses this many revisions, even if it includes old restores. Before
+	// command.RandomSkipVersion, each restore skipped fixedSkip revisions.
 	leastSkip = 1 << 40
-	// skipRange is the range of a skip's random part. It is large enough that two continuations are unlikely to overlap.
-	// Even after a hundred skips, revisions stay below 2^53, so every JSON library reads them exactly.
+	// skipRange is the range of a skip's random part. It is so large that two histories that continue from the same state are unlikely to share
+	// revisions. Even after a hundred skips, revisions stay below 2^53, so every JSON library reads them exactly.
 	skipRange = 1 << 46
 	// fixedSkip is the skip of a restore before command.RandomSkipVersion.
 	fixedSkip = 1 << 32
 )
 
-// revisionsToSkip returns how many revisions a restore or a recovery skips. The number is derived from its random id.
+// revisionsToSkip returns how many revisions a restore or a recovery skips. The number is derived from the random id of that restore or
+// recovery.
 func revisionsToSkip(id []byte) uint64 { return leastSkip + xxh3.Hash(id)%skipRange }
 
 // SkipRevisions advances the revision during a recovery, by an amount derived from the random id. The argument committed is the

@@ -17,8 +17,9 @@ import (
 func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 	next, pos, err := b.staging.buildReplacement(b.rows, b.pos.steadyMs, t.GetRestore())
 	if errors.Is(err, ErrBadSnapshot) || errors.Is(err, ErrNewerCommands) {
-		// All nodes reject this restore alike, so they don't diverge. They read the same stream from the state. And a stream that
-		// is too new for one node is newer than the command version in use, so the other nodes reject it too.
+		// All nodes reject this restore, so they don't diverge. Every node reads the same stream from the state, and finds the same damage. If the
+		// stream is too new for one node, the stream is also newer than the command version in use. The other nodes then reject the stream too,
+		// because a restore must not raise the command version.
 		return false, nil
 	}
 	if err != nil {
@@ -125,8 +126,8 @@ func (m *Machine) discardStore(next *store) error {
 	return m.folder.remove(next.name)
 }
 
-// commitRestored atomically switches to the store that a restore transaction has built. A crash before the switch
-// leaves the old state, and the log is replayed onto it. A crash afterwards leaves the new state.
+// commitRestored atomically switches to the store that a restore transaction has built. After a crash before the switch, the node restarts
+// with the old state and replays the log. After a later crash, the node restarts with the new state.
 func (m *Machine) commitRestored(old *store, b *batch) error {
 	err := b.rows.Commit(pebble.NoSync)
 	if err == nil {

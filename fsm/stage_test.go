@@ -171,7 +171,7 @@ func TestRestoreByEntryKeepsTheCommandVersion(t *testing.T) {
 	}
 }
 
-// Two clusters that restore one backup in the same way continue with different revisions. The nodes of one cluster agree.
+// If two clusters restore the same backup, they continue at different revisions. All nodes of one cluster continue at the same revision.
 func TestRestoresOfOneBackupShareNoRevision(t *testing.T) {
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "c"))

@@ -24,7 +24,8 @@ func (b *batch) beginHistory(id uint64) error {
 	return b.deleteRange(&command.Range{Start: events.Start, End: events.End})
 }
 
-// writePast stores the extent of the history if it has changed. writeBookkeeping calls it.
+// writePast stores the state.History record, which says how far back the history reaches. If the record has not changed, writePast does
+// nothing. writeBookkeeping calls writePast.
 func (b *batch) writePast() error {
 	if !b.pos.keepsHistory() || b.before.keepsHistory() && b.pos.past == b.before.past {
 		return nil
@@ -200,8 +201,8 @@ func (b *batch) removeEntry(e *state.TimelineEntry, seen func(key, raw []byte) e
 	return b.remove(state.TimelineKey(e.Revision), nil)
 }
 
-// continueHistory resumes the history of a restored state. The restore has already advanced the revision, and the
-// skipped revisions are marked as lost.
+// continueHistory resumes the history of a restored state. The caller must already have advanced the revision. continueHistory marks the
+// skipped revisions as lost. If the restored state has no history, continueHistory begins a new one.
 func (b *batch) continueHistory(restored appliedState, id []byte) (err error) {
 	switch {
 	case !b.pos.keepsHistory():

@@ -116,8 +116,8 @@ func (p *pastModel) forget() {
 	}
 }
 
-// shorten writes two revisions and deletes the history of warehouse w before the first one. All keys of the test belong
-// to that warehouse.
+// shorten writes two revisions. It then shortens the history of warehouse w, so that the history begins at the first of these revisions. All
+// keys of the test belong to that warehouse.
 func (p *pastModel) shorten() {
 	p.write()
 	through, s := p.revision, &command.Shorten{Warehouse: "w", Revisions: slices.Sorted(maps.Keys(p.states))}

@@ -52,7 +52,8 @@ func (b *batch) transaction(t *command.Transaction) (command.Result, error) {
 	return result, b.storeOutcome(t, result)
 }
 
-// checkTransaction reports whether a transaction may be applied.
+// checkTransaction checks that a transaction is well-formed and that its preconditions hold. If so, the result has the outcome Applied.
+// Otherwise it has the outcome Rejected.
 func (b *batch) checkTransaction(t *command.Transaction) (command.Result, error) {
 	result := command.Result{Outcome: command.Rejected, Index: b.pos.index}
 	if t.WellFormed() != nil || t.GetRestore() != nil && !b.alone {

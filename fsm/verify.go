@@ -23,7 +23,7 @@ func (m *Machine) VerifyDisk(ctx context.Context) (sum [16]byte, index uint64, e
 	return sum, index, err
 }
 
-// verifyTables reads the blocks of all tables, bypassing the engine's cache.
+// verifyTables reads the blocks of all SSTables, bypassing the storage engine's cache.
 func (m *Machine) verifyTables(ctx context.Context) error {
 	s, err := m.acquire()
 	if err != nil {

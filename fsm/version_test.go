@@ -102,7 +102,7 @@ func TestAnOlderBinaryStopsAtTheRaise(t *testing.T) {
 	}
 }
 
-// An older binary refuses a state or a snapshot with a newer command version, and its error says what is required.
+// An older binary refuses a state or a snapshot with a newer command version. The error names that version.
 func TestAnOlderBinaryRefusesANewerState(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

@@ -100,7 +100,8 @@ func TestValuesOutliveTheCall(t *testing.T) {
 	}
 }
 
-// Authorization decisions are cached as long as PermissionsVersion is unchanged.
+// PermissionsVersion increases after a change of an API key or of policies, and after a restore. Other changes leave it alone. Nodes rely on
+// this, because they cache authorization decisions until PermissionsVersion changes.
 func TestPermissionsVersion(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

@@ -12,9 +12,9 @@ import (
 // syncs. The argument timeout is extra time that this call may need even on a healthy disk.
 type Watch func(bytes int64, timeout time.Duration, do func() error) error
 
-// WatchedFS returns the operating system's file system for Options.FS, with each access passed through w. It watches single
-// system calls, so a flush or a restore may take any amount of time, provided that it makes progress. Pebble's own detection of
-// slow disks is not enough: it checks only every two seconds, and does not report the end of a hang.
+// WatchedFS returns the operating system's file system for Options.FS, and passes each system call through w separately. So a flush or a
+// restore may take any amount of time, as long as it makes progress. Pebble's own detection of slow disks is not enough: it checks only every
+// two seconds, and does not report the end of a hang.
 func WatchedFS(w Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
 
 type watchedFS struct {
@@ -25,7 +25,7 @@ type watchedFS struct {
 // removeTime is how long a healthy disk may need to free the blocks of large files.
 const removeTime = 10 * time.Second
 
-// watched runs a disk access that returns a value through w.
+// watched runs a disk access through w, and returns the result of that access.
 func watched[T any](w Watch, bytes int64, do func() (T, error)) (out T, err error) {
 	err = w(bytes, 0, func() (err error) {
 		out, err = do()

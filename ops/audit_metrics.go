@@ -22,7 +22,7 @@ type AuditMetrics struct {
 	failures *prometheus.CounterVec
 }
 
-// WatchAudit adds the metrics of the audit log. Each scrape calls the function sinks. Call WatchAudit at most once.
+// WatchAudit adds the metrics of the audit log. The parameter sinks is a function that is called on each scrape. Call WatchAudit at most once.
 func (m *Metrics) WatchAudit(sinks func() []AuditGauges) *AuditMetrics {
 	a := &AuditMetrics{
 		records:  m.registry.counters("audit_records_total", "Records of the audit log.", "event", "authentication", "decision", "outcome", "credentials", "begin", "end", "lost"),

@@ -14,9 +14,9 @@ const (
 	maxWaitingBytes = 1 << 20
 )
 
-// LogOutput wraps a log destination that may hang, such as a file on a failing disk. Without it, a hang would block every goroutine
-// that logs. Write returns when the line is written, or after outputTimeout. After a timeout, further lines are buffered, or
-// dropped if the buffer is full.
+// LogOutput wraps a log destination that may hang, such as a file on a failing disk. Without this wrapper, a hang would block every goroutine
+// that logs. Write returns when the line is written, or after outputTimeout. After a timeout, further lines are buffered, or dropped if the
+// buffer is full.
 type LogOutput struct {
 	// To is the output.
 	To io.Writer

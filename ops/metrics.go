@@ -184,7 +184,7 @@ func (m *Metrics) CacheLookup(hit bool) {
 	m.cacheMisses.Add(1)
 }
 
-// AuthFailure counts a refused request.
+// AuthFailure counts a request that failed authentication or authorization.
 func (m *Metrics) AuthFailure(reason string) { m.authFailures.WithLabelValues(reason).Inc() }
 
 // Authorized records how long an authorization took, whatever its result.
@@ -213,7 +213,7 @@ func (m *Metrics) Panicked() { m.panics.Inc() }
 // CommitConflict counts a proposal that was rejected because another change came first.
 func (m *Metrics) CommitConflict() { m.conflicts.Inc() }
 
-// OrphanKept counts a metadata file that was left in the store.
+// OrphanKept counts a metadata file that was left in the object store although no table refers to it.
 func (m *Metrics) OrphanKept() { m.orphans.Inc() }
 
 // SnapshotTaken records a snapshot of the state.
@@ -261,7 +261,7 @@ func (m *Metrics) MaintenancePart(part, outcome string) {
 // MaintenanceDeleted counts unused files of a table that were deleted.
 func (m *Metrics) MaintenanceDeleted(n int) { m.maintenanceDeleted.Add(float64(n)) }
 
-// CertificatesRead counts a reload of the certificates for one use.
+// CertificatesRead counts a reload of certificates. The parameter use names their purpose, such as "cluster".
 func (m *Metrics) CertificatesRead(use string, ok bool) {
 	result := "ok"
 	if !ok {

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/ops"
 )
 
-// scrape reads all series, by name with labels.
+// scrape returns the values of all series. Each key is a metric's name with its labels.
 func scrape(t *testing.T, m *ops.Metrics) map[string]float64 {
 	t.Helper()
 	rec := httptest.NewRecorder()

@@ -75,7 +75,7 @@ type CertificateGauges struct {
 // countTimeout limits the time that counting may add to a scrape.
 const countTimeout = 5 * time.Second
 
-// Watch adds the metrics of sources. A later call replaces them.
+// Watch adds the metrics that are read from s. A later call replaces the sources of an earlier call.
 func (m *Metrics) Watch(s Sources) {
 	var all []collector
 	if s.Raft != nil {

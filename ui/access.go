@@ -48,7 +48,7 @@ func (r *request) accessQuery(at place, rows int) url.Values {
 	return query
 }
 
-// holdersAt returns the principals and groups with access to a place, as many as fit on a page.
+// holdersAt returns the principals and groups that have access to a place. It returns only as many as fit on a page.
 func (r *request) holdersAt(at place) (*management.AccessList, error) {
 	for rows := shownHolders; ; rows /= 2 {
 		query := r.accessQuery(at, rows)
@@ -67,7 +67,7 @@ func (r *request) holdersAt(at place) (*management.AccessList, error) {
 	}
 }
 
-// grantsAt returns as many grants on, above and below a place as fit on a page.
+// grantsAt returns the grants on a place, on its ancestors and on its descendants. It returns only as many as fit on a page.
 func (r *request) grantsAt(at place) (*management.GrantList, error) {
 	for rows := shownHolders; ; rows /= 2 {
 		list, err := client.Call(r.Context(), r.api, management.OpListGrants.In(at.warehouse).With(r.accessQuery(at, rows)))

@@ -19,7 +19,8 @@ const (
 	salesAccess  = "/ui/catalog?in=sales&warehouse=default&tab=access"
 )
 
-// withoutSuggestions removes the names that the grant form suggests. For an admin, they include keys without access.
+// withoutSuggestions removes the grant form's suggested names from a response. For an admin, the suggestions include API keys that have no
+// access to the object.
 func withoutSuggestions(w *httptest.ResponseRecorder) *httptest.ResponseRecorder {
 	w.Body = bytes.NewBuffer(regexp.MustCompile(`<datalist.*?</datalist>`).ReplaceAll(w.Body.Bytes(), nil))
 	return w

@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// maxResponse limits the size of a response of the API, which a page keeps in memory.
+	// maxResponse limits the size of an API response, because the console holds the whole response in memory.
 	maxResponse = 32 << 20
 	// readTimeout limits the API calls of a GET page. It can be short, because the user can safely reload such a page.
 	readTimeout = 10 * time.Second
-	// slowReadTimeout limits a read whose time grows with the data. The page shows "Loading" meanwhile.
+	// slowReadTimeout is the timeout for API reads that get slower as the data grows. The page shows "Loading" during such a read.
 	slowReadTimeout = 5 * time.Minute
 )
 

@@ -116,7 +116,8 @@ func (r *request) hasRareFilter() bool {
 	return slices.ContainsFunc([]string{"until", "decision", "event", "warehouse", "tenant", "node"}, r.Form.Has)
 }
 
-// subjectOfRecord returns the name of a record's resource, and the address of its page or "".
+// subjectOfRecord returns the name of an audit record's resource, and the URL of the resource's page. If the resource has no page, the URL is
+// "".
 func subjectOfRecord(of *audit.Resource) (name, link string) {
 	if of == nil {
 		return none, ""
@@ -162,8 +163,8 @@ func (r *request) mayShowPolicy(id string) bool {
 	return r.mayOnPolicies(authz.ActionShowPolicies, warehouse)
 }
 
-// changesGrant reports whether a record belongs to a grant, a mask or a filter. In such a record, the field To is not
-// the target of a rename.
+// changesGrant reports whether an audit record describes a change to a grant, a column mask or a row filter. In such a record, the field To is
+// not the target of a rename.
 func changesGrant(a *management.AuditRecord) bool {
 	return a.Operation == "Grant" || a.Operation == "RevokeGrant" || strings.HasSuffix(a.Operation, "Restriction")
 }

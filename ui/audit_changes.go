@@ -7,8 +7,9 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// onePerChange merges each "allow" record into the outcome record of the same change, and copies the "allow" record's policies to the outcome record.
-// An "allow" record without an outcome stays in the list, because its change may have been made. The records must be sorted newest first.
+// onePerChange reduces the audit records of each change to one record. A change has "allow" records for its authorization decisions, and a
+// record for its outcome. onePerChange copies the policies from the "allow" records to the outcome record, and drops these "allow" records. If
+// a change has no outcome record, its "allow" records stay, because the change may have been made. The records must be sorted newest first.
 func onePerChange(records []management.AuditRecord) (kept []management.AuditRecord) {
 	for _, a := range records {
 		i := len(kept) - 1
@@ -26,9 +27,9 @@ func onePerChange(records []management.AuditRecord) (kept []management.AuditReco
 	return kept
 }
 
-// permits reports whether a is the "allow" record for the change that outcome describes. Clients can choose the request id, so the other
-// fields must match too. The outcome may describe the object in more detail, for example with the id of a new key or the name of a new
-// warehouse.
+// permits reports whether the first record is an "allow" record for the same change as the given outcome record. An equal request id is not
+// enough, because clients can choose that id. So the node, the principal, the operation and the object must match too. The outcome record may
+// describe the object in more detail, for example with the id of a new key or the name of a new warehouse.
 func permits(a, outcome *management.AuditRecord) bool {
 	if a.Event != audit.Decision || a.Decision != audit.Allow || outcome.Event != audit.Outcome || a.Object == nil || outcome.Object == nil {
 		return false

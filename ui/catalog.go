@@ -32,7 +32,7 @@ func (p place) link(path string, name client.Name) string {
 	return path + "?" + url.Values{"warehouse": {p.warehouse}, "in": name}.Encode()
 }
 
-// place returns the place that the page's URL names. It returns errNoPage if the name has fewer than the given levels.
+// place returns the place that the page's URL names. If the place's name has fewer than the given number of levels, place returns errNoPage.
 func (r *request) place(levels int) (place, error) {
 	at := place{name: r.URL.Query()["in"]}
 	if len(at.name) < levels {

@@ -16,7 +16,8 @@ import (
 type change struct {
 	// page is the path of the page that shows the result. The confirmation page has the path page + "/" + name.
 	page, name string
-	// ask is the format of the confirmation prompt, with %s for the subject's id. done is the message after the change.
+	// The field "ask" is the format of the confirmation prompt, with %s for the id of the object to change. The field "done" is the message that
+	// the console shows after the change.
 	button, ask, done string
 	consequences      []string
 	// dangerous is true if the change destroys something or locks somebody out.
@@ -26,7 +27,7 @@ type change struct {
 	send func(r *request, id string) (templ.Component, error)
 }
 
-// callWithID returns a change's send function for an operation that needs only the subject's id in its path.
+// callWithID returns a function for the field change.send. The function calls op with the object's id in the path, and without a request body.
 func callWithID[Response any](op management.Operation[management.None, Response]) func(*request, string) (templ.Component, error) {
 	return func(r *request, id string) (templ.Component, error) {
 		_, err := client.Call(r.Context(), r.api, op.At(id))
@@ -36,7 +37,7 @@ func callWithID[Response any](op management.Operation[management.None, Response]
 
 func (c *change) path() string { return c.page + "/" + c.name }
 
-// link returns the address of the confirmation page for the subject with an id.
+// link returns the URL of the page on which the user confirms this change for the object with the given id.
 func (c *change) link(id string) string { return c.path() + "?" + url.Values{"id": {id}}.Encode() }
 
 func (c *change) prompt(id string) string { return fmt.Sprintf(c.ask, id) }
@@ -67,8 +68,8 @@ func (c *change) make(r *request) (templ.Component, error) {
 	return page, err
 }
 
-// refused returns the message to show above a form, so that the user can correct the input. For a 401, 403 or 404, other input would not help, so
-// refused returns the error instead.
+// refused converts an API error to a message that is shown above a form, so that the user can correct the input. If the status is 401, 403 or
+// 404, different input would not help, so refused returns the error instead.
 func refused(err error) (string, error) {
 	switch statusOf(err) {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound:

@@ -34,8 +34,8 @@ func (c *console) cluster(r *request) (templ.Component, error) {
 // browsable matches the addresses that a Content-Security-Policy can name. This excludes IPv6 addresses.
 var browsable = regexp.MustCompile(`^[A-Za-z0-9.-]+:[0-9]+$`)
 
-// consoleOf returns the URL of the cluster page on the node that has the given HTTP address, or "" if a browser can't open that URL. It also returns
-// "" behind a proxy, because the proxy itself finds a working node.
+// consoleOf takes a node's HTTP address, and returns the URL of the cluster page on that node. If a browser can't open that URL, consoleOf
+// returns "". If the console is behind a proxy, consoleOf also returns "", because the proxy itself finds a working node.
 func (r *request) consoleOf(address string) string {
 	if r.proxied() || !browsable.MatchString(address) {
 		return ""

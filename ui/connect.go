@@ -22,7 +22,7 @@ const (
 // engineCA is the path at which the examples expect a private CA.
 const engineCA = "/etc/floeberg-ca.crt"
 
-// example has the settings of an engine, or the reason why it can't work with the warehouse.
+// example holds the example settings for an engine. If the engine can't work with the warehouse, example.problem holds the reason instead.
 type example struct {
 	engines.Engine
 	settings *engines.Snippet
@@ -33,13 +33,13 @@ func (c *console) connect(r *request) (templ.Component, error) {
 	if err := r.findWarehouse(); err != nil {
 		return nil, err
 	}
-	// The examples use the address at which this browser reached the catalog, because it works from the user's machine.
+	// The examples use the address at which this browser reached the catalog, because that address is known to work from the user's machine.
 	address := *addressOf(r.Context())
 	target, err := engines.Load(r.Context(), r.api, address.String())
 	if err != nil {
 		return nil, err
 	}
-	// A node can't know which CAs an engine trusts, so the user chooses.
+	// A node can't know which CAs an engine trusts, so the user chooses whether the examples configure a private CA.
 	if address.Scheme == "https" && r.FormValue("authority") != "public" {
 		target.CA = engineCA
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// edit describes a button that opens a form for changing a place. The form's path is the path of the place's page, followed by name.
+// edit describes a button that opens a form for changing a place. The form's URL path is the path of the place's page, followed by "/" and
+// edit.name.
 type edit struct {
 	name, button string
 	action       authz.Action
@@ -41,7 +42,8 @@ func (r *request) edits(at place) (allowed []edit) {
 	return allowed
 }
 
-// mayUse is like mayAt, but for a rename it also checks the permission to create in the namespace.
+// mayUse reports whether the user may perform an action at a place, like mayAt. For a rename, the user must also be allowed to create an
+// object of the same kind in the place's namespace.
 func (r *request) mayUse(action authz.Action, at place) bool {
 	kind := kinds[r.kind()]
 	return r.mayAt(action, at) && (action != kind.rename || r.mayAt(kind.create, at.parent()))
@@ -87,8 +89,9 @@ type subject struct {
 	warnings []string
 }
 
-// subject loads the warehouse, namespace, table or view that a form edits. For a namespace, the argument levels is the minimum number of levels in
-// the name.
+// subject loads the warehouse, namespace, table or view that a form edits. For a namespace, the argument is the minimum number of levels in
+// the name. If the argument is 0, subject also accepts a warehouse, and returns only the place without loading anything. For a table or view,
+// the argument is ignored.
 func (r *request) subject(levels int) (s *subject, err error) {
 	if s = new(subject); r.kind() != client.KindNamespace {
 		levels = 2
@@ -119,8 +122,8 @@ const uuidField = "uuid"
 // errUnconfirmed makes editForm show the form again, with warnings that the user must confirm.
 var errUnconfirmed = errors.New("the warnings are not confirmed")
 
-// editForm handles a form about a subject. For a POST it calls send, which returns the next page. If
-// the API refuses, the form is shown again with the reason.
+// editForm handles a form that edits a subject. For a GET, it shows the form. For a POST, it calls the callback "send", and redirects to the
+// URL that this callback returns. If the API refuses the change, editForm shows the form again with the reason.
 func (r *request) editForm(levels int, form func(*request, *subject) templ.Component, send func(*subject) (next string, err error)) (templ.Component, error) {
 	s, err := r.subject(levels)
 	switch {
@@ -144,7 +147,8 @@ func (r *request) editForm(levels int, form func(*request, *subject) templ.Compo
 // afterEdit returns the URL to redirect to after an edit. This is normally the form's URL. If the edit has removed the user's access to the subject,
 // it is the URL of the parent place.
 func (r *request) afterEdit(s *subject, form, done string) string {
-	// The edit can change which policies apply. Check access with a load, because whoami may read a stale state.
+	// The edit can change which policies apply. Check the user's access by loading the subject again, because the permissions from whoami may be
+	// stale.
 	if _, err := r.subject(1); statusOf(err) == http.StatusForbidden || statusOf(err) == http.StatusNotFound {
 		return r.linkAbove(s.place) + "&done=hidden-" + string(r.kind())
 	}
@@ -214,7 +218,8 @@ func purgeKeepsData(r *request, s *subject) bool {
 	return given && !strings.EqualFold(gc, "true")
 }
 
-// linkAbove returns the address of a place's namespace, or of its warehouse if the user may not open the namespace.
+// linkAbove returns the URL of the namespace that contains a place. If the user may not open that namespace, linkAbove returns the URL of the
+// warehouse.
 func (r *request) linkAbove(at place) string {
 	if !r.mayOpen(at.parent()) {
 		return at.link(catalogPath, nil)

@@ -15,7 +15,7 @@ import (
 
 const labelsAPI, labelsPage = "PATCH /management/v1/labels", "/ui/catalog/table/labels?in=a&in=b"
 
-// postLabel sends the form for labels. It calls changed with the body that the API gets.
+// postLabel submits the form for labels. It passes the body of the resulting PATCH request to the given callback.
 func postLabel(a *api, form url.Values, changed func(body string)) *httptest.ResponseRecorder {
 	a.responses[labelsAPI] = `{}`
 	r := httptest.NewRequest(http.MethodPost, labelsPage, strings.NewReader(form.Encode()))

@@ -132,8 +132,8 @@ func (r *request) renameWarnings(from, to place) ([]string, error) {
 // These limits keep the page with the form small.
 const maxSuggestedUsers, maxSuggestedKeys = 100, 50
 
-// suggestedHolders returns names for each of the holderKinds: known users, API keys and their groups.
-// The form works without them, so errors are ignored.
+// suggestedHolders returns the names that the grant form suggests, keyed by the kind of holder. The names are those of known users, of active
+// API keys, and of these keys' groups. The form works without suggestions, so errors are ignored.
 func (r *request) suggestedHolders(at place) map[string][]string {
 	names := map[string][]string{}
 	add := func(kind, name string, limit int) {

@@ -86,7 +86,7 @@ type changeRow struct {
 	undo string
 }
 
-// changePage is a page of the changes of a name.
+// changePage holds one page of the history of a place.
 type changePage struct {
 	rows          []changeRow
 	next          string
@@ -172,11 +172,11 @@ func (c *console) events(r *request) (templ.Component, error) {
 	return eventsPage(r, &subject{place: at}, page), err
 }
 
-// wayBack is a sentence about a missing object, and a link to the page that restores it.
+// wayBack explains what happened to a missing object. It holds the explanation, and a link to a page that helps to find or restore the object.
 type wayBack struct{ text, label, link string }
 
-// wayBackAfter explains a "not found" error. It describes how the page's object was renamed or dropped. It returns nil for other errors and for
-// hidden objects.
+// wayBackAfter explains a "not found" error by describing how the page's object was renamed or dropped. If err is another kind of error,
+// wayBackAfter returns nil. It also returns nil if it finds no rename or drop that the user may see.
 func (r *request) wayBackAfter(err error) *wayBack {
 	kind := client.MissingKind(err)
 	if kind == "" {

@@ -37,11 +37,11 @@ func (r *request) newestChanges(at place) ([]management.ChangeGroup, error) {
 	return groups[:min(len(groups), overviewChanges)], err
 }
 
-// firstUndoneStep decides how far back an undo of the first group goes. It returns the revision of the oldest step to revert, or 0 if no undo is
-// offered.
+// firstUndoneStep decides how far back an undo of groups[0] goes. A group is a set of changes that the console shows as one row, such as the
+// steps of a dbt build. The result is the revision of the oldest step to revert, or 0 if no undo is offered.
 //
-// The steps of a dbt build can interleave with those of the next older group. The undo then leaves out the build's earlier (staging) steps, because
-// reverting them would also revert a step of the older group.
+// The steps of a dbt build can interleave with the steps of the next older group. The undo then leaves out the build's earlier (staging)
+// steps, because reverting these steps would also revert a step of the older group.
 func firstUndoneStep(groups []management.ChangeGroup, offered map[uint64]bool) (revision uint64) {
 	for _, step := range groups[0].Steps {
 		undoesGroup := offered[step.Revision] && step.Revision <= groups[0].Revision

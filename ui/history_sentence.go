@@ -11,13 +11,14 @@ import (
 // maxPhrases limits how many details of a commit are named in the sentence that describes it.
 const maxPhrases = 3
 
-// operationVerbs maps an operation to its verb, for the operations that are described without details.
+// operationVerbs maps an operation to the verb that describes it in a sentence. It covers only the operations that need no further details.
 var operationVerbs = map[string]string{
 	"create": "created", "register": "registered", "unregister": "unregistered", "rebuild": "rebuilt", "drop": "dropped",
 	"undrop": "restored", "undo": "undid changes of", "label": "changed the labels of", management.OperationBuild: "ran dbt to build",
 }
 
-// predicateOf returns the words between the author of a change and the name of its object, such as "added 1,200 rows to".
+// predicateOf returns the middle of the sentence that describes a change, such as "added 1,200 rows to". The sentence begins with the change's
+// author, and ends with the name of the changed object.
 func predicateOf(c *management.Change) string {
 	switch verb := operationVerbs[c.Operation]; {
 	case c.Operation == "rename":
@@ -145,7 +146,8 @@ func schemaPhrase(d *management.ChangeDetail) (phrase, preposition string) {
 	return "changed the schema (" + firstNames(names, d.Count) + ")", "of"
 }
 
-// firstNames joins names with commas. The argument all is the total number of names. If the list has fewer names, firstNames appends "and N more".
+// firstNames joins names with commas. The list may hold only the first few names, and the last parameter is the total number of names. If
+// names are missing, firstNames appends "and N more".
 func firstNames(names []string, all int) string {
 	text := strings.Join(names, ", ")
 	if all > len(names) {

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
-// The home page shows up to homeTables tables. It picks the tables that changed most often in the recent history, of which it reads homeChanges
-// changes. If that yields too few tables, it adds tables from the first namespaces, and reads up to homeNamespaces of these.
+// The home page shows up to homeTables tables. It reads the newest homeChanges changes, and picks the tables that changed most often. If that
+// yields too few tables, it adds tables from up to homeNamespaces namespaces.
 const homeTables, homeChanges, homeNamespaces = 10, shownChanges, 8
 
 // homeRow is a table on the home page.
@@ -56,8 +56,8 @@ func (r *request) activeTables(at place) ([]homeRow, error) {
 	return r.homeRows(at, tables[:min(len(tables), homeTables)])
 }
 
-// homeRows returns a row for each given table that is in the warehouse, still exists, and that the user may still load. It requests the tables'
-// statuses concurrently, because each request may wait for a slow store.
+// homeRows returns a row for each given table. It skips tables that are in another warehouse, tables that no longer exist, and tables that the
+// user may not load. It requests the tables' statuses concurrently, because each request may wait for a slow store.
 func (r *request) homeRows(at place, tables []place) ([]homeRow, error) {
 	tables = slices.DeleteFunc(slices.Clone(tables), func(table place) bool {
 		return table.warehouse != at.warehouse || !r.mayAt(authz.ActionLoadTable, table)

@@ -22,8 +22,9 @@ func openTable(t *testing.T, a *api, opened string) string {
 	return ""
 }
 
-// FuzzOpenedCookie checks the cookie of recently opened tables. The cookie must keep a table with any name, and must be ignored for another user.
-// The browser may send arbitrary text in the cookie. Even then, the new cookie must have at most four tables, and no partial names.
+// FuzzOpenedCookie checks the cookie of recently opened tables. The cookie must preserve a table's name, whatever characters the name
+// contains. The console must ignore the cookie of another user. If the browser sends arbitrary text in the cookie, the new cookie must still
+// have at most four tables, and no partial names.
 func FuzzOpenedCookie(f *testing.F) {
 	f.Add("lake", "orders", "in=a&in=b?in=c?%zz")
 	f.Add("a?b", `&;" é`, strings.Repeat("in=a&in=b?", 6))

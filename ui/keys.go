@@ -55,9 +55,9 @@ func (c *console) keys(r *request) (_ templ.Component, err error) {
 	return keysPage(r, list), err
 }
 
-// mayChangeKey reports whether the user may update, rotate and revoke a key. Two kinds of keys can be changed only by admins:
-//   - a key that has a group of which the user is not a member
-//   - another principal's key that has no groups
+// mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may change a key in these two cases:
+//   - The key has a group that the user doesn't belong to.
+//   - The key has no groups, and belongs to another principal.
 func (r *request) mayChangeKey(k *management.Key) bool {
 	me := r.permissionsAt(r.here()).caller
 	foreign := len(without(k.Groups, me.Groups)) > 0 || len(k.Groups) == 0 && k.Principal != me.ID
@@ -107,8 +107,8 @@ func (c *console) newKey(r *request) (templ.Component, error) {
 	return page, nil
 }
 
-// groups returns the names in the field "groups" of a form, which are separated by commas. A name
-// with commas, such as an LDAP name, is in double quotes.
+// groups returns the comma-separated names in the form field "groups". If a name contains commas, as an LDAP name does, it must be in double
+// quotes.
 func (r *request) groups() (names []string) {
 	list := csv.NewReader(strings.NewReader(strings.TrimSpace(r.PostFormValue("groups"))))
 	list.TrimLeadingSpace, list.LazyQuotes = true, true

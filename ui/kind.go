@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// kinds has the page, the list and the permissions of namespaces, tables and views. Namespaces can't be
-// renamed or labelled.
+// kinds describes each kind of object: namespaces, tables and views. An entry has the path of the object's page, the title and columns of a
+// listing, and the permission for each action. Namespaces can't be renamed or labelled.
 var kinds = map[client.Kind]struct {
 	path, plural                    string
 	columns                         []string

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// labelRow is a label of a table, a view or one of its columns. Field is the id of the column, or "".
+// labelRow is a label on a table, on a view, or on a column. For a label on a column, labelRow.field is the column's field id. Otherwise
+// labelRow.field is "".
 type labelRow struct{ field, column, name, value string }
 
 // labels lists the labels of a place, and sets or removes one.

@@ -16,11 +16,12 @@ import (
 const (
 	maintenancePath = tasksPath + "/maintenance"
 	maintainPath    = tablePath + "/maintain"
-	// shownRuns is the number of skipped tables on a page.
+	// shownRuns limits the rows in the lists of skipped tables, affected tables and storage prefixes.
 	shownRuns = 20
 )
 
-// maintenancePart is one kind of work in a maintenance run. The console shows its consequence before a user starts it.
+// maintenancePart is one kind of work in a maintenance run. Before the user starts that work, the console shows the text in the field
+// "consequence".
 type maintenancePart struct{ name, consequence string }
 
 var maintenanceParts = []maintenancePart{

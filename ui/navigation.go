@@ -156,8 +156,9 @@ func (r *request) tree() (roots []branch) {
 	})
 }
 
-// branches returns a branch for each name. For the name open.name it uses the argument open, and for all other names it calls closed. If open.name
-// is not among the names, open is appended at the end.
+// branches returns a tree branch for each name. The second parameter is the branch that is already expanded, and branches uses it for the
+// matching name. For each other name, the callback builds a closed branch. If the expanded branch has a name that is not in the list, branches
+// appends that branch at the end.
 func branches(names []string, open branch, closed func(name string) branch) (all []branch) {
 	for _, name := range names {
 		if name == open.name {
@@ -172,8 +173,8 @@ func branches(names []string, open branch, closed func(name string) branch) (all
 	return all
 }
 
-// openBranch returns the expanded branch for an ancestor of a place. The argument levels is the ancestor's depth, and 0
-// means the warehouse. The argument room limits the namespaces listed below that ancestor.
+// openBranch returns the expanded tree branch for the given place or for one of the place's ancestors. The parameter "levels" selects the
+// ancestor by its depth, and 0 means the warehouse. The parameter "room" limits how many namespaces are listed below that ancestor.
 func (r *request) openBranch(to place, levels, room int) branch {
 	at := place{warehouse: to.warehouse, name: to.name[:levels]}
 	b := branch{icon: "namespace", name: titleOf(at), current: levels == len(to.name) && strings.HasPrefix(r.URL.Path, catalogPath) && r.URL.Path != searchPath}

@@ -29,8 +29,9 @@ import (
 	"github.com/floeberg/floeberg/ui"
 )
 
-// node is the console with the real API. It has the tables sales.eu.orders, sales.eu.neighbour and payroll.salaries, and
-// the view sales.eu.recent. The key ann is in the group analysts, and olga in owners.
+// node is a test fixture that serves the console with the real API. It has the tables sales.eu.orders, sales.eu.neighbour and
+// payroll.salaries, and the view sales.eu.recent. The API key "ann" is in the group "analysts", and the API key "olga" is in the group
+// "owners".
 type node struct {
 	*apitest.Site
 	t *testing.T
@@ -121,7 +122,7 @@ func (n *node) submit(as, path string, form url.Values) *httptest.ResponseRecord
 	return w
 }
 
-// linkTo returns the address of the first link with a text or a label.
+// linkTo returns the URL of the first link that has the given text, either as its content or as its aria-label.
 func (n *node) linkTo(w *httptest.ResponseRecorder, text string) string {
 	n.t.Helper()
 	for _, link := range links.FindAllStringSubmatch(w.Body.String(), -1) {

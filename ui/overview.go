@@ -18,7 +18,7 @@ const (
 	overviewChanges = 8
 )
 
-// overview is the first page of administrators.
+// overview shows the cluster overview, which is the home page for administrators.
 func (c *console) overview(r *request) (templ.Component, error) {
 	status, err := client.Call(r.Context(), r.api, management.OpShowCluster)
 	// Read the rest of the page from this node's own state, so that the page opens without a quorum.
@@ -26,7 +26,7 @@ func (c *console) overview(r *request) (templ.Component, error) {
 	return overviewPage(r, status), err
 }
 
-// healthyNodes returns the number of healthy nodes in words.
+// healthyNodes describes how many nodes are healthy, such as "2 of 3 nodes healthy".
 func healthyNodes(s *management.ClusterStatus) string {
 	healthy := 0
 	for i := range s.Members {

@@ -43,12 +43,13 @@ func (r *request) permissionsAt(at place) *permissions {
 	return asked
 }
 
-// within reports whether name is equal to above, or is one of its descendants.
+// within reports whether the first name is equal to the second name, or is a descendant of the second name.
 func within(name, above client.Name) bool {
 	return len(above) <= len(name) && slices.Equal(name[:len(above)], above)
 }
 
-// localContext returns a context for reads from this node's own state, so that the frame of a page needs no leader.
+// localContext returns a context that makes API calls read this node's own state. A page's header and navigation use it, so that they work
+// without a leader.
 func (r *request) localContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithValue(r.Context(), localReadKey{}, true), readTimeout)
 }
@@ -64,8 +65,8 @@ func (r *request) whoami(query url.Values) (management.Caller, error) {
 	return *caller, nil
 }
 
-// may reports whether to offer the user an action on the cluster or its policies. If the permissions are
-// unknown, it returns true: the API decides in any case.
+// may reports whether the console should offer the user an action on the cluster or on the cluster's policies. If the user's permissions are
+// unknown, may returns true, because the API checks the permission anyway.
 func (r *request) may(action authz.Action) bool {
 	known := r.permissionsAt(r.here())
 	return known.err != nil || slices.Contains(known.caller.OnCluster, string(action))

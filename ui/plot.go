@@ -13,9 +13,9 @@ import (
 const (
 	// plotWidth and plotHeight are the size of the coordinate system for a curve's SVG path. The browser stretches the plot to the available space.
 	plotWidth, plotHeight = 1000, 100
-	// maxSteps limits the steps between the ticks of an axis, so that the tick labels fit on a phone.
+	// maxSteps limits the number of intervals between the ticks of an axis, so that the tick labels fit on a phone.
 	maxSteps = 3
-	// maxGroups limits the groups into which thinned divides a curve's points. Each group yields three points.
+	// maxGroups limits the number of groups into which the function "thinned" divides a curve's points. Each group yields three points.
 	maxGroups = 100
 	day       = 24 * time.Hour
 )
@@ -161,7 +161,7 @@ func (p *plot) share(at time.Time) float64 {
 	return min(max(at.Sub(p.from).Seconds()/p.to.Sub(p.from).Seconds(), 0), 1)
 }
 
-// path returns the outline of a curve, for an axis that ends at top.
+// path returns the SVG path of a curve. The last parameter is the value at the top of the vertical axis.
 func (p *plot) path(c *curve, top float64) string {
 	var path strings.Builder
 	drawing, height := false, 0.0

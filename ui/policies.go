@@ -46,7 +46,8 @@ func policyRefLink(p *management.PolicyRef) string {
 	return policyLink(policySetPath, valueOf(p.Warehouse)) + "#line-" + strconv.Itoa(p.Line)
 }
 
-// mayOnPolicies reports whether to offer an action on the policies of a warehouse; "" is the cluster.
+// mayOnPolicies reports whether the console should offer an action on the policies of a warehouse. If warehouse is "", the action is on the
+// cluster's policies.
 func (r *request) mayOnPolicies(action authz.Action, warehouse string) bool {
 	if warehouse == "" {
 		return r.may(action)
@@ -81,7 +82,7 @@ func (c *console) policies(r *request) (templ.Component, error) {
 	return policiesPage(r, list), err
 }
 
-// policyVersion returns a version of the policies of the page's warehouse; "" is the current one.
+// policyVersion returns the given version of the policies of the page's warehouse. If version is "", it returns the current version.
 func (r *request) policyVersion(version string) (*management.PolicyVersion, error) {
 	query := policyQuery(r.FormValue("warehouse"), "version", version)
 	return client.Call(r.Context(), r.api, management.OpGetPolicies.With(query))

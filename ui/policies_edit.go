@@ -55,8 +55,8 @@ func (r *request) validate(d *draft) error {
 	return nil
 }
 
-// putPolicies handles both steps of an edit. The editor's form leads to a review of the new text's effect, and the
-// review's form applies the text.
+// putPolicies handles both steps of a policy edit. When the user submits the editor, putPolicies shows a review page with the effect of the
+// new text. When the user submits the review page, putPolicies applies the text.
 func (c *console) putPolicies(r *request) (templ.Component, error) {
 	d := &draft{
 		warehouse: r.FormValue("warehouse"), comment: r.PostFormValue("comment"),

@@ -10,8 +10,8 @@ import (
 	"github.com/a-h/templ"
 )
 
-// properties lists the properties of a namespace or a table, and sets or removes one. It refuses to change a property whose current value the user
-// has not seen.
+// properties lists the properties of a namespace or a table, and sets or removes one. If the user has not seen a property's current value, the
+// handler refuses to change that property.
 func (c *console) properties(r *request) (templ.Component, error) {
 	return r.editForm(1, propertiesForm, func(s *subject) (string, error) {
 		done, name, value := "remove", r.PostFormValue("name"), (*string)(nil)
@@ -72,7 +72,8 @@ func (s *subject) propertyDigest(name string) string {
 	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q", name, value)))
 }
 
-// fitsField reports whether the form would save a value unchanged.
+// fitsField reports whether a value survives unchanged in the form's input field. The field changes a value that is too long, has line breaks,
+// or has surrounding spaces.
 func fitsField(value string) bool {
 	return clipped(value) == value && strings.TrimSpace(value) == value && !strings.ContainsAny(value, "\r\n")
 }

@@ -90,8 +90,8 @@ func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 	case err == nil:
 		_ = c.logOut(w, r, attempt.Get("replaces")) // best effort: the browser discards the old token, which expires anyway
 		setKey(w, r, token)
-		// The browser doesn't send a SameSite=Strict cookie in a redirect chain that began at the provider. So this site
-		// serves a page that loads the next one.
+		// The browser doesn't send a SameSite=Strict cookie in a redirect chain that began at the provider. So instead of redirecting, serve a
+		// page with a Refresh header that loads the next page.
 		w.Header().Set("Refresh", "0; url="+public(r.Context(), next))
 		c.render(w, r, http.StatusOK, signedInPage(next))
 	case statusOf(err) == http.StatusUnauthorized:

@@ -89,7 +89,8 @@ func TestSignInAtProvider(t *testing.T) {
 	wantText(t, visit{path: "/ui/sign-in/return", key: key}.of(t, a, withKeys), http.StatusNotFound)
 }
 
-// A browser drops cookies of more than 4096 bytes.
+// A browser drops cookies of more than 4096 bytes, so the console must split a long token across several cookies. A sign-out or a new sign-in
+// must remove all parts of the old token.
 func TestLongToken(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("0123456789", 1000)

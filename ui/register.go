@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// register adds an existing table to a namespace. It registers the table as an import, because another catalog may
-// still use its files.
+// register adds an existing table to a namespace. It registers the table as an import, because another catalog may still use the table's
+// files.
 func (c *console) register(r *request) (templ.Component, error) {
 	return r.editForm(1, registerForm, func(s *subject) (string, error) {
 		table, file := s.child(strings.TrimSpace(r.PostFormValue("name"))), strings.TrimSpace(r.PostFormValue("location"))

@@ -84,8 +84,8 @@ func (r *request) createRestriction(at place, old *management.Restriction, dryRu
 	return made, r.dropReplaced(at, old, made)
 }
 
-// splitCoverage splits the description of a restriction's coverage into two lists of lines. The result leaks has the ways to bypass the
-// restriction, and effects has all other lines. Neither list mentions the objects that don't have the restricted column.
+// splitCoverage splits the description of a restriction's coverage into two lists of lines. The first list describes the ways to bypass the
+// restriction. The second list has all other lines. Neither list mentions the objects that don't have the restricted column.
 func splitCoverage(c *management.Coverage) (leaks, effects []management.CoverageLine) {
 	if c == nil {
 		return nil, nil

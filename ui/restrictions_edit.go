@@ -11,8 +11,9 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// editRestrictionLink returns the address of the form that replaces a mask or filter. It returns "" if the restriction belongs to another tenant,
-// or has a line break in a value. The form can't show either, so submitting it would silently change them.
+// editRestrictionLink returns the URL of the form that replaces a mask or filter. It returns "" if the restriction's object is missing. It
+// also returns "" if the restriction belongs to another tenant, or has a line break in a value. The form can't show a tenant or a line break,
+// so submitting the form would silently change the restriction.
 func (r *request) editRestrictionLink(one *management.Restriction) string {
 	otherTenant := one.Tenant != "" && one.Tenant != r.permissionsAt(r.here()).caller.Tenant
 	if one.Missing || otherTenant || strings.ContainsAny(strings.Join(one.In, ""), "\r\n") {
@@ -56,8 +57,8 @@ func commaJoined[T any](values []T) string {
 	return strings.Join(fields, ", ")
 }
 
-// withKeyIDs converts the entered names of API keys to ids, for the keys that the old mask or filter already lists. The id is needed because the
-// name may by now belong to another key.
+// withKeyIDs takes the holders that the user has entered, and replaces each API key's name with the key's id. It does this only for keys that
+// the old mask or filter already lists. The id is needed because such a name may by now belong to another key.
 func withKeyIDs(entered []string, old []management.GrantHolder) []string {
 	for _, h := range old {
 		if i := slices.Index(entered, h.String()); i >= 0 && h.Kind == "key" {

@@ -80,9 +80,10 @@ func (c *console) toSignIn(w http.ResponseWriter, r *http.Request, refused bool)
 	seeOther(w, r, signInPath+"?"+query.Encode())
 }
 
-// pageOf returns next, the page that a user wanted before signing in, if it is a page of the console. Otherwise it returns the home page.
+// pageOf validates the URL that a user wanted to open before signing in. If that URL is a page of the console, pageOf returns the URL.
+// Otherwise it returns the home page.
 func pageOf(next string) string {
-	// Browsers take a backslash for a slash, so /ui/../\host would lead to another site.
+	// Browsers treat a backslash as a slash, so /ui/../\host would lead to another site.
 	page, _, _ := strings.Cut(next, "?")
 	if strings.HasPrefix(page, homePath) && isClean(page) && !strings.ContainsAny(page, `\%`) && len(next) < 2048 {
 		return next

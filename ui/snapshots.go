@@ -37,8 +37,8 @@ type graphLine struct {
 	dashed bool
 }
 
-// lane is a column of the graph. The field next is the id of the next snapshot to draw in the lane. The field child is the row of that
-// snapshot's child, or -1.
+// lane is a column of the graph. The field "next" is the id of the next snapshot to draw in the lane. The field "child" is the row that shows
+// the child of this snapshot, or -1 if there is no such row.
 type lane struct {
 	next   int64
 	child  int

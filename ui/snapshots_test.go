@@ -72,7 +72,7 @@ func TestLongHistory(t *testing.T) {
 	}
 }
 
-// summaryOf returns a summary from its names and values.
+// summaryOf parses a snapshot summary from space-separated pairs of the form name=value.
 func summaryOf(text string) object {
 	summary := object{}
 	for pair := range strings.FieldsSeq(text) {
@@ -133,7 +133,8 @@ func TestRowsOfSnapshots(t *testing.T) {
 	}
 }
 
-// The second writer's clock is behind, so its snapshot seems older than its parent.
+// The second writer's clock is behind, so the second snapshot seems older than its parent. The page must still show the snapshots in commit
+// order.
 func TestClocksOfWritersDiffer(t *testing.T) {
 	t.Parallel()
 	var all []object
@@ -150,8 +151,8 @@ func TestClocksOfWritersDiffer(t *testing.T) {
 	wantWords(t, w, "−170 | 30 | unknown | 2 |", "−700 | 200 | unknown | 1 |")
 }
 
-// tableWithHistory requests the console's page of a table. The callback history responds to the console's API request for all snapshots. Its
-// argument page holds the part of the page that the console has sent so far.
+// tableWithHistory requests the console's page of a table. For this page, the console requests all snapshots from the API, and the given
+// callback handles that request. The callback also receives a recorder with the part of the page that the console has sent so far.
 func tableWithHistory(t *testing.T, history func(w http.ResponseWriter, page *httptest.ResponseRecorder)) *httptest.ResponseRecorder {
 	t.Helper()
 	const table = "/v1/default/namespaces/a/tables/b"

@@ -24,7 +24,7 @@ type sortable[T any] struct {
 	numbers map[string]func(*T) int64
 }
 
-// readPage returns a page of a list in the API, and the token of the next one or "".
+// readPage is a function that reads one page of a list from the API. It also returns the token of the next page, or "" after the last page.
 type readPage[T any] func(ctx context.Context, token string, size int) (rows []T, next string, err error)
 
 // page returns one page of a list, sorted and filtered as the URL parameters request. The API can neither sort nor filter, so page scans
@@ -91,7 +91,7 @@ type sortLink struct {
 	order string
 }
 
-// links returns the sort link for each column header. The argument first has the URL parameters that select the list's first page, as
+// links returns the sort link for each column header. The variadic arguments are the URL parameters that select the list's first page, as
 // alternating names and values.
 func (s sortable[T]) links(r *request, first ...string) map[string]sortLink {
 	all := map[string]sortLink{}
@@ -114,7 +114,8 @@ func (s sortable[T]) links(r *request, first ...string) map[string]sortLink {
 	return all
 }
 
-// keptByFilter returns the URL parameters that the filter form must preserve when it is submitted. The argument first is the same as for links.
+// keptByFilter returns the URL parameters that the filter form must preserve when it is submitted. The variadic arguments are the URL
+// parameters that select the list's first page, as alternating names and values.
 func (r *request) keptByFilter(first ...string) url.Values {
 	_, query, _ := strings.Cut(r.with(slices.Concat(first, []string{"filter", ""})...), "?")
 	kept, _ := url.ParseQuery(query) // with has encoded it

@@ -2,7 +2,8 @@ package ui
 
 import "context"
 
-// maxSortedByDefault is the length of the longest list that is sorted if the URL has no parameter "sort".
+// maxSortedByDefault limits the length of a list that pageBy sorts by default. A longer list is sorted only if the URL has the parameter
+// "sort".
 const maxSortedByDefault = 500
 
 // pageBy is like page, but sorts by the given column by default. A long list stays in the API's order, so that its first page loads fast.

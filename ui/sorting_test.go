@@ -13,7 +13,8 @@ import (
 
 var rowHeads = regexp.MustCompile(`(?s)<th scope="row"[^>]*>(.*?)</th>`)
 
-// wantRows checks the number of rows in a list, and the first word of each leading row.
+// wantRows checks that a list has count rows. It also joins the first word of each row with spaces, and checks that the result begins with the
+// given text.
 func wantRows(t *testing.T, w *httptest.ResponseRecorder, count int, first string) {
 	t.Helper()
 	var names []string

@@ -28,7 +28,8 @@ func (n *node) dropInSales(name string) {
 	apitest.Ask{Method: http.MethodDelete, Path: salesTables + "/" + name}.Want(n.t, n.h, http.StatusNoContent)
 }
 
-// Two of dbt's threads build at the same time, and their steps fill more than a page.
+// The history must show each dbt build as one change. In this test, two dbt threads build at the same time, and their steps fill more than one
+// page.
 func TestDbtBuildIsOneChange(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)

@@ -94,7 +94,7 @@ func difference(a, b uint64) string {
 	return "0"
 }
 
-// counted returns a number with a noun that has a regular plural.
+// counted formats a number followed by a noun, such as "2 rows". If the number is not 1, it adds "s" to the noun.
 func counted[N int | uint64](n N, noun string) string {
 	if n != 1 {
 		noun += "s"

@@ -62,8 +62,8 @@ type panel struct {
 	content   templ.Component
 }
 
-// tabbed returns the page of a table or view, and shows the panel that the URL selects. The panels in the argument past are grouped under the
-// History tab. tabbed itself adds the panels for audit records and access.
+// tabbed returns the page of a table or view, and shows the panel that the URL selects. Each panel in the first list gets its own tab. The
+// panels in the second list are grouped under the History tab. tabbed itself adds the panels for audit records and access.
 func tabbed(r *request, at place, present, past []panel) (templ.Component, error) {
 	wanted := r.FormValue("tab")
 	for _, p := range slices.Concat(present[1:], past) {

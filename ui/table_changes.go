@@ -32,8 +32,9 @@ func (r *request) changesAt(at place) (*management.AuditList, error) {
 	return list, nil
 }
 
-// repeatsDenial reports whether the record a is the outcome of a denied request, and records already has the "deny" record of that request. Clients
-// can choose the request id, so the principal and the operation must match too.
+// repeatsDenial reports whether an audit record only repeats a denial from the given list. The record must be the outcome of a denied request,
+// and the list must have the "deny" record of that request. An equal request id is not enough, because clients can choose that id. So the
+// principal and the operation must match too.
 func repeatsDenial(a *management.AuditRecord, records []management.AuditRecord) bool {
 	refused := a.Decision != audit.Deny && (a.Status == http.StatusForbidden || a.Status == http.StatusNotFound)
 	return refused && a.RequestID != "" && slices.ContainsFunc(records, func(d management.AuditRecord) bool {
@@ -41,7 +42,7 @@ func repeatsDenial(a *management.AuditRecord, records []management.AuditRecord) 
 	})
 }
 
-// changeDetails returns the names of a rename, the holder of a grant, or "" for another change.
+// changeDetails returns the old and the new name for a rename, and the holder for a grant. For other changes it returns "".
 func changeDetails(a *management.AuditRecord) string {
 	switch {
 	case a.Object == nil || a.To == nil:

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// shownSchema returns the id in the parameter "schema", or else that of the current schema. It
-// returns -1 if the parameter is no number.
+// shownSchema returns the id of the schema to show, from the URL parameter "schema". If that parameter is missing, shownSchema returns the id
+// of the current schema. If the parameter is not a number, shownSchema returns -1.
 func shownSchema(r *request, current int) int {
 	id, err := strconv.Atoi(orElse(r.FormValue("schema"), strconv.Itoa(current)))
 	if err != nil {
@@ -39,7 +39,7 @@ func fieldSize(r *request, f *client.Field) int {
 	return 350 + len(r.URL.RawQuery) + 30*len(f.Labels) + 4*htmlSize(f.FullName()) + htmlSize(fieldTexts(f)...)
 }
 
-// fieldCount returns the numbers of columns and nested fields in words.
+// fieldCount returns a text that says how many columns and nested fields a schema has.
 func fieldCount(fields []client.Field) string {
 	nested := 0
 	for i := range fields {

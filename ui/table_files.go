@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// A measurement of file sizes stops when it has this many files, or has sent this many requests.
+// measureFiles stops after maxMeasuredFiles files, or after maxPlanRequests requests.
 const maxMeasuredFiles, maxPlanRequests = 20_000, 20
 
 // sizeLimits are the upper limits of sizeClasses.

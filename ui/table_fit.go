@@ -14,8 +14,8 @@ const (
 	longestText = 1000
 )
 
-// fitting returns one page of rows, starting at the offset in the given URL parameter, and the next page's URL. The page
-// has as many rows as fit into the byte limit room, and at least one.
+// fitting returns one page of rows, and the next page's URL. The page starts at the offset in the given URL parameter. The argument "room"
+// limits the page's size in bytes. The page has as many rows as fit, but at least one.
 func fitting[T any](r *request, parameter string, rows []T, room int, size func(*T) int) (shown []T, next string) {
 	rest, _ := part(r, parameter, rows, len(rows))
 	count := 0
@@ -46,7 +46,8 @@ func htmlSize(texts ...string) (size int) {
 	return size
 }
 
-// clipped returns a text, or the beginning of a long one.
+// clipped truncates a text to longestText characters, and appends a note on how many characters it has removed. It returns a shorter text
+// unchanged.
 func clipped(text string) string {
 	if runes := []rune(text); len(runes) > longestText {
 		return fmt.Sprintf("%s… (%s more)", string(runes[:longestText]), counted(len(runes)-longestText, "character"))

@@ -19,8 +19,8 @@ const (
 	overviewSnapshots = 100
 )
 
-// dataUpdate returns the time of the last snapshot in which a writer changed the rows of the main branch. If that snapshot has expired or can't be
-// found, the result exact is false, and the last change happened before the returned time.
+// dataUpdate returns the time of the last snapshot in which a writer changed the rows of the main branch. If that snapshot has expired or
+// can't be found, dataUpdate returns false as its second result. In that case, the last change happened before the returned time.
 func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.Time, exact bool) {
 	summary := client.SummaryOf(current.Summary)
 	if !isMaintenance(summary) && !mayBeEmptyAppend(summary) {
@@ -64,8 +64,8 @@ func (r *request) growth(at place, t *client.Table) ([]plot, error) {
 // grant, source is the kind of the grant's holder.
 type owner struct{ name, source string }
 
-// ownersOf returns the owner that a table or its namespace names. If the user may see grants, it adds the holders of
-// grants with the level "own".
+// ownersOf returns the owners of a table. It looks for the label "owner" on the table, then for the property "owner" on the table, and then
+// for that property on the enclosing namespaces. If the user may see grants, ownersOf adds the holders of grants with the level "own".
 func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) {
 	if name := t.Labels.Labels["owner"]; name != "" {
 		owners = append(owners, owner{name, "label"})

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// engineQuery reads the first rows of a table. Its text is empty if the engine can't address the table.
+// engineQuery is an example query that reads the first rows of a table in one engine. If the engine can't address the table, engineQuery.text
+// is empty.
 type engineQuery struct{ id, engine, text string }
 
 // queriesOf returns a query on the table for each engine. The queries assume that the engine is configured as the Connect page shows.
@@ -48,7 +49,7 @@ func sparkSnapshotQuery(at place, id int64) string {
 
 var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// sparkName returns a name in Spark's SQL, where keywords need no quotes.
+// sparkName formats a name for Spark SQL. It quotes each part that is not a plain identifier. Spark needs no quotes around keywords.
 func sparkName(name client.Name) string {
 	parts := make([]string, len(name))
 	for i, part := range name {

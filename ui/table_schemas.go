@@ -98,8 +98,8 @@ const changesPerStep = 10
 // schema is not the newest. This can happen because engines reuse an earlier schema if a change results in the same columns.
 const wentBack = -2
 
-// schemaSteps returns the history of a table's schemas, the newest first, and the URL of the history's next page, or "". The parameter "schema"
-// selects one schema with all its changes.
+// schemaSteps returns one page of a table's schema history, the newest schema first. It also returns the URL of the next page, or "". If the
+// URL has the parameter "schema", the result has only that schema, with all its changes.
 func schemaSteps(r *request, schemas *client.Schemas, current int) (steps []schemaStep, next string) {
 	ids := schemas.IDs()
 	if len(ids) > 0 && ids[len(ids)-1] != current {

@@ -123,7 +123,7 @@ func problem(r *request, err error) templ.Component {
 	return problemPage(r, title, messageOf(err), id, lacksPermission, r.wayBackAfter(err))
 }
 
-// titleOf returns the name of a place, or of its warehouse.
+// titleOf returns the last level of a place's name. If the place is a warehouse, titleOf returns the warehouse's name.
 func titleOf(at place) string {
 	if len(at.name) == 0 {
 		return at.warehouse

@@ -13,7 +13,7 @@ import (
 
 const searchPage, searchAPI = "/ui/catalog/search?q=ship", "/management/v1/search"
 
-// slowPage requests a page in virtual time. The API needs a minute for the requests that slow selects.
+// slowPage requests a page in virtual time. If the given callback returns true for an API request, the API takes a minute to respond.
 func slowPage(t *testing.T, a *api, path string, slow func(*http.Request) bool) *httptest.ResponseRecorder {
 	t.Helper()
 	page := httptest.NewRecorder()

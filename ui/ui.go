@@ -197,8 +197,8 @@ func (c *console) page(handle func(*request) (templ.Component, error)) http.Hand
 	}
 }
 
-// noPage handles an unknown path. A browser gets an error page. An API client whose base URL ends in /ui by mistake
-// gets the API's error.
+// noPage handles an unknown path. A browser gets an error page. Any other client gets the API's error, because that client may be using an API
+// base URL that ends in /ui by mistake.
 func (c *console) noPage(w http.ResponseWriter, r *http.Request) {
 	if strings.Contains(r.Header.Get("Accept"), "text/html") {
 		c.page(func(*request) (templ.Component, error) { return nil, errNoPage })(w, r)

@@ -78,7 +78,7 @@ func leftOutFirst(steps []management.UndoStep) []management.UndoStep {
 	return append(leftOut, slices.DeleteFunc(slices.Clone(steps), func(s management.UndoStep) bool { return s.LeftOut() })...)
 }
 
-// undoOrigin returns the address of the page whose buttons lead to this undo.
+// undoOrigin returns the URL of the history page from which the user starts an undo. The Cancel button links to that page.
 func (r *request) undoOrigin(at place) string {
 	if r.kind() == client.KindTable {
 		return r.tabLink(at, "history")

@@ -81,7 +81,7 @@ var usageParts = []struct{ label, class string }{
 // stackSegment is a part of a stacked bar. From and width are percentages.
 type stackSegment struct{ class, text, from, width string }
 
-// stackOf returns the non-empty segments of a stacked bar, scaled to an axis whose maximum is top.
+// stackOf returns the non-empty segments of a stacked bar. The last parameter is the number of bytes that the full width represents.
 func stackOf(f *management.UsageFigures, top int64) (stack []stackSegment) {
 	from := 0.0
 	for i, bytes := range []int64{f.LiveBytes, f.HeldBytes, f.WaitingBytes, f.UnreferencedBytes} {

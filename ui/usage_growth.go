@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// The catalog keeps no history of its storage. So the trend comes from the newest snapshots of the largest tables.
+// The catalog keeps no history of storage usage. So the trend plot uses the sizes in the newest snapshots of the largest tables.
 const (
 	trendTables, trendSnapshots = 5, 100
 	trendDays                   = 30
@@ -62,8 +62,8 @@ func (r *request) sizeTrends(tables []management.UsageEntry, now time.Time) (tre
 	return trends, nil
 }
 
-// snapshotSizes returns the table's size at the first listed snapshot and at its ancestors. It skips the snapshots of other branches,
-// because their sizes differ.
+// snapshotSizes returns a table's size over time, the oldest size first. It takes the sizes from the first listed snapshot and from that
+// snapshot's ancestors. It skips the snapshots of other branches, because their sizes differ.
 func snapshotSizes(list *management.SnapshotList, now time.Time) (sizes []point) {
 	from, at := now.Add(-trendDays*day), now
 	var parent *int64

@@ -43,8 +43,8 @@ func (c *console) principals(r *request) (templ.Component, error) {
 	return principalsPage(r, working, list.NextPageToken), nil
 }
 
-// viewAs starts or stops showing the catalog as another principal. The cookie grants no permissions, because the API
-// also checks the permissions of the user's own key.
+// viewAs starts or stops showing the catalog as another principal. It stores the chosen principal in a cookie. The cookie grants no
+// permissions, because the API also checks the permissions of the user's own key.
 func (c *console) viewAs(r *request) (templ.Component, error) {
 	principal := url.Values{}
 	for _, name := range []string{"id", "name", "tenant", "type"} {

@@ -81,7 +81,8 @@ func (r *request) changeWarehouse(name string) error {
 	allowed, readOnly, planning := strings.FieldsFunc(r.PostFormValue("allowed"), isLineEnd), r.PostFormValue("read_only") != "", r.PostFormValue("planning") != ""
 	delegation := management.Delegation(r.PostFormValue("delegation"))
 	body := management.UpdateWarehouse{AllowedRoots: &allowed, ReadOnly: &readOnly, ServerPlanning: &planning, Delegation: &delegation}
-	// Send the warehouse's generation (its version) from when the page was opened, so that the form can't undo changes that others have made since.
+	// Send the generation (the version number) that the warehouse had when the page was opened. This keeps the form from undoing changes that
+	// others have made since.
 	if generation, err := strconv.ParseUint(r.PostFormValue("generation"), 10, 64); err == nil {
 		body.ExpectedGeneration = &generation
 	}
@@ -153,8 +154,8 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	}
 	if value("sts") != "" {
 		body.STSRole = value("sts_role")
-		// Derive the STS endpoint only if the warehouse has an access key and no role. With a role, the endpoint is implied. Without an access key,
-		// the warehouse uses the nodes' STS.
+		// Use the store's endpoint as the STS endpoint only if the warehouse has an access key and no role. With a role, the STS endpoint is
+		// implied. Without an access key, the warehouse uses the nodes' STS.
 		if body.STSRole == "" && body.Credentials != nil {
 			if body.STSEndpoint = body.Endpoint; body.Endpoint == "" {
 				return newWarehousePage(r, "Vended credentials need an STS role on AWS, or the endpoint of another store. Enter one, or clear Vended credentials."), nil

@@ -57,7 +57,8 @@ type Options struct {
 	Previews *maintenance.Previews
 	// Traffic is used to call traffic.Service on each cluster member. It may be nil.
 	Traffic peers.Peers
-	// StoreProblems returns the reason for each node that can't use a warehouse's store. It may be nil.
+	// StoreProblems reports which nodes can't use a warehouse's object store. The result maps each such node to the reason. StoreProblems may be
+	// nil.
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string
 	// Supersede stops this cluster's predecessors, which are the clusters that it was restored or recovered from. Optional.
 	Supersede func(context.Context) error
@@ -96,9 +97,9 @@ func allRoutes(o Options) []serve.Route {
 	return routes
 }
 
-// recheckPermissions wraps the handler of a change that runs no transaction. A transaction would fail after a revocation, because it
-// requires that the records used for authorization (the read set) are unchanged. The wrapper makes the same check: it waits until the node
-// has applied all acknowledged changes, and then validates the read set.
+// recheckPermissions wraps the handler of a change that runs no transaction, so that the change fails if the caller's permission was revoked.
+// A transaction needs no wrapper, because it requires that the records used for authorization (the read set) are unchanged. The wrapper makes
+// the same check: it waits until the node has applied all acknowledged changes, and then validates the read set.
 func recheckPermissions(cluster operate.Cluster, change serve.Handler) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		if err := cluster.CatchUp(ctx); err != nil {

@@ -51,7 +51,8 @@ func TestEachDeclarationHasOneRoute(t *testing.T) {
 	}
 }
 
-// Package management has its own copies of names that the server defines, because it must not import the server's packages.
+// Package management must not import the server's packages, so it has its own copies of some names that the server defines. This test checks
+// that the copies match the originals.
 func TestWireNamesMatchTheServer(t *testing.T) {
 	t.Parallel()
 	if got, want := fmt.Sprint(management.MaintenanceGuards()), fmt.Sprint(worker.AllGuards()); got != want {

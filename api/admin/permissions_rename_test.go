@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// The restrictions apply only to other principals, so ann may read and change everything.
+// If a new name would lift a restriction from a table or view, the request succeeds only if the caller may drop that restriction. The
+// restrictions in this test apply only to other principals, so they don't limit the caller, ann.
 func TestNewNameLiftsOnlyDroppableRestrictions(t *testing.T) {
 	t.Parallel()
 	const (

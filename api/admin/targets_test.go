@@ -34,7 +34,7 @@ var (
 var recordedChanges = []struct {
 	route, query, body string
 	status             int
-	// want is the verb and the objects. The part in brackets is only known if the change succeeds.
+	// want is the expected verb and objects in the audit log. Text in square brackets is expected only if the change succeeds.
 	want string
 }{
 	{"POST /v1/{prefix}/namespaces", "", `{"namespace":["a"]}`, 200, "CreateNamespace namespace a"},

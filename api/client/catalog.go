@@ -78,7 +78,7 @@ func Pages[T any](ctx context.Context, c *Client, path string, query url.Values,
 	return pages(ctx, c, path, query, "page_token", next)
 }
 
-// listed is a page of any listing of the protocol.
+// listed is one page of an Iceberg REST listing of namespaces, tables or views.
 type listed struct {
 	Namespaces  [][]string
 	Identifiers []struct {
@@ -86,7 +86,7 @@ type listed struct {
 		Name      string
 	}
 	Next string `json:"next-page-token"`
-	// Some catalogs, such as S3 Tables, don't spell the token as the protocol does.
+	// Some catalogs, such as S3 Tables, use a nonstandard field name for the page token.
 	NextCamel string `json:"nextPageToken"`
 	NextSnake string `json:"next_page_token"`
 }
@@ -231,7 +231,8 @@ type Document[T any] struct {
 	MetadataLocation string       `json:"metadata-location"`
 	Metadata         T            `json:"metadata"`
 	Labels           LoadedLabels `json:"labels"`
-	// Hidden has the same meaning as Table.Hidden.
+	// Hidden is management.HiddenFiles if a mask applies to the caller, and management.HiddenCounts if a row filter applies. Table.Hidden
+	// describes what the response then omits.
 	Hidden string `json:"x-hidden,omitempty"`
 }
 

@@ -31,7 +31,7 @@ func (c *Client) Register(ctx context.Context, kind Kind, name Name, metadataLoc
 	return c.PostCatalog(ctx, body, namespace, "register")
 }
 
-// Unregister removes a table without its files, and returns its last metadata file.
+// Unregister removes a table from the catalog, but does not delete the table's files. It returns the location of the last metadata file.
 func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation string, err error) {
 	path, err := c.entryPath(ctx, KindTable, name)
 	if err != nil {
@@ -43,8 +43,8 @@ func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation st
 }
 
 // Rename renames a table or a view, or moves it to another namespace of its warehouse. Some masks and filters might stop applying under the
-// new name. In that case, the server allows the rename only if the caller has the permission to drop them. management.OpPreviewRename lists
-// the affected masks and filters.
+// new name. In that case, the caller needs the permission to drop those masks and filters. The operation management.OpPreviewRename lists
+// them.
 func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 	cfg, err := c.configured(ctx)
 	if err != nil {

@@ -37,7 +37,7 @@ type Options struct {
 	RootCAs *x509.CertPool
 	// Header contains additional header fields to send with each request. Optional.
 	Header http.Header
-	// Warehouse is the warehouse of catalog paths; default is the server's default one.
+	// Warehouse names the warehouse that Iceberg REST requests use. If it is empty, the requests use the server's default warehouse.
 	Warehouse string
 	// Timeout limits each call with all its retries. Default 45 s: a server responds within 30 s.
 	Timeout time.Duration
@@ -45,7 +45,7 @@ type Options struct {
 	MaxPause time.Duration
 	// Transport replaces the default HTTP transport. Optional.
 	Transport http.RoundTripper
-	// MaxAnswer limits the bytes of a response that a call keeps in memory. A larger one fails with
+	// MaxAnswer limits the size in bytes of a response that a call keeps in memory. If a response is larger, the call fails with
 	// *http.MaxBytesError. Optional.
 	MaxAnswer int64
 	// Description returns this binary's OpenAPI description as JSON. If Description is set, the client refuses a management
@@ -77,7 +77,7 @@ type Client struct {
 	changes *http.Client
 	// floeberg is true once the server has responded as a floeberg node. Other catalogs refuse floeberg's extensions.
 	floeberg atomic.Bool
-	// descriptions caches each node's OpenAPI *description after it was first fetched.
+	// descriptions caches the OpenAPI descriptions that were fetched from the nodes. It maps a node's address to a *description.
 	descriptions sync.Map
 
 	mu     sync.Mutex
@@ -160,7 +160,7 @@ func ParseAddress(address string) (string, error) {
 	return strings.TrimRight(u.String(), "/"), nil
 }
 
-// Get requests a path and parses the response into a value.
+// Get requests a path, and parses the response into the last argument.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
 	return c.call(ctx, &request{method: http.MethodGet, path: path, query: query}, into)
 }

@@ -117,7 +117,7 @@ func TestReadsGoToTheNextNode(t *testing.T) {
 	}
 }
 
-// During an election, the client retries a single node after the delay that the node asks for.
+// During an election, a client with only one node waits for the delay that the node asks for, and then retries that node.
 func TestWaitsAsTold(t *testing.T) {
 	t.Parallel()
 	s := serve(t, unavailable, refuse(429, "SlowDownException", "slow", "1"), respond(200, `{}`))

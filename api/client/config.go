@@ -23,7 +23,7 @@ type config struct {
 // one.
 const defaultSeparator = "\x1f"
 
-// configured returns the warehouse's configuration, which is requested once.
+// configured returns the warehouse's configuration. It requests the configuration on first use, and caches it.
 func (c *Client) configured(ctx context.Context) (*config, error) {
 	c.mu.Lock()
 	known := c.config
@@ -61,7 +61,7 @@ func (c *Client) configured(ctx context.Context) (*config, error) {
 	return cfg, nil
 }
 
-// Warehouse returns the name of the warehouse that catalog paths refer to.
+// Warehouse returns the name of the warehouse that the client's Iceberg REST requests use.
 func (c *Client) Warehouse(ctx context.Context) (string, error) {
 	cfg, err := c.configured(ctx)
 	if err != nil {

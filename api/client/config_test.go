@@ -100,8 +100,8 @@ func TestTokenEndpoint(t *testing.T) {
 	}
 }
 
-// The client sends the access delegation "none" only to floeberg, because other catalogs don't know this value. floeberg then
-// vends no credentials.
+// The client sends the header "X-Iceberg-Access-Delegation: none" only to floeberg, because other catalogs don't know the value "none". This
+// value asks floeberg to vend no credentials.
 func TestDelegationHeader(t *testing.T) {
 	t.Parallel()
 	for node, want := range map[string]string{"n1": "none", "": ""} {

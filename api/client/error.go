@@ -23,7 +23,7 @@ type Error struct {
 	// Address is the node that responded. RequestID identifies the request in that node's log.
 	Address   string
 	RequestID string
-	// Page is the refused page of a listing, from 1. It is 0 for other requests.
+	// If the server refused a page of a listing, Page is that page's number, starting at 1. For other requests, Page is 0.
 	Page int
 
 	retryAfter time.Duration

@@ -59,7 +59,7 @@ func (e *Event) Object() Name {
 	return append(append(Name{}, id.Namespace...), id.Name)
 }
 
-// ChangesRows reports whether a query of this table name on the given branch may return different rows after the event.
+// ChangesRows reports whether the event may have changed the rows that a query returns from the given branch of the event's table.
 func (e *Event) ChangesRows(branch string) bool {
 	if e.RowsChanged != nil {
 		return slices.Contains(e.RowsChanged, branch)
@@ -72,8 +72,8 @@ func (e *Event) ChangesRows(branch string) bool {
 	return false
 }
 
-// Events returns one page of the change feed and the token of the next one. Like any read, it goes to the next node after a
-// failure.
+// Events returns one page of the change feed, and the token of the next page. If a node fails, the client retries on the next node, as for any
+// read.
 func (c *Client) Events(ctx context.Context, q EventQuery) (events []Event, token string, err error) {
 	cfg, err := c.configured(ctx)
 	if err != nil {

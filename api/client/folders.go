@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// namespacePath returns the path of the namespace of a table in the management API.
+// namespacePath returns the management API path of the namespace that contains a table.
 func (c *Client) namespacePath(ctx context.Context, table Name) (string, error) {
 	namespace, _ := table.Split()
 	return c.WarehousePath(ctx, "/namespaces/"+NamespaceSegment(namespace))
@@ -45,7 +45,8 @@ func (c *Client) PreviewRegister(ctx context.Context, name Name, metadataLocatio
 	}, into)
 }
 
-// Origin requests the import state of a table or a view. It decodes the response, a management.ImportState, into the last argument.
+// Origin requests the information that an import needs to decide whether it may replace or remove a table or a view. Origin decodes the
+// response, a management.ImportState, into the last argument.
 func (c *Client) Origin(ctx context.Context, kind Kind, name Name, into any) error {
 	path, err := c.namespacePath(ctx, name)
 	if err != nil {

@@ -21,7 +21,7 @@ type HistoryEntry struct {
 	Sequence    int64   `json:"sequence-number"`    // 0 in format version 1
 	TimestampMs int64   `json:"timestamp-ms"`
 	Summary     Summary `json:"summary"`
-	// Details is set only for the snapshot that History's argument detailed selects.
+	// Details is set only for the snapshot with the id that the caller passed to Client.History.
 	Details *SnapshotDetails `json:"-"`
 }
 
@@ -35,8 +35,8 @@ type SnapshotDetails struct {
 // CreatedAt returns the time of the snapshot.
 func (e *HistoryEntry) CreatedAt() time.Time { return timeOfMs(e.TimestampMs) }
 
-// History returns all snapshots of a table, the newest first. It decodes the response while it arrives, so the metadata
-// document is never in memory. The snapshot with the id detailed gets its Details; 0 selects none.
+// History returns all snapshots of a table, the newest first. It decodes the response as a stream, so the whole metadata document is never in
+// memory. The parameter "detailed" is a snapshot id, or 0 for none. History sets Details only for that snapshot.
 func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]HistoryEntry, error) {
 	path, err := c.entryPath(ctx, KindTable, name)
 	if err != nil {
@@ -113,7 +113,8 @@ func (e *HistoryEntry) decode(d *json.Decoder, detailed int64) error {
 	return json.Unmarshal(raw, &e.Details)
 }
 
-// seekMember reads an object up to the value of a member. It reports whether the member exists.
+// seekMember reads a JSON object until it finds the member with the given name, and stops before that member's value. It reports whether the
+// member exists.
 func seekMember(d *json.Decoder, name string) (bool, error) {
 	if err := expectDelim(d, '{'); err != nil {
 		return false, err

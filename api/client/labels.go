@@ -44,8 +44,8 @@ func (c *Client) Labels(ctx context.Context, kind Kind, name Name) (*Labels, err
 	return &t.Labels, nil
 }
 
-// ChangeLabels changes the labels of a table or view. The change is the body that the management
-// API describes.
+// ChangeLabels changes the labels of a table or view. The last argument is the request body. It must encode to the same JSON form as
+// management.ChangeLabels.
 func (c *Client) ChangeLabels(ctx context.Context, kind Kind, name Name, change any) error {
 	query, err := c.labelsQuery(ctx, kind, name)
 	if err != nil {
@@ -79,7 +79,7 @@ type FieldLabels struct {
 	Labels map[string]string `json:"labels"`
 }
 
-// Fields returns the labels of each column that has some, by field id. Two columns can have the same full name.
+// Fields returns the labels of each labeled column. It identifies columns by field id, because two columns can have the same full name.
 func (l *Labels) Fields() []FieldLabels { return l.fields }
 
 // ColumnName returns the full name of a column. A dropped one is named by its id, such as #2.

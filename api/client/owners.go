@@ -27,7 +27,7 @@ func (c *Client) LastOwnerWarning(ctx context.Context, warehouse string, revoke 
 	return fmt.Sprintf("%s is the last owner of namespace %s: without one, only an admin can grant access to it", held[0].Holder, Name(revoke.Path))
 }
 
-// owners returns the grants of the level "own" that have not ended, on a namespace, its ancestors and its warehouse. If holder is not "",
+// owners returns the "own" grants on a namespace, on its ancestors and on its warehouse. It omits grants that have ended. If holder is not "",
 // it returns only that holder's grants.
 func (c *Client) owners(ctx context.Context, warehouse string, namespace []string, holder string) (grants []management.Grant) {
 	query := url.Values{"path": {strings.Join(namespace, "\x1f")}, "kind": {string(KindNamespace)}, "holder": {holder}}

@@ -201,7 +201,8 @@ func sourceNames(names map[int]string, one int, more []int) string {
 	return strings.Join(out, ", ")
 }
 
-// byID returns the item in all that has the given id, such as a schema of a metadata document. The argument what names the kind of item in the error.
+// byID returns the list item with the given id, such as a schema of a metadata document. The parameter "what" names the kind of item in the
+// error message.
 func byID[T any](what string, all []T, id int, of func(*T) int) (*T, error) {
 	for i := range all {
 		if of(&all[i]) == id {

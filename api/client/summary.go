@@ -10,7 +10,7 @@ import (
 // deleted. Engines omit a count of additions or removals if the count is 0.
 type Summary struct {
 	Operation string `json:"operation"`
-	// Maintenance names the kind of work if the catalog's maintenance wrote the snapshot.
+	// Maintenance is set only if the catalog's maintenance wrote the snapshot. It names the kind of work.
 	Maintenance string `json:"floeberg.maintenance"`
 
 	AddedRecords   Count `json:"added-records"`

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// KeyPlaceholder stands for the key in the text of an engine that can't read a variable.
+// KeyPlaceholder stands for the API key in a generated configuration if the engine can't read an environment variable.
 const KeyPlaceholder = "fb_…"
 
 // keyVariable is the environment variable that holds the API key, for engines that can read a variable.
@@ -60,9 +60,9 @@ func (d *draft) chooseVersion() error {
 	return nil
 }
 
-// key returns the text to use as the API key in the configuration: the target's key, if it has one. Otherwise it adds a note on how to supply
-// a key, and returns envExpr, or KeyPlaceholder if envExpr is empty. envExpr is the engine's syntax for reading keyVariable from the
-// environment.
+// key returns the text to use as the API key in the configuration. If the target has a key, the result is that key. Otherwise the method adds
+// a note on how to supply a key, and returns envExpr, which is the engine's syntax for reading keyVariable from the environment. If envExpr is
+// empty, the method returns KeyPlaceholder instead.
 func (d *draft) key(envExpr string) string {
 	switch {
 	case d.Key != "":

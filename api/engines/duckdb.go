@@ -17,7 +17,8 @@ func duckdb(d *draft) {
 	// SET GLOBAL covers later sessions. The plain SET covers this session, which may have its own time zone.
 	d.line("SET GLOBAL TimeZone = 'UTC';\nSET TimeZone = 'UTC';")
 	if d.private() {
-		// ca_cert_file replaces the system's CAs, even for the object store, so the bundle must include them.
+		// ca_cert_file replaces the system's CAs, even for connections to the object store. So the file must contain the system's CAs as well as
+		// the catalog's CA.
 		bundle := d.besideCA("-trust.pem")
 		d.noteCommands("Make a file with the system's CAs and the catalog's. Red Hat has its own in /etc/pki/tls/certs/ca-bundle.crt:",
 			fmt.Sprintf("cat /etc/ssl/certs/ca-certificates.crt %s > %s", usertext.ShellWord(d.CA), usertext.ShellWord(bundle)))

@@ -11,7 +11,7 @@ import (
 type Engine struct {
 	// ID identifies the engine in "floeberg connect". Name is its display name.
 	ID, Name string
-	// Place says which file or session the text belongs in.
+	// Place says which file or session the generated configuration belongs in.
 	Place string
 
 	// signs is true if the engine can let the catalog sign its requests to S3.
@@ -20,7 +20,7 @@ type Engine struct {
 	sessionOnly bool
 	// java is true if the engine uses the S3 client of Iceberg's Java library.
 	java bool
-	// storeCA says how the engine trusts the private CA of a store.
+	// storeCA is the instruction for making the engine trust an object store's private CA.
 	storeCA string
 	// versions are the engine's supported versions, each with its own jars. The first is the default.
 	versions []string

@@ -14,7 +14,8 @@ func icebergJar(name string) string { return "org.apache.iceberg:iceberg-" + nam
 // clouds has the name of Iceberg's module for each kind of object store.
 var clouds = map[string]string{storeS3: "aws", storeGoogle: "gcp", storeAzure: "azure"}
 
-// withBundle appends Iceberg's client bundle for the object store to jars, if the store has one.
+// withBundle appends the jar with Iceberg's client libraries for the target's object store to jars. If Iceberg has no such bundle for the
+// store, withBundle returns jars unchanged.
 func (d *draft) withBundle(jars ...string) []string {
 	if cloud := clouds[d.Store]; cloud != "" {
 		return append(jars, icebergJar(cloud+"-bundle"))

@@ -37,14 +37,14 @@ AuthManagerFactory.register("floeberg-login", FloebergLogin)
 
 // pythonFailover adds the timeouts and retries that PyIceberg 0.12 lacks.
 //
-//   - The timeout doubles with each attempt. The first timeout is short, to give up on a machine without power. The last timeout
-//     is long enough for the slowest request. The sum of all timeouts must stay below the 30 minutes for which the catalog
-//     remembers an Idempotency-Key.
-//   - The catalog stores a conflict under the Idempotency-Key, so a 409 means that all attempts have failed. A 401 or 503 says
-//     nothing about earlier attempts.
+//   - The timeout doubles with each attempt. The first timeout is short, to give up on a machine without power. The last timeout is long
+//     enough for the slowest request. The sum of all timeouts must stay below the 30 minutes for which the catalog remembers an
+//     Idempotency-Key.
+//   - The catalog stores a conflict under the Idempotency-Key, so a 409 means that all attempts have failed. A 401 or 503 says nothing about
+//     earlier attempts.
 //   - urllib3's Retry is not used, because it would miss a connection that breaks within the response body.
-//   - Subclassing RestCatalog gives even the first request these retries. A PyIceberg version without _create_session never calls
-//     the override.
+//   - The code subclasses RestCatalog and overrides _create_session, so that even the first request is retried. If a PyIceberg version lacks
+//     that method, the override has no effect.
 const pythonFailover = `
 class Failover(HTTPAdapter):
     """Retries a request if a machine fails. The key prevents a second commit."""

@@ -21,7 +21,7 @@ type Target struct {
 	// Key is the API key to embed in the generated configuration. If it is empty, the configuration uses a variable or
 	// a placeholder instead.
 	Key string
-	// TokenCommand prints the token or key that floeberg login has saved. It is nil without a login.
+	// TokenCommand is a command line that prints the token or key saved by "floeberg login". It is nil without a login.
 	TokenCommand []string
 	// LoginToken is true if the engine may get a login token, which can't be refreshed.
 	LoginToken bool

@@ -34,7 +34,7 @@ func trino(d *draft) {
 	}
 }
 
-// TrinoStore returns the lines of a Trino catalog that name the target's store.
+// TrinoStore returns the settings for the target's object store, as lines of a Trino catalog's properties file.
 func TrinoStore(t Target) (string, error) {
 	if err := t.check(); err != nil {
 		return "", err

@@ -95,7 +95,7 @@ func typeName(err *json.UnmarshalTypeError) string {
 	return "an integer"
 }
 
-// excerpt shortens a number, which can have any length.
+// excerpt shortens the text of a JSON number for an error message, because the text can have any length.
 func excerpt(number string) string {
 	const most = 32
 	if len(number) > most {

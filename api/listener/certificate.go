@@ -25,7 +25,7 @@ var cipherSuites = []uint16{
 	tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
 }
 
-// base returns the settings that don't depend on the files.
+// base returns the TLS settings that don't depend on the certificate files.
 func (t *TLS) base() *tls.Config {
 	return &tls.Config{
 		MinVersion: t.MinVersion, CipherSuites: cipherSuites, NextProtos: []string{"h2", "http/1.1"},

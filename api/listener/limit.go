@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 )
 
-// The limits that refuse connections, as metrics name them.
+// The names of the connection limits, as they appear in the metrics of refused connections.
 const (
 	limitTotal   = "total"
 	limitAddress = "address"
@@ -106,7 +106,7 @@ func (l *limitedListener) release(client netip.Prefix) {
 	}
 }
 
-// limitedConn is a connection that counts until it is closed.
+// limitedConn is a connection that counts toward the limits until it is closed.
 type limitedConn struct {
 	joiningConn
 	release func()

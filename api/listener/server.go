@@ -29,8 +29,8 @@ const (
 	maxStreams = 128
 	// maxFrame and maxUnread limit the buffers of an HTTP/2 connection. Go's defaults are 1 MiB each.
 	maxFrame, maxUnread = 16 << 10, 256 << 10
-	// An HTTP/2 connection gets a ping after pingAfter without data, and is closed if it
-	// accepts no byte for writeTimeout. Request deadlines don't cover the connection.
+	// The server pings an HTTP/2 connection if no data has arrived for the duration pingAfter. It closes the connection if no byte can be
+	// written for the duration writeTimeout. These limits are needed because request deadlines don't apply to the connection itself.
 	pingAfter, writeTimeout = 30 * time.Second, 30 * time.Second
 	// responseGracePeriod is how long requests have to send their response after Shutdown has cancelled them.
 	responseGracePeriod = 5 * time.Second
@@ -41,8 +41,8 @@ const (
 // A node that returns to its cluster refuses connections until it is ready, so that clients go
 // to another node instead of waiting for this one.
 const (
-	// maxStalled is how long the node refuses connections while it makes no progress. The cluster may have no leader,
-	// and the node must then serve probes and stale reads.
+	// If the node makes no progress for the duration maxStalled, it accepts connections although it is not ready. The cluster may have no
+	// leader, and the node must then serve probes and stale reads.
 	maxStalled = 3 * time.Second
 	// maxRefusing is the longest time that the node refuses connections. Without this limit, a supervisor that restarts
 	// unresponsive nodes might never let the node finish starting.
@@ -121,7 +121,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		s.http.TLSConfig = opts.TLS.base()
 		s.http.TLSConfig.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return certificate.Current(), nil }
 	}
-	// A returning node also listens here briefly, to detect a port conflict before it touches its state.
+	// Even a node that is rejoining its cluster binds the port briefly. This detects a port conflict before the node touches its state.
 	l, err := listen(ctx, opts.Address)
 	if err != nil {
 		return nil, err

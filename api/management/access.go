@@ -1,6 +1,6 @@
 package management
 
-// AccessList is a page of the holders with permissions on a name.
+// AccessList is one page of the list of holders that have permissions on a name.
 type AccessList struct {
 	Holders       []HolderAccess `json:"holders"`
 	AllGrants     bool           `json:"all_grants" doc:"The caller has the permission ShowGrants. Otherwise only its own grants and those of its groups count."`

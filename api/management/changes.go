@@ -34,7 +34,7 @@ type Change struct {
 	Dbt     *DbtStep       `json:"dbt,omitempty" doc:"Set if the change involves one of dbt's temporary names."`
 }
 
-// Label returns the operation's name for display. It is "maintenance" for any change that maintenance has made.
+// Label returns the operation's name for display. If c.Maintenance is true, the name is "maintenance".
 func (c *Change) Label() string {
 	if c.Maintenance {
 		return "maintenance"
@@ -54,7 +54,7 @@ func (c *Change) Holder(name []string) string {
 	return fmt.Sprintf("dropped %.8s", *c.UUID)
 }
 
-// RowsText returns the number of rows, or "" if the change has none.
+// RowsText returns the table's row count after the change, or "" if the change has no row count.
 func (c *Change) RowsText() string {
 	if c.Rows == nil {
 		return ""

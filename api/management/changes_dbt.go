@@ -7,7 +7,7 @@ import (
 
 // The steps of a dbt build.
 const (
-	// DbtStage is a change of the table or view with the model's new content.
+	// DbtStage is a change to the staged table or view. This temporary object holds the model's new content.
 	DbtStage = "stage"
 	// DbtPublish is the rename of the staged table or view to the model's name.
 	DbtPublish = "publish"
@@ -79,7 +79,8 @@ func OpenBuilds(changes []Change) int {
 	return len(open)
 }
 
-// changesByModel groups the indexes of changes by principal and dbt model. A model's group includes the changes of its temporary names.
+// changesByModel groups the indexes of changes by principal and dbt model. A model's group also includes the changes to the temporary tables
+// and views that dbt uses to build the model.
 func changesByModel(changes []Change) map[string][]int {
 	indexes := map[string][]int{}
 	for i, c := range changes {

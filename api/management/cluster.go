@@ -62,8 +62,8 @@ type FinishedUpgrade struct {
 	CommandVersion uint32 `json:"command_version" schema:"minimum: 1" doc:"The command version in use."`
 }
 
-// KeptCluster is the response to a request that makes a cluster accept changes again. The cluster then ignores its successor,
-// which is a cluster that was restored or recovered from it.
+// KeptCluster is the response to a request that makes a cluster accept changes again. The cluster then ignores its successor. A successor is
+// another cluster that was restored or recovered from this cluster.
 type KeptCluster struct {
 	TakesChanges bool `json:"takes_changes" doc:"Always true."`
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// ClusterTime is the cluster's time beside the clocks of its voters.
+// ClusterTime compares the cluster's time with the clocks of the voters.
 type ClusterTime struct {
 	Time         time.Time `json:"time" doc:"The cluster's time."`
 	AheadSeconds int64     `json:"ahead_seconds" doc:"How far it is ahead of the clocks of most voters; negative if they are ahead. 0 up to 30 seconds."`

@@ -19,7 +19,7 @@ const (
 	DelegateNothing     Delegation = "none"
 )
 
-// ClientAccess is the access to a table's files for a client with only an address and a key.
+// ClientAccess says how a client can access a table's files if the client has only the catalog's address and an API key.
 type ClientAccess string
 
 // The values of ClientAccess.

@@ -6,7 +6,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// Erasure reports up to which time a table's deleted rows and columns have been physically removed from the object store.
+// Erasure reports the progress of physically removing a table's deleted rows and columns from the object store. Data that was deleted before
+// ErasedThrough is no longer in the table's own directories. Caveats lists the exceptions.
 type Erasure struct {
 	WithinSeconds int64      `json:"within_seconds" doc:"The value of floeberg.erase-within, or 0."`
 	ErasedThrough *time.Time `json:"erased_through" doc:"Rows and columns that were deleted before this time are in no file in the table's own directories, except as the caveats say. Null if nothing is proven."`

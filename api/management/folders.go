@@ -1,6 +1,6 @@
 package management
 
-// Folders are the folders in which a table has files, beginning with its location.
+// Folders lists the directories in which a table has files. The table's location comes first.
 type Folders struct {
 	Folders []Folder `json:"folders"`
 }

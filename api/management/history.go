@@ -21,8 +21,8 @@ type History struct {
 	Shortened []ShortenedHistory `json:"shortened_warehouses,omitempty" doc:"The warehouses whose history begins after oldest_revision."`
 }
 
-// ShortenedHistory describes a warehouse whose history is shorter than the other warehouses' histories, because more of it was trimmed. The
-// fields give the oldest point in time that is still available.
+// ShortenedHistory describes a warehouse that has a shorter history than the other warehouses, because trimming removed more of its changes.
+// The fields give the oldest point in time that is still available.
 type ShortenedHistory struct {
 	Warehouse      string    `json:"warehouse"`
 	OldestRevision uint64    `json:"oldest_revision"`

@@ -1,6 +1,7 @@
 package management
 
-// LogLevelChange sets the log level of the listed nodes, or of all nodes if it lists none. The level lasts until a node restarts.
+// LogLevelChange is a request to set the log level of the listed nodes. An empty list means all nodes. Each node keeps the level until it
+// restarts.
 type LogLevelChange struct {
 	Level string   `json:"level" schema:"enum: [debug, info, warn, error]"`
 	Nodes []string `json:"nodes" required:"false" nullable:"true" doc:"The ids of the nodes to change. None means all."`

@@ -51,7 +51,7 @@ type Maintenance struct {
 	SkippedCount int              `json:"skipped_count"`
 }
 
-// MaintenanceRun has the last results of a table.
+// MaintenanceRun has the latest maintenance results for one table.
 type MaintenanceRun struct {
 	Warehouse string              `json:"warehouse"`
 	Namespace []string            `json:"namespace"`
@@ -61,7 +61,7 @@ type MaintenanceRun struct {
 	Results   []MaintenanceResult `json:"results" doc:"The last result of each part."`
 }
 
-// SkipReason is why some parts of a run are not done. Parts has their names.
+// SkipReason explains why some parts of a maintenance run are not done. Parts lists the names of those parts, separated by commas.
 type SkipReason struct{ Parts, Message string }
 
 // Reasons explains why parts of the run are not done. Consecutive parts with the same message share one entry.

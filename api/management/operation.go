@@ -16,30 +16,31 @@ const (
 // Declaration describes an operation. The server's route, the OpenAPI description and the client's request are all derived from
 // the declaration.
 type Declaration struct {
-	// ID is the operationId in the OpenAPI description, and Tag its group.
+	// ID is the operationId in the OpenAPI description. Tag is the OpenAPI tag that groups the operation with related ones.
 	ID, Tag string
 	// Path has its parameters in braces.
 	Method, Path string
 	// Permission is the action that policies must allow. Many operations check more, depending on the request.
 	Permission string
-	// Change is the verb of a change in the audit log. It is empty for a read.
+	// Change is the verb that the audit log records if the operation changes something. It is empty for a read.
 	Change string
 
 	Summary, Description string
 	// Query lists the query parameters. A node ignores other parameters.
 	Query []Parameter
-	// Headers names further request headers, as components of the OpenAPI description.
+	// Headers lists the operation's additional request headers. Each entry is the name of a parameter component in the OpenAPI description.
 	Headers []string
-	// Request and Response are the types of the bodies, or nil for None.
+	// Request and Response are the types of the bodies. A field is nil if the operation has no such body.
 	Request, Response reflect.Type
 	OptionalBody      bool
 	// Returns describes the response. Status defaults to 200, or to 204 if the response has no body.
 	Returns string
 	Status  int
-	// Index is true if the response has a log index. Set it only for operations on the cluster itself. For all other operations, the
-	// OpenAPI description documents the index regardless of this field.
+	// Index is true if the response has a header with the Raft log index. Set Index only for operations on the cluster itself. For all other
+	// operations, the OpenAPI description documents that header regardless of this field.
 	Index bool
-	// Errors maps a status to the name of the OpenAPI response component that describes it. Its entries add to or replace the usual errors.
+	// Errors maps an HTTP error status to the name of a response component in the OpenAPI description. The entries add to or replace the
+	// operation's default errors.
 	Errors map[int]string
 }
 
@@ -51,10 +52,10 @@ type Parameter struct {
 	Schema string
 }
 
-// The parameters of each listing.
+// These query parameters control the paging of a listing.
 var pageToken, pageSize = Parameter{Name: "page_token"}, Parameter{Name: "page_size"}
 
-// None is the request or the response of an operation without that body.
+// None is the type argument for a request or response that has no body.
 type None struct{}
 
 // Operation combines a Declaration with the arguments of one call. The type parameters are the types of the request and response bodies.
@@ -66,7 +67,7 @@ type Operation[Request, Response any] struct {
 
 // Arguments are the values for the parameters of an operation's path and query.
 type Arguments struct {
-	// Warehouse is nil for the client's warehouse.
+	// Warehouse is the value for {warehouse}. If it is nil, the client uses its own configured warehouse.
 	Warehouse *string
 	Name      []string
 	ID        string
@@ -91,7 +92,7 @@ func (op Operation[Request, Response]) In(warehouse string) Operation[Request, R
 	return op
 }
 
-// Of sets the {namespace} of the path, and its {table} or {view}, to the levels of a full name.
+// Of fills in the path parameters {namespace} and {table} or {view} from a full name. The argument has one element for each level of the name.
 func (op Operation[Request, Response]) Of(name []string) Operation[Request, Response] {
 	op.Arguments.Name = name
 	return op

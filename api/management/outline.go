@@ -1,7 +1,7 @@
 package management
 
-// OutlineHeader with the value "true" declares that the client reads no table files. If a mask or filter restricts the caller, the client
-// then gets the table's outline instead of a refusal.
+// OutlineHeader with the value "true" declares that the client reads no table files. If a mask or filter restricts the caller, the client then
+// gets the table's outline instead of a refusal. The outline is the part of the metadata that no mask or filter hides.
 const OutlineHeader = "Floeberg-Outline"
 
 // These values name the details of a table that a response omits.

@@ -1,6 +1,6 @@
 package management
 
-// OutsideFiles describes the files of a table that lie outside of its directories. The catalog gives no access to these files.
+// OutsideFiles describes the files that a table uses but that lie outside the table's directories. The catalog gives no access to these files.
 type OutsideFiles struct {
 	OutsideFolders []OutsideFolder `json:"outside_folders,omitempty" doc:"Directories that have files of the table, but don't belong to it."`
 	Unreadable     string          `json:"unreadable,omitempty" doc:"The problem of a manifest list or manifest that is missing or damaged."`

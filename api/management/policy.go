@@ -47,7 +47,7 @@ type RollbackPolicies struct {
 type PolicyTerms struct {
 	ExpectedVersion *uint64 `json:"expected_version,omitempty" doc:"This version must be active before the change. Null accepts any."`
 	Comment         string  `json:"comment,omitempty" schema:"maxLength: 1024"`
-	// Force makes the change even if its author then lacks the permission to undo it.
+	// Force applies the change even if the caller would lose the permission to undo the change.
 	Force bool `json:"force,omitempty"`
 }
 
@@ -65,7 +65,7 @@ type PolicyVerdict struct {
 	PolicyWarnings
 }
 
-// PolicyChange is the version that a change has activated.
+// PolicyChange is the result of a policy change: the version that is now active, and the warnings about its text.
 type PolicyChange struct {
 	PolicyVersion
 	PolicyWarnings

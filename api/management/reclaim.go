@@ -31,5 +31,5 @@ type TableSizes struct {
 	Bytes  int64 `json:"bytes"`
 }
 
-// Add counts a table.
+// Add adds one table of the given size to the totals.
 func (s *TableSizes) Add(bytes int64) { s.Tables, s.Bytes = s.Tables+1, s.Bytes+bytes }

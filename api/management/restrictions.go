@@ -29,7 +29,8 @@ type ChangeRestriction struct {
 	AllowMissing      bool `json:"allow_missing,omitempty" doc:"Create it even if no object has the name yet. It then applies from the first row. Needs kind."`
 }
 
-// Restriction is a column mask or a row filter on a name and on all below it.
+// Restriction is a column mask or a row filter. It is attached to the name of a namespace, table or view. On a namespace, it applies to all
+// tables and views below that namespace.
 type Restriction struct {
 	ID        string        `json:"id" doc:"Unique among the restrictions on one name."`
 	Type      string        `json:"type" schema:"enum: [mask, filter]"`
@@ -87,7 +88,7 @@ func (s NameSample) text() string {
 	}
 }
 
-// CoverageLine is a part of a Coverage as text for people.
+// CoverageLine is one line in the human-readable description of a Coverage.
 type CoverageLine struct{ Label, Text string }
 
 // Lines describes the coverage for display. The first line, about the covered objects, is always present. Empty parts get no

@@ -7,7 +7,7 @@ type SearchResult struct {
 	NextPageToken string      `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// SearchHit is a namespace, a table or a view. Namespace has the levels above its name.
+// SearchHit is a namespace, table or view that a search has found. The field Namespace is the path of the hit's parent namespace.
 type SearchHit struct {
 	Kind       string        `json:"kind" schema:"enum: [namespace, table, view]"`
 	Warehouse  string        `json:"warehouse"`

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// jobSpan is the longest pause between two changes that still count as steps of one table swap or recursive drop. For a swap of exactly the
-// name that was passed to UndoOffers, the pause may have any length.
+// jobSpan is the longest pause between two steps of one job, such as a table swap or a recursive drop. Changes that are further apart count as
+// unrelated. There is one exception: if a swap concerns exactly the name that was passed to UndoOffers, the pause may have any length.
 const jobSpan = 10 * time.Minute
 
 // UndoOffer is a group of changes that are undone together, the newest first. Before is the revision of the oldest change in the group.
@@ -16,8 +16,8 @@ type UndoOffer struct {
 }
 
 // UndoOffers groups the changes at and below a name, so that no undo stops in the middle of a table swap. The newest group comes first. The
-// result omits maintenance and label changes. If an object was moved here from elsewhere, the result also omits the object's changes from
-// before the move.
+// result omits maintenance and label changes. If an object was moved to or below the name from elsewhere, the result also omits the object's
+// changes from before the move.
 func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
 		return c.Maintenance || c.Operation == "label" || !within(c.Path, name) && !within(c.From, name)

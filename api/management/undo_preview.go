@@ -9,7 +9,7 @@ type UndoRequest struct {
 	Partial        bool     `json:"partial,omitempty" doc:"Leaves out the objects that can't go back."`
 }
 
-// UndoPreview lists the steps of an undo and the changes that they remove.
+// UndoPreview lists the steps of an undo, and the changes that the undo would revert.
 type UndoPreview struct {
 	To          uint64     `json:"to" doc:"The revision of the point in time."`
 	Revision    uint64     `json:"revision" doc:"The revision that the preview shows."`
@@ -22,7 +22,7 @@ type UndoPreview struct {
 // UndoStep is the part of an undo that concerns one object.
 type UndoStep struct {
 	Kind string `json:"kind" schema:"enum: [namespace, table, view]"`
-	// Then and Today are null if the object is not in the catalog at that time.
+	// Then is null if the object was not in the catalog at the undo's point in time. Today is null if the object is not in the catalog now.
 	Then      []string `json:"then" nullable:"true" doc:"Its name at the point in time."`
 	Today     []string `json:"today" nullable:"true" doc:"Its name now."`
 	Actions   []string `json:"actions" schema:"items: {enum: [drop, undrop, rename, revert]}"`

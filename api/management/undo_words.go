@@ -17,7 +17,7 @@ func (s *UndoStep) Possible() bool { return s.Problem == nil && s.Skipped == nil
 // be restored.
 func (s *UndoStep) LeftOut() bool { return !s.Possible() && len(s.Actions) > 0 }
 
-// String returns the number, which may be an estimate, or a question mark.
+// String formats the row count, and marks a count that is not exact. If r is nil, String returns "?".
 func (r *Rows) String() string {
 	if r == nil {
 		return "?"
@@ -25,7 +25,7 @@ func (r *Rows) String() string {
 	return r.Text(func(n uint64) string { return strconv.FormatUint(n, 10) })
 }
 
-// Text formats the count with the function number, and marks a count that is not exact.
+// Text formats the count with the given function. If the count is not exact, Text puts "at most" or "about" before it.
 func (r *Rows) Text(number func(uint64) string) string {
 	count := number(uint64(r.Count))
 	switch {

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// Usage is the storage of the tables that the caller may load. Each list has one page of its entries.
+// Usage reports the storage used by the tables that the caller may load. Each list in it contains only one page of entries.
 type Usage struct {
 	Total         UsageFigures       `json:"total"`
 	Warehouses    []UsageEntry       `json:"warehouses"`
@@ -26,7 +26,8 @@ type ReclaimableTotal struct {
 	Filtered int `json:"filtered,omitempty" doc:"Those of the tables whose sizes a row filter hides from the caller."`
 }
 
-// Command returns the command that lists those tables.
+// Command returns the "floeberg reclaim" command that lists the dropped tables of the warehouse. If the argument names a namespace, the
+// command lists only the tables below that namespace.
 func (r ReclaimableTotal) Command(below []string) string {
 	command := "floeberg reclaim"
 	if len(below) > 0 {
@@ -70,7 +71,7 @@ type UnownedFiles struct {
 	Problem  string          `json:"problem,omitempty" doc:"Why the last listing of the root has failed."`
 }
 
-// UnownedPrefix is a part of UnownedFiles.
+// UnownedPrefix is one directory or single file among the UnownedFiles, with its size.
 type UnownedPrefix struct {
 	Location string   `json:"location" doc:"A directory, with a slash at its end, or a single file."`
 	Files    int64    `json:"files"`
@@ -93,12 +94,12 @@ func (p *UnownedPrefix) Describe() string {
 	}[p.Origin], "no known table")
 }
 
-// MeasureUsage is a request for a measurement.
+// MeasureUsage is a request to measure how much storage tables use.
 type MeasureUsage struct {
 	Namespace []string `json:"namespace,omitempty" nullable:"true" doc:"Only the tables below it. Default all."`
 }
 
-// UsageOrders are the values of the parameter sort. The first is the default.
+// UsageOrders are the valid values of the query parameter "sort". The first is the default.
 var UsageOrders = []string{"total", "live", "held", "waiting", "unreferenced", "age", "name"}
 
 // ReleaseStatement returns a Spark SQL statement that lets the snapshot of a table's last append expire like any other snapshot. By

@@ -40,12 +40,12 @@ type Warehouse struct {
 	Properties        map[string]string `json:"properties" doc:"The properties that its tables inherit."`
 	OwnCredentials    bool              `json:"own_credentials" doc:"The warehouse has credentials of its own, which are never shown. Otherwise nodes use theirs."`
 	Credentials       *string           `json:"credentials" doc:"The public part of the credentials, such as an access key's id. Null if there are none or the caller may not manage the warehouse."`
-	// CreatedAt is null if it is unknown, ChangedAt if the warehouse never changed.
+	// CreatedAt is null if the time of creation is unknown. ChangedAt is null if the warehouse has never changed.
 	CreatedAt *time.Time `json:"created_at"`
 	ChangedAt *time.Time `json:"changed_at"`
 }
 
-// Access describes to people which credentials nodes use for the store.
+// Access returns a human-readable text that says which credentials the nodes use for the store.
 func (wh *Warehouse) Access() string {
 	switch {
 	case wh.FromSettings:
@@ -58,7 +58,7 @@ func (wh *Warehouse) Access() string {
 	return "access with its own credentials: " + *wh.Credentials
 }
 
-// ClientsGet describes to people what clients get for the files of tables.
+// ClientsGet returns a human-readable text that says how clients get access to table files, for example through vended credentials.
 func (wh *Warehouse) ClientsGet() string {
 	text := map[ClientAccess]string{
 		AccessTemporary: "vended credentials for each table", AccessShared: "the store's own credentials",

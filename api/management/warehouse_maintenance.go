@@ -16,7 +16,7 @@ func (wh *Warehouse) PurgeDelayText() string {
 	return timetext.FormatDuration(time.Duration(wh.PurgeDelaySeconds) * time.Second)
 }
 
-// MaintenanceText describes the scheduled maintenance to people, with the parts that are off.
+// MaintenanceText returns a human-readable description of the scheduled maintenance. If only some parts are turned off, the text names them.
 func (wh *Warehouse) MaintenanceText() string {
 	parts, on := []string{"compact", "manifests", "expire", "orphans"}, strings.Split(wh.Maintenance, ",")
 	off := slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return slices.Contains(on, part) })

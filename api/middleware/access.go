@@ -18,8 +18,8 @@ import (
 // Access logs each request and calls events.RequestDone. Server errors are logged at the level warn, and refused changes at info. All other
 // requests are logged at debug, because a busy catalog has thousands a second.
 //
-// A request that takes at least the duration slow is also logged at warn, with the reason. A duration of 0 disables this log line. If
-// tracer is nil, requests are not traced.
+// The parameter slow is a threshold. If a request takes at least that long, Access also logs a warning that shows where the time was spent. A
+// threshold of 0 disables this warning. If tracer is nil, requests are not traced.
 func Access(logger *slog.Logger, events Events, slow time.Duration, tracer *trace.Tracer) gin.HandlerFunc {
 	slowRequests := &slowLog{limit: slow, logger: logger}
 	return func(c *gin.Context) {
@@ -107,7 +107,8 @@ func accessLevel(route, method string, status int) slog.Level {
 // the prober sees the response anyway.
 func isProbe(route string) bool { return route == "/ready" || route == "/health" }
 
-// knownMethod keeps invented methods out of logs and metric labels.
+// knownMethod returns a standard HTTP method unchanged, and a placeholder for any other method. This keeps arbitrary text from clients out of
+// logs and metric labels.
 func knownMethod(method string) string {
 	switch method {
 	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch,

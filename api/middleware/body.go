@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
-// Errors of Bodies.Read, besides those of package budget.
+// Bodies.Read returns these errors. It can also return the errors of package budget.
 var (
 	// ErrBodyTooLarge is returned when a body exceeds the limit.
 	ErrBodyTooLarge = errors.New("request body is too large")
@@ -32,7 +32,7 @@ var (
 const BodyEncodings = "gzip, identity"
 
 const (
-	// firstRead is the size of the first buffer, whatever size the header claims.
+	// firstRead is the size of the first buffer for a body, even if Content-Length declares a larger body.
 	firstRead = 16 << 10
 	// drainFactor limits how much of a rejected body is read and discarded, as a multiple of MaxBytes. If the server
 	// stops reading, many clients report a broken connection instead of the response.

@@ -53,7 +53,7 @@ type quota struct {
 	wait time.Duration
 }
 
-// take takes a token from a key's bucket. Limited is false if there is no limit.
+// take takes a token from a key's bucket. If there is no limit, the result "limited" is false.
 func (b *buckets[K]) take(key K, clock func() time.Time) (q quota, limited bool) {
 	if b.kept == nil {
 		return quota{}, false

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Headers in which proxies name the client.
+// A proxy passes on the client's address in one of these headers.
 const (
 	// ForwardedFor is the most common one.
 	ForwardedFor = "X-Forwarded-For"
@@ -24,10 +24,10 @@ type Proxies struct {
 	Trusted []netip.Prefix
 	// AlsoTrusted reports whether a further address currently belongs to a proxy. Optional.
 	AlsoTrusted func(netip.Addr) bool
-	// Header is the header that all trusted proxies set: ForwardedFor (the default) or Forwarded. The other of these two headers is
-	// ignored. The client may have forged it, because the proxies pass it on unchanged.
+	// Header is the header that all trusted proxies set: ForwardedFor (the default) or Forwarded. The other header is ignored, because the
+	// proxies pass it on unchanged and a client could therefore forge it.
 	Header string
-	// PublicURL is the address of the catalog for all clients, whatever proxies state. Optional.
+	// PublicURL is the address at which all clients reach the catalog. It overrides any address in the headers of proxies. Optional.
 	PublicURL *url.URL
 }
 
@@ -40,7 +40,7 @@ func (p Proxies) Client(r *http.Request) netip.Addr {
 	return at
 }
 
-// follow returns the address of the client, and the number of entries that trusted proxies wrote.
+// follow returns the address of the client. It also returns how many entries of the forwarding header come from trusted proxies.
 func (p Proxies) follow(r *http.Request) (at netip.Addr, hops int) {
 	at = peerAddress(r.RemoteAddr)
 	if !p.Trusts(at) {
@@ -87,8 +87,7 @@ func peerAddress(remote string) netip.Addr {
 	return at.Addr().Unmap().WithZone("")
 }
 
-// parseHop parses an address with or without a port. The result is invalid if it is
-// malformed.
+// parseHop parses an address with or without a port. If the text is malformed, parseHop returns the zero Addr.
 func parseHop(text string) netip.Addr {
 	if inner, ok := strings.CutPrefix(text, "["); ok {
 		address, port, closed := strings.Cut(inner, "]")

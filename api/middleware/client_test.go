@@ -70,7 +70,8 @@ func TestWhereRequestsComeFrom(t *testing.T) {
 	}
 }
 
-// FuzzClient checks that a client can't forge its address with any header text, if a trusted proxy appends the real address.
+// FuzzClient checks that a client can't forge its address through a forwarding header. The client sends arbitrary text in the header, and a
+// trusted proxy appends the real address.
 func FuzzClient(f *testing.F) {
 	for _, seed := range []string{"", "1.2.3.4", "for=1.2.3.4", `for="[::1]:x`, "unknown", ",,", "\x00", "for=\"a, b\";by=x", "10.0.0.2"} {
 		f.Add(seed)

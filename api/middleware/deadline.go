@@ -9,11 +9,12 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// writePart is how much a client must read before its stall timeout starts again.
+// writePart is the number of bytes that a client must read to restart the stall timeout of BoundWrites.
 const writePart = 128 << 10
 
-// BoundWrites limits the time in which the client must read a response, and each part of it. A client that stops
-// reading, or reads a byte now and then, must not occupy its connection and buffers for long.
+// BoundWrites sets two timeouts for a response. The client must read the entire response within the duration "whole", and each block of
+// writePart bytes within the duration "stalled". A client that stops reading, or reads a byte now and then, must not occupy its connection and
+// buffers for long.
 func BoundWrites(whole, stalled time.Duration) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		w := &boundWriter{
@@ -56,7 +57,7 @@ func (w *boundWriter) Write(p []byte) (n int, err error) {
 // WriteString implements io.StringWriter.
 func (w *boundWriter) WriteString(s string) (int, error) { return w.Write([]byte(s)) }
 
-// sooner returns now plus the duration, or end if that is earlier.
+// sooner returns the earlier of two times: the parameter end, and the current time plus the given duration.
 func sooner(end time.Time, while time.Duration) time.Time {
 	if next := time.Now().Add(while); next.Before(end) {
 		return next
@@ -68,9 +69,9 @@ func sooner(end time.Time, while time.Duration) time.Time {
 // the connection. Draining is needed because many clients read the response only after they have sent the whole body.
 const unreadBody = 2 * time.Second
 
-// BoundReads sets two timeouts for a request body: whole for the entire body, and stalled for any period without progress. The read
-// deadline is removed at the end of the body. The HTTP server keeps reading the connection to detect a disconnect, and would mistake an
-// expired deadline for a disconnect.
+// BoundReads sets two timeouts for a request body. The entire body must arrive within the duration "whole". No pause may exceed the duration
+// "stalled". When the body ends, BoundReads removes the read deadline. The HTTP server keeps reading the connection to detect a disconnect,
+// and would mistake an expired deadline for a disconnect.
 func BoundReads(whole, stalled time.Duration) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		if c.Request.Body == nil || c.Request.Body == http.NoBody {

@@ -6,7 +6,7 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// Fail ends a request with an error, which HandleErrors sends.
+// Fail ends a request with an error. HandleErrors then sends the error to the client.
 func Fail(c *gin.Context, err error) {
 	_ = c.Error(err) // returns its argument, wrapped
 	c.Abort()

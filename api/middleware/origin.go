@@ -10,7 +10,7 @@ import (
 // ErrOrigin is returned when a page of another origin tries to make a change.
 var ErrOrigin = errors.New("requests from pages of other origins are not allowed")
 
-// The CORS headers for pages of allowed origins. Browsers cache them for corsMaxAge
+// These are the values of the CORS response headers for allowed origins. Browsers cache the result of a preflight request for corsMaxAge
 // seconds.
 const (
 	corsMethods = "GET, HEAD, POST, PUT, PATCH, DELETE"
@@ -57,12 +57,13 @@ func Origins(allowed []string, p Proxies) gin.HandlerFunc {
 
 var originProtection = http.NewCrossOriginProtection()
 
-// CrossOrigin reports whether a request is a change from a page of another origin.
+// CrossOrigin reports whether a request uses a modifying method, such as POST, and comes from a web page of another origin.
 func (p Proxies) CrossOrigin(r *http.Request) bool {
 	if originProtection.Check(r) == nil {
 		return false
 	}
-	// Over plain HTTP, the check compares Origin with Host, which a proxy may have replaced.
+	// Over plain HTTP, originProtection compares the Origin header with the Host header. A proxy may have replaced Host, so check again with the
+	// host that the client used.
 	public, err := p.Public(r)
 	if err != nil {
 		return true

@@ -16,7 +16,7 @@ import (
 // ErrTooMany is returned when a rate limit is exceeded. Nothing was done.
 var ErrTooMany = errors.New("too many requests")
 
-// RateError is an ErrTooMany with the time to wait.
+// RateError is an ErrTooMany that also says how long the client must wait before it retries.
 type RateError struct {
 	// Limit describes the limit for people.
 	Limit string
@@ -149,8 +149,8 @@ func (r *Rates) refuse(limit, words string, wait time.Duration) error {
 	return &RateError{Limit: words, Wait: wait}
 }
 
-// setHeaders sets RateLimit and RateLimit-Policy
-// (draft-ietf-httpapi-ratelimit-headers-10) to this node's part of the limit.
+// setHeaders sets the headers RateLimit and RateLimit-Policy (draft-ietf-httpapi-ratelimit-headers-10). The values describe only this node's
+// share of the cluster-wide limit.
 func (q quota) setHeaders(h http.Header, policy string) {
 	name := strconv.Quote(policy)
 	h.Set("RateLimit-Policy", fmt.Sprintf("%s;q=%d;w=%d", name, q.most, wholeSeconds(q.window)))

@@ -96,7 +96,8 @@ func TestMoreHeadersThanAnyClientSends(t *testing.T) {
 	}
 }
 
-// A stalled body times out sooner than a body that keeps arriving.
+// A body that stops arriving fails after the stall timeout. A slow body that keeps arriving is accepted, even if it takes longer than that
+// timeout.
 func TestBodiesThatStop(t *testing.T) {
 	t.Parallel()
 	address := listen(t, newSite(t).node("n1", func(o *nodeOptions) {

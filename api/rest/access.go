@@ -27,7 +27,7 @@ import (
 
 // fileAccess is the access to a table's files that a request gets.
 type fileAccess struct {
-	// offer is nil if the client gets nothing at all.
+	// offer is nil if the client gets neither credentials nor storage settings.
 	offer       *access.Offer
 	permissions authz.Access
 }
@@ -46,8 +46,8 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 		f.permissions, err = c.FileAccess(ctx, table)
 	}
 	if f.permissions == authz.AccessWrite && c.MayBeOutdated() {
-		// Grant only read access, because this node may lack recent commits. An engine with outdated metadata would mistake the files of
-		// those commits for orphan files and delete them. The catalog could not stop it, because orphan file removal needs no commit.
+		// Grant only read access, because this node may lack recent commits. An engine with outdated metadata would mistake the files of those
+		// commits for orphan files and delete them. The catalog could not prevent the deletion, because orphan file removal needs no commit.
 		f.permissions = authz.AccessRead
 	}
 	return f, err
@@ -66,7 +66,7 @@ func (f *fileAccess) identity(t *catalog.Table) string {
 	return out
 }
 
-// credentialAudit describes credentials for the files of a table in the audit log.
+// credentialAudit is the part of an audit record that describes the credentials that a client got for a table's files.
 type credentialAudit struct {
 	Access    authz.Access `json:"access"`
 	Locations []string     `json:"locations"`
@@ -92,7 +92,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	if all[0].Shared {
 		return out, nil // Vend no credentials: this is a past location of the table, and another table owns it now.
 	}
-	// A credential is for one kind of store.
+	// A credential works for only one kind of store, so leave out the directories that have another URL scheme than the table's location.
 	scheme, _, _ := strings.Cut(t.Location, ":")
 	folders := slices.DeleteFunc(all.Own(), func(f folders.Folder) bool { return !strings.HasPrefix(f.Location, scheme+":") })
 	current := 0
@@ -133,9 +133,9 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	return out, nil
 }
 
-// credentialPrefixes returns the prefixes to send with a credential. The argument reached lists the canonical locations that the
-// credential is valid for, starting with the table's own location. The argument spelled is the table's location exactly as it appears in
-// the metadata.
+// credentialPrefixes returns the path prefixes to send with a credential. The parameter named "reached" lists the canonical locations that the
+// credential is valid for, starting with the table's own location. The parameter named "spelled" is the table's location exactly as it appears
+// in the metadata.
 func credentialPrefixes(r *http.Request, spelled string, reached []string) []string {
 	if !usesDuckDB(r) {
 		if len(reached) == 1 {
@@ -194,8 +194,8 @@ func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string
 		out = f.offer.Settings()
 		clienthost.Expand(out, r.Host)
 	}
-	// Never send DuckDB the planning mode alone: it treats any non-empty config as S3 settings, and fails if the region
-	// is missing.
+	// Never send DuckDB a config that contains only the planning mode. DuckDB treats any non-empty config as S3 settings, and fails if the
+	// region is missing.
 	if mode := planningModeOf(t); mode != "" && (len(out) > 0 || !usesDuckDB(r)) {
 		out[planningMode] = mode
 	}
@@ -204,7 +204,7 @@ func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string
 
 // tablePath returns the path of a table, relative to the catalog's address.
 func tablePath(t *catalog.Table, table authz.Resource) string {
-	// Escape a plus sign too. The server reads it as a space, because old Java clients encode a space that way.
+	// Also escape plus signs. This server decodes a plus sign in a path as a space, because old Java clients encode a space that way.
 	escape := func(name string) string { return strings.ReplaceAll(url.PathEscape(name), "+", "%2B") }
 	return "v1/" + escape(prefixOf(t.Warehouse, t.PastRevision)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
 }

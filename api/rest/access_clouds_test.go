@@ -42,7 +42,8 @@ func TestStoreThatTurnsOutToMakeNoCredentials(t *testing.T) {
 	ask{method: "GET", path: table + "/credentials"}.wantError(t, h, 406, "UnsupportedOperationException")
 }
 
-// A store may issue credentials that expire much earlier than usual.
+// A store may issue credentials that expire much earlier than usual. The node must then request new credentials instead of reusing the cached
+// ones.
 func TestCredentialsThatEndSoonAreRenewed(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

@@ -243,7 +243,8 @@ func TestNotModifiedLeavesLongLivedCredentials(t *testing.T) {
 	}
 	tag := again(changed, 200) // the response to a change has no credentials
 	again(tag, 304)
-	// Changing the lifetime of credentials starts a new period, with new credentials.
+	// The node reuses credentials for a period that depends on their lifetime. A change of the lifetime therefore starts a new period, and the
+	// client gets new credentials.
 	f.mu.Lock()
 	f.lifetime = 20 * time.Minute
 	f.mu.Unlock()

@@ -42,7 +42,7 @@ func (s *shelf) setFail(fail bool) {
 	s.fail = fail
 }
 
-// audited is a node with an audit log.
+// audited adds a node with an audit log to the site. It returns the node's handler, the log, and the writer that collects the log's lines.
 func audited(t testing.TB, s *site, adjust ...func(*nodeOptions)) (http.Handler, *audit.Log, *shelf) {
 	t.Helper()
 	sink := &shelf{}

@@ -260,7 +260,7 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 	meanwhile = once(func() { s.revokeKey("w") })
 	load.header = http.Header{"Floeberg-Consistency": {"stale"}}
 	load.want(t, h, 200)
-	// A read's limit on staleness also applies to its permissions.
+	// A bounded read limits the staleness of its permissions too, so this read notices the revocation.
 	s.giveKey("w", "writer")
 	meanwhile = once(func() { s.revokeKey("w") })
 	load.header = http.Header{"Floeberg-Consistency": {"bounded"}}

@@ -102,7 +102,7 @@ func load(h http.Handler, path, encoding, tag string, header ...string) {
 	h.ServeHTTP(&discard{header: http.Header{}}, r)
 }
 
-// grow adds the given number of snapshots to the table a.t.
+// grow adds snapshots to the table a.t until the table has the given number of snapshots.
 func grow(t testing.TB, h http.Handler, snapshots int) {
 	t.Helper()
 	now := decode[struct {

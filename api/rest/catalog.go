@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Catalog provides the operations behind the protocol. Its methods return a refusal from package catalog, or a context's error.
+// Catalog provides the operations that the handlers of the Iceberg REST protocol call. Its methods return either a *ledger.Error that
+// describes a refusal, or a context's error.
 type Catalog interface {
 	// Warehouse returns a warehouse by name; "" is the default one.
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
@@ -31,11 +32,12 @@ type Catalog interface {
 	CreateTable(ctx context.Context, change ledger.Change, warehouse string, req catalog.CreateTable) (*catalog.Table, error)
 	// LoadTable returns a table.
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
-	// Folders returns the folders of a table's files, beginning with its location.
+	// Folders returns the directories that contain a table's files. The table's location comes first.
 	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, may catalog.Permissions) (folders.Folders, error)
 	// FindTable is LoadTable without a request to the object store.
 	FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
-	// StagedTable returns a staged table, given its location and its other directories in paths.
+	// StagedTable returns a table that is staged but not yet committed. The first element of paths is the table's location. The other elements
+	// are the table's other directories.
 	StagedTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, paths []string, may catalog.Permissions) (*catalog.Table, error)
 	// TableExists returns an error if the table does not exist.
 	TableExists(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (index uint64, err error)
@@ -76,6 +78,6 @@ type Catalog interface {
 type History interface {
 	// Feed returns one page of the changes of a warehouse.
 	Feed(ctx context.Context, read ledger.Read, warehouse string, q catalog.FeedQuery) (*catalog.FeedPage, error)
-	// AwaitChange returns when the node has applied a log entry after an index.
+	// AwaitChange blocks until the node has applied a log entry that is newer than the given index.
 	AwaitChange(ctx context.Context, index uint64) error
 }

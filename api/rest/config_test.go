@@ -45,7 +45,8 @@ func TestConfigWithoutIdempotency(t *testing.T) {
 	}
 }
 
-// The config response advertises all served operations, except the stubs that only explain why they refuse.
+// The config response advertises all served operations, except for stub operations. A stub only returns an error that explains why the
+// operation is refused.
 func TestEndpointsAreTheRoutes(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")
@@ -94,8 +95,8 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 	ask{method: "BREW", path: "/v1/default/namespaces/a"}.wantError(t, h, 405, "MethodNotAllowedException")
 }
 
-// Scripts written for single-warehouse catalogs omit the warehouse prefix from their paths. Some clients also begin
-// paths with two slashes.
+// A path without a warehouse prefix refers to the default warehouse, because scripts written for single-warehouse catalogs omit the prefix.
+// The node also accepts the two leading slashes that some clients send.
 func TestPathsWithoutPrefixAreThoseOfTheDefaultWarehouse(t *testing.T) {
 	t.Parallel()
 	h := serve.TrimSlashes(newSite(t).node("n1"))
@@ -109,7 +110,7 @@ func TestPathsWithoutPrefixAreThoseOfTheDefaultWarehouse(t *testing.T) {
 		ask{method: "GET", path: path}.want(t, h, 200)
 	}
 	ask{method: "GET", path: "/v1/namespaces/tables/tables/t"}.wantError(t, h, 404, "NoSuchTableException")
-	// A warehouse may have the name "namespaces".
+	// A warehouse may have the name "namespaces". So in these paths, the first "namespaces" is taken as the name of a warehouse.
 	ask{method: "GET", path: "/v1/namespaces/namespaces"}.wantError(t, h, 404, "NoSuchWarehouseException")
 	ask{method: "GET", path: "/v1/namespaces/namespaces/a/tables"}.wantError(t, h, 404, "NoSuchWarehouseException")
 }

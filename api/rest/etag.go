@@ -10,8 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// etag returns the ETag of a table in the form that this client sees. The read restrictions are covered too, because they follow from the
-// table's metadata version and the policies. The argument access identifies the file access that the response grants.
+// etag returns the ETag of a table, as this client sees the table. The ETag also changes if the read restrictions in the response change.
+// Those restrictions depend only on the table's metadata version and on the client's masks and filters, and the ETag includes both. The
+// parameter access identifies the file access that the response grants.
 func etag(c *serve.Call, t *catalog.Table, refsOnly bool, reading serve.Reading, access string) string {
 	what := "all"
 	if refsOnly {

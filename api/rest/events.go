@@ -23,7 +23,7 @@ import (
 
 const (
 	defaultEvents, maxEvents = 100, 1000
-	// maxEventWait is below the time limits of most clients and proxies.
+	// maxEventWait limits how long a request waits for an event. It is shorter than the timeouts of most clients and proxies.
 	maxEventWait = 25 * time.Second
 	// maxFilterBytes limits the size of the filters, because each continuation token contains them.
 	maxFilterBytes = 32 << 10
@@ -52,7 +52,8 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	defer context.AfterFunc(a.Serving, cancel)()
 	for read := c.Read; ; {
 		page, err := a.History.Feed(ctx, read, c.Warehouse, q)
-		// After a wait, even a stale read returns a newer state than the state that its authorization used. So recheck the permissions.
+		// If the request waits for events, the page can come from a newer state than the state that authorized the request. This applies even to a
+		// stale read. So recheck the permissions.
 		if wait > 0 && err == nil {
 			err = c.Recheck(ctx)
 		}
@@ -68,7 +69,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 				return feedReply(c, page, filters)
 			}
 		}
-		// A local read is enough, because the node was current when the call began, and its state has only advanced since.
+		// The next read can be local. The first read already had the requested consistency, and the node's state has only advanced since.
 		read = ledger.Read{Consistency: cluster.Local}
 	}
 }

@@ -21,7 +21,8 @@ func (s *site) putGrant(warehouse, namespace, level string) (key []byte) {
 	return key
 }
 
-// laggingNode returns a node whose authorizer is stuck at the state from the time of this call. The node catches up when it loads a table.
+// laggingNode returns a node that lags behind: its authorizer sees only the state at the time of this call. When the node loads a table, the
+// authorizer catches up.
 func (s *site) laggingNode(adjust ...func(*nodeOptions)) http.Handler {
 	s.t.Helper()
 	old, err := s.Log.State()

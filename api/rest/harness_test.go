@@ -33,7 +33,7 @@ func newSite(t testing.TB) *site {
 	return &site{Site: s, t: t, root: s.Root}
 }
 
-// keyOf is the API key of a name.
+// keyOf returns the secret of the test API key with the given name.
 func keyOf(name string) string { return apitest.KeyOf(name) }
 
 func encode(t testing.TB, rec proto.Message) []byte {
@@ -50,7 +50,7 @@ func (s *site) put(key, value []byte) {
 	s.Log.PutBytes(s.t, key, value)
 }
 
-// giveKey makes a key, or changes its groups.
+// giveKey creates the API key with the given name and groups. If the key exists, giveKey replaces its groups.
 func (s *site) giveKey(name string, groups ...string) {
 	s.t.Helper()
 	s.GiveKey(name, groups...)
@@ -166,7 +166,7 @@ type loaded struct {
 	Config           *struct{}       `json:"config"`
 }
 
-// namespaces and identifiers are listings, or pages of them.
+// The types namespaces and identifiers are the response bodies of listings. A value holds a whole listing or one page.
 type (
 	namespaces struct {
 		Namespaces    [][]string `json:"namespaces"`

@@ -108,7 +108,8 @@ func TestDeniedRetryOfACommitIsUnknown(t *testing.T) {
 		refused.want(t, two, 401)
 		commit().want(t, two, 401)
 
-		// A Java client gets an unknown outcome even for a new commit, because a first attempt may still be running on another node.
+		// A Java client gets an unknown outcome even if the node has no record of the commit. An earlier attempt may still be running on another
+		// node.
 		java := commit()
 		java.header.Set("X-Client-Version", "Apache Iceberg 1.12.0")
 		java.wantError(t, two, 500, "CommitStateUnknownException")

@@ -30,7 +30,8 @@ func TestLargeBodies(t *testing.T) {
 	ask{method: "POST", path: "/v1/default/namespaces", body: fits}.want(t, small, 200)
 	ask{method: "POST", path: "/v1/default/namespaces", body: fits + " "}.wantError(t, small, 413, "ContentTooLargeException")
 
-	// On a real connection, the client can read the response, whether or not it has sent a Content-Length.
+	// On a real connection, the client can read the 413 response to an oversized body. This works for a body with a Content-Length and for a
+	// chunked body.
 	address := listen(t, small)
 	conn := dial(t, address, head("/v1/default/namespaces", "Content-Length: 4000")+strings.Repeat(" ", 4000))
 	if status, _ := responseOf(t, conn); status != 413 {

@@ -239,8 +239,7 @@ func TestPanic(t *testing.T) {
 	ask{method: "GET", path: "/v1/config"}.want(t, h, 200)
 }
 
-// A client's input is quoted in errors, in the log and in idempotency records. These quotes must be bounded, however
-// long the input is.
+// Errors, the log and idempotency records quote a client's input. The length of each quote must be bounded, however long the input is.
 func TestQuotedTextIsBounded(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer

@@ -35,8 +35,8 @@ func alive() uint64 {
 	return m.HeapAlloc
 }
 
-// A listing of any length takes about as much memory as a short one. The test is not parallel, because it would measure
-// other tests too. The state's own memory varies by some megabytes, so the listing is far larger than that.
+// A listing of any length takes about as much memory as a short one. The test is not parallel, because it would measure other tests too. The
+// memory that the catalog's state uses varies by some megabytes, so the test uses a listing that is far larger than this variation.
 func TestMemoryOfListings(t *testing.T) {
 	s := newSite(t)
 	h := s.node("n1")

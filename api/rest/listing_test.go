@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// fill writes table records for namespace a directly into the state, many in one transaction.
+// fill adds the given number of tables to the namespace "a". It writes their records directly into the state, with many records in each
+// transaction.
 func (s *site) fill(tables int) { s.fillNamed("table_", tables) }
 
 func (s *site) fillNamed(prefix string, tables int) {
@@ -95,8 +96,8 @@ func TestListingsThatBreakOff(t *testing.T) {
 	ask{method: "GET", path: tables + "?pageToken=&pageSize=2999"}.want(t, h, 200)
 }
 
-// Permissions are rechecked before the first byte is sent. A refused listing must release its view, or closing the
-// state would fail.
+// The node rechecks the caller's permissions before it sends the first byte of a listing. A refused listing must release its state.View.
+// Otherwise the test's cleanup fails when it closes the state.
 func TestPermissionsThatGoDuringAListing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -32,7 +32,8 @@ func (a *api) listNamespaces(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	}), nil
 }
 
-// createNamespace authorizes the request itself, because only the body names the parent namespace.
+// createNamespace creates a namespace. This handler performs the permission check, because the parent namespace is named only in the request
+// body.
 func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	req, err := serve.Parsed(c, wire.ParseCreateNamespace)
 	if err != nil {
@@ -55,14 +56,14 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return namespaceReply(info), nil
 }
 
-// existsForWriter reports whether the namespace exists and the caller is only a writer. A writer has a grant to write in the namespace, but
-// has no permission to create the namespace. A writer must get a conflict instead of a denial, because jobs run "create namespace if not
-// exists" before they write, and tolerate only a conflict.
+// existsForWriter reports whether the namespace exists and the caller is only a writer. Here, a writer is a caller that has a grant to write
+// in the namespace, but no permission to create the namespace. If such a caller tries to create the existing namespace, the response must be a
+// conflict instead of a denial. Jobs run "create namespace if not exists" before they write, and tolerate only a conflict.
 func (a *api) existsForWriter(ctx context.Context, c *serve.Call, on authz.Resource) bool {
 	if creates, err := c.Decide(ctx, authz.ActionCreateNamespace, on.Parent()); err != nil || !creates.LacksPermit() {
 		return false
 	}
-	// Load the namespace before checking the grant, because the load makes the node catch up, so that the check sees a new grant.
+	// Load the namespace before checking the grant. The load makes the node catch up, so the check also sees a grant that was just created.
 	if _, err := a.Catalog.LoadNamespace(ctx, c.Read, c.Warehouse, on.Namespace); err != nil {
 		return false
 	}
@@ -117,7 +118,7 @@ func namespaceReply(info *catalog.NamespaceInfo) *serve.Reply {
 	return &serve.Reply{Status: http.StatusOK, Body: [][]byte{shown.JSON()}, Index: info.Index}
 }
 
-// notNull returns an empty list instead of null.
+// notNull replaces a nil slice with an empty one, so that JSON encodes it as [] instead of null.
 func notNull(in []string) []string {
 	if in == nil {
 		return []string{}

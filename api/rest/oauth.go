@@ -63,7 +63,7 @@ type OpenOptions struct {
 	Logger *slog.Logger
 }
 
-// Open returns the protocol's routes without authentication.
+// Open returns the protocol's routes that need no authentication.
 func Open(opts OpenOptions) []serve.OpenRoute {
 	if opts.Logger == nil {
 		opts.Logger = slog.Default()
@@ -72,7 +72,7 @@ func Open(opts OpenOptions) []serve.OpenRoute {
 }
 
 const (
-	// maxFormBytes is far above the size of any client's form.
+	// maxFormBytes limits the body of a token request. Real clients send far less.
 	maxFormBytes = 64 << 10
 	// grantTimeout is long enough for a token request to wait for a leader election.
 	grantTimeout = 15 * time.Second
@@ -83,7 +83,7 @@ const (
 	typeJWT          = "urn:ietf:params:oauth:token-type:jwt"
 )
 
-// oauthError is an error in OAuth's form.
+// oauthError is an error that is sent in the format of OAuth 2.
 type oauthError struct {
 	status      int
 	code        string
@@ -124,7 +124,7 @@ func (o OpenOptions) tokens(g *gin.Context) {
 	serve.WriteJSON(g, http.StatusOK, body)
 }
 
-// grantName names the grant type in the audit log.
+// grantName returns the name that the audit log uses for the OAuth grant type.
 func grantName(exchanged bool) string {
 	if exchanged {
 		return "token_exchange"
@@ -232,7 +232,7 @@ func checkExchange(form url.Values) error {
 	return nil
 }
 
-// writeOAuthError sends an error in OAuth's form.
+// writeOAuthError sends an error response in the format of OAuth 2.
 func (o OpenOptions) writeOAuthError(g *gin.Context, err error) {
 	if o.AuthFailed != nil && (errors.Is(err, authn.ErrUnauthenticated) || errors.Is(err, authn.ErrUnavailable)) {
 		o.AuthFailed(authn.Reason(err))

@@ -139,8 +139,8 @@ func loads(h http.Handler, token string) int {
 	return w.Code
 }
 
-// Iceberg's clients send their id and secret in the form or in the header, or the secret alone. Later they exchange
-// their token, with or without the original credentials.
+// The node issues a token for each kind of request that Iceberg's clients send. A client sends its id and secret in the form or in the header,
+// or it sends only the secret. Later the client exchanges its token, with or without the original credentials.
 func TestTokensAsClientsAskForThem(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -166,7 +166,7 @@ func TestTokensAsClientsAskForThem(t *testing.T) {
 		"with itself":      form(there, func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }, append(exchange, token)...),
 		"alone":            form(there, nil, append(exchange, token)...),
 		"with credentials": form(there, basic(id, key), append(exchange, token)...),
-		// A client that was configured with a key as its token sends this exchange after an hour.
+		// A client may be configured with an API key in place of a token. After an hour, such a client tries to exchange the key for a token.
 		"a key": form(there, nil, append(exchange, key)...),
 	} {
 		got := tokenOf(t, w)
@@ -467,7 +467,8 @@ func TestRefusedTokensAreOnRecord(t *testing.T) {
 	}
 }
 
-// A restore replaces the state, including the public keys that verify tokens. The signing node notices that its key is missing.
+// A restore replaces the state, including the public keys that verify tokens. When a node issues its next token, it notices that its public
+// key is missing and stores the key again. The node's earlier tokens are then valid again.
 func TestWhatSignaturesAreCheckedWithComesBack(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)

@@ -57,7 +57,7 @@ func TestPastMasksFieldsThatHaveAMaskedNameToday(t *testing.T) {
 	}
 }
 
-// meanwhile wraps a History. It calls the function happen while a request waits for a change.
+// meanwhile wraps a History. When a request waits for a change, the wrapper calls the function in the field "happen".
 type meanwhile struct {
 	rest.History
 	happen func()

@@ -113,7 +113,7 @@ func (a *api) planCredentials(ctx context.Context, c *serve.Call, t *catalog.Tab
 	return given.StorageCredentials, nil
 }
 
-// plan plans a part of a scan. It pins the snapshot and the schema in the request, so that all parts use the same snapshot and schema.
+// plan plans a part of a scan. It writes the chosen snapshot and schema ids into q, so that the later parts use the same snapshot and schema.
 func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part planner.Part) (*catalog.Table, *wire.Planned, error) {
 	if a.Planner == nil {
 		return nil, nil, serve.Unsupported("This node plans no scans: set scan-planning-mode to client")
@@ -163,7 +163,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 	return t, out, nil
 }
 
-// scan returns the scan of a request, with the client's read restrictions.
+// scan loads the table and builds the scan that q requests. The scan applies the caller's row filter and column masks.
 func (a *api) scan(ctx context.Context, c *serve.Call, q *wire.PlanScan, reading serve.Reading) (*catalog.Table, *scan.Scan, error) {
 	t, err := a.Catalog.FindTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read, Decode: true, WithToday: reading.Identity() != ""})
 	if err != nil {
@@ -203,7 +203,8 @@ func planningModeOf(t *catalog.Table) string {
 // maxPlanID limits the length of a plan id, because the id becomes part of a URL path, and proxies limit the length of paths.
 const maxPlanID = 2000
 
-// maxRepeated limits the bytes of filters in a response: each file and each plan task repeats the filter.
+// maxRepeated limits the total size of the filter copies in one response. A response repeats the scan's filter for each file and each plan
+// task.
 const maxRepeated = 32 << 20
 
 // tasksOf returns the plan tasks for the remaining parts of a scan. Each task repeats the filter, so with a long filter
@@ -220,8 +221,9 @@ func tasksOf(q *wire.PlanScan, rest []planner.Part) (out []string) {
 	return out
 }
 
-// taskOf returns the plan task for a part of a scan. The task for the whole scan is the plan id. A task contains the request, so
-// nodes store nothing for a plan, and any node can respond. A task grants no permissions.
+// taskOf returns the plan task for a part of a scan. A plan task is an opaque string that the client sends back to get the files of that part.
+// The task for the whole scan also serves as the plan id. A task contains the encoded scan request, so nodes store nothing for a plan, and any
+// node can respond. A task grants no permissions.
 func taskOf(request string, part planner.Part) string {
 	return fmt.Sprintf("1.%d.%d.%s", part.From, part.To, request)
 }

@@ -11,7 +11,8 @@ import (
 
 var javaClient = http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0"}}
 
-// A plan has no sequence numbers, so an engine that rewrites the planned files would lose the lineage of their rows.
+// Java clients get no server-side plans for a table with row lineage. A plan has no sequence numbers, so an engine that rewrites the planned
+// files would lose the lineage of the rows.
 func TestNoPlansOfRowLineageForJava(t *testing.T) {
 	t.Parallel()
 	s, h, _ := peopleSite(t)

@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// slowStore counts the files that are read. Each read waits until open is closed.
+// slowStore counts the files that are read. Each read waits until the channel "open" is closed.
 type slowStore struct {
 	storage.Store
 	open    chan struct{}
@@ -53,7 +53,8 @@ func (s *slowStore) Download(ctx context.Context, location string) (io.Reader, i
 	return s.Store.Download(ctx, location)
 }
 
-// slowSite has a node whose default warehouse has a slow store, and a table with two manifests in it.
+// slowSite returns a slowStore, and a node that plans scans from this store. The node's default warehouse has the table a.t with two
+// manifests.
 func slowSite(t *testing.T) (*slowStore, http.Handler) {
 	t.Helper()
 	s := newSite(t)
@@ -104,7 +105,7 @@ func TestPlansShareReads(t *testing.T) {
 	}
 }
 
-// However many plans wait for a slow store, other requests are served.
+// The node still serves other requests, even if very many plans are waiting for a slow store.
 func TestTooManyPlans(t *testing.T) {
 	t.Parallel()
 	store, h := slowSite(t)

@@ -86,7 +86,8 @@ func (s *site) putFile(location string, body []byte) string {
 	return location
 }
 
-// manifestOf writes a manifest with files of a region, named REGION-0 and so on.
+// manifestOf writes a manifest that lists the given number of data files for a region. For the region EU, the files are named EU-0, EU-1 and
+// so on.
 func (s *site) manifestOf(location, region string, files int) manifesttest.Listed {
 	s.t.Helper()
 	entries := make([]manifesttest.DataFile, files)
@@ -116,7 +117,7 @@ func (s *site) deletesOf(location, region string) manifesttest.Listed {
 	}
 }
 
-// commitSnapshot makes a snapshot of these manifests the current one.
+// commitSnapshot commits a snapshot with the given manifests, and makes it the table's current snapshot.
 func (s *site) commitSnapshot(h http.Handler, path, location string, id int, manifests ...manifesttest.Listed) {
 	s.t.Helper()
 	list := s.putFile(fmt.Sprintf("%s/metadata/snap-%d-%s.avro", location, id, uuid.NewString()), manifesttest.Listing(manifests))
@@ -174,7 +175,8 @@ func TestPlan(t *testing.T) {
 		} else if diff := cmp.Diff(want, again.names()); diff != "" {
 			t.Errorf("%s again: (-want +got)\n%s", filter, diff)
 		}
-		// Java clients get no residual filter, because engines that use Iceberg's Java library would lose the rows that don't match it.
+		// Java clients get no residual filter, only the constant true. When an engine rewrites a file, Iceberg's Java library leaves out the parts
+		// that the residual filter excludes. The rows in those parts would be lost.
 		java := http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0 (commit 212aa894e919ff9fdf89160da4aadcbe6858ac01)"}}
 		for _, task := range decode[planned](t, ask{method: "POST", path: planPath, body: `{"filter":` + filter + `}`, header: java}.want(t, h, 200)).Tasks {
 			if string(task.Residual) != "true" {
@@ -232,7 +234,7 @@ func TestPlanInParts(t *testing.T) {
 	ask{method: "GET", path: planPath + "/" + first.PlanID}.wantError(t, h, 404, "NoSuchPlanIdException")
 }
 
-// lagging is a catalog on a node whose state is behind, except for linearizable reads.
+// lagging simulates the catalog of a node that is behind. FindTable returns an outdated table, unless the read is linearizable.
 type lagging struct {
 	rest.Catalog
 	behind *catalog.Table
@@ -264,7 +266,7 @@ func TestPlanOfASnapshotThatANodeLacks(t *testing.T) {
 	}
 }
 
-// A plan reveals no more than a load with access to the files would.
+// A plan reveals only what the caller could also learn by loading the table and reading its files.
 func TestPlansKeepToThePolicies(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

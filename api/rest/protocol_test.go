@@ -20,7 +20,8 @@ type fact struct {
 	statuses []string
 }
 
-// protocol parses protocol.txt. It returns the entries for single operations, and those for kinds of operations.
+// protocol parses protocol.txt. It returns the entries for single operations, and the entries that apply to a whole kind of operation: "*",
+// "change" or "body".
 func protocol() (operations, kinds map[string]fact, err error) {
 	raw, err := os.ReadFile("protocol.txt")
 	if err != nil {
@@ -102,7 +103,7 @@ var responded = struct {
 	seen map[string]bool
 }{seen: map[string]bool{}}
 
-// noted returns a listener that records each response in responded, and then calls next.
+// noted returns a callback for finished requests. The callback records the response in the variable "responded", and then calls next.
 func noted(next func(middleware.Done)) func(middleware.Done) {
 	return func(d middleware.Done) {
 		responded.Lock()

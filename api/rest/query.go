@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// page parses which part of a listing is requested.
+// page parses the query parameters pageToken and pageSize of a listing.
 func page(c *serve.Call) (ledger.Page, error) {
 	p := ledger.Page{Paged: c.Query.Has("pageToken"), Token: c.Query.Get("pageToken")}
 	if !c.Query.Has("pageSize") {
@@ -19,7 +19,7 @@ func page(c *serve.Call) (ledger.Page, error) {
 	size, err := strconv.ParseInt(text, 10, 32)
 	switch {
 	case errors.Is(err, strconv.ErrRange) && size > 0:
-		// The size is only an upper bound, so an overflow means no limit.
+		// The page size is only an upper bound, so a number that overflows is accepted. ParseInt has returned the largest int32 for it.
 	case err != nil || size < 1:
 		return p, serve.BadRequest("Invalid query: pageSize must be a positive number, not %q", text)
 	}
@@ -27,8 +27,7 @@ func page(c *serve.Call) (ledger.Page, error) {
 	return p, nil
 }
 
-// refsOnly reports whether only the snapshots that a branch or tag refers to are
-// requested.
+// refsOnly reports whether the client asks only for the snapshots that a branch or tag refers to.
 func refsOnly(c *serve.Call) (bool, error) {
 	if !c.Query.Has("snapshots") {
 		return false, nil

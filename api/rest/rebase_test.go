@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// firstAppend returns the members of a commit that appends a snapshot to an empty table, and writes its files.
+// firstAppend prepares a commit that appends a snapshot to an empty table. It writes the snapshot's manifest and manifest list. It returns the
+// JSON members of the commit's body, without the enclosing braces.
 func firstAppend(t *testing.T, location string, id int64) string {
 	t.Helper()
 	list, added := fmt.Sprintf("%s/metadata/snap-%d.avro", location, id), fmt.Sprintf("%s/metadata/%d-m0.avro", location, id)
@@ -28,8 +29,8 @@ func firstAppend(t *testing.T, location string, id int64) string {
 		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`, id, time.Now().UnixMilli(), list)
 }
 
-// The header decides whether a stale append is rebased, in a commit and in a transaction. Without it, the table's
-// property decides.
+// The header Floeberg-Rebase-Appends decides whether a stale append is rebased, both in a commit and in a transaction. If the header is
+// missing, the table property floeberg.rebase-appends decides.
 func TestRebaseHeader(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

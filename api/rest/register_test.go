@@ -40,7 +40,7 @@ func transaction(names ...string) string {
 	return `{"table-changes":[` + strings.Join(changes, ",") + `]}`
 }
 
-// write puts a table's metadata file into the warehouse and returns its location.
+// write puts a table's metadata file into the warehouse and returns the file's location.
 func (s *site) write(t testing.TB, folder, table string) string {
 	t.Helper()
 	place := s.root + "/default/" + folder + "/" + table
@@ -199,7 +199,7 @@ func TestReportedMetrics(t *testing.T) {
 	}
 }
 
-// Resources that only the body names are authorized too, before anything is changed.
+// Some resources are named only in the request body. The node checks the permissions on these resources too, before it changes anything.
 func TestPermissionsThatOnlyTheBodyTellsOf(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

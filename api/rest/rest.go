@@ -28,7 +28,7 @@ type Options struct {
 	// IdempotencyLifetime is how long an Idempotency-Key is remembered. The config response announces this value to clients. 0
 	// means that keys are not supported.
 	IdempotencyLifetime time.Duration
-	// Serving ends when the node stops. Requests that wait for events respond at that point. Optional.
+	// Serving is a context that is canceled when the node stops. Requests that are waiting for events then respond at once. Optional.
 	Serving context.Context
 }
 

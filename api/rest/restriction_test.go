@@ -45,7 +45,7 @@ var keeps = http.Header{"X-Iceberg-Client-Capabilities": {"vended-credentials, R
 
 func handsOut(o *nodeOptions) { o.ReadRestrictions = true }
 
-// restrictedSite returns a site with a table of people, and keys that may see only parts of it.
+// restrictedSite returns a site with a table of people. The site also has API keys that may see only some rows or columns of that table.
 func restrictedSite(t testing.TB, adjust ...func(*nodeOptions)) (*site, http.Handler) {
 	t.Helper()
 	s := newSite(t)
@@ -80,7 +80,7 @@ func TestReadersAreToldWhatTheyMustNotRead(t *testing.T) {
 		"analyst": `{"required-row-filter":` + onlyEU + `}`,
 		"support": `{"required-column-projections":` + noSSN + `}`,
 		"both":    `{"required-column-projections":` + noSSN + `,"required-row-filter":` + onlyEU + `}`,
-		// The writers' permission to read everything does not lift the restriction.
+		// The key "etl" is a writer and an analyst. Writers may read everything, but the analysts' row filter still applies.
 		"etl": `{"required-row-filter":` + onlyEU + `}`,
 	} {
 		if got := restrictionsOf(t, ask{method: "GET", path: table, as: who, header: keeps}.want(t, h, 200)); got != want {
@@ -89,7 +89,8 @@ func TestReadersAreToldWhatTheyMustNotRead(t *testing.T) {
 	}
 }
 
-// A client that does not declare that it enforces restrictions is refused, with the reason.
+// A restricted caller can load the table only if its client declares that it enforces restrictions. Otherwise the node refuses the request and
+// gives the reason.
 func TestWhoDoesNotKeepToRestrictionsIsShownNothing(t *testing.T) {
 	t.Parallel()
 	s, h := restrictedSite(t)
@@ -264,7 +265,8 @@ func TestRestrictionsOnRecord(t *testing.T) {
 	}
 }
 
-// The check that precedes vending credentials refuses a client that can't enforce the table's restrictions.
+// Before a node vends credentials, Call.Credentials checks the client. If the client can't enforce the table's restrictions, the check refuses
+// the request.
 func TestNoCredentialsForFilesThatMayBeReadInPart(t *testing.T) {
 	t.Parallel()
 	s, _ := restrictedSite(t)

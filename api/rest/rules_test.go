@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// overtaken is a catalog that lets a test run other requests in the middle of a call: between the authorization and the work, and
-// after a load.
+// overtaken is a catalog that lets a test run other requests in the middle of a call. The hook "before" runs after the authorization and
+// before the catalog operation. The hook "after" runs after a load.
 type overtaken struct {
 	*catalog.Catalog
 	before, after func()
@@ -72,7 +72,8 @@ func TestRulesHoldWhileTablesSwapNames(t *testing.T) {
 	}
 }
 
-// maskedSite has the table a.t in the directory a/t, with its data in a/data. A mask on the table restricts the writer "member".
+// maskedSite returns a site with the table a.t. The table's location is the directory a/t, and its data is in a/data. A mask that covers the
+// table applies to the key "member", which is a writer. The last result is the location of the table's metadata file.
 func maskedSite(t *testing.T) (s *site, h http.Handler, file string) {
 	t.Helper()
 	s = newSite(t)

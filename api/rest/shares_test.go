@@ -119,8 +119,8 @@ func TestOneClientLeavesSlotsToOthers(t *testing.T) {
 	}
 }
 
-// Administration needs reserved slots: the operator's own key may have used up its share, and other keys may occupy all
-// remaining slots.
+// Some request slots are reserved for administration. An operator needs them if the operator's own key has used up its share of the slots, or
+// if other keys occupy all remaining slots.
 func TestSlotsAreKeptForAdministration(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -159,8 +159,8 @@ func TestRequestsWithoutAKeyAreBounded(t *testing.T) {
 		}
 		ask{method: "POST", path: "/v1/oauth/tokens", as: "-"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/v1/config"}.want(t, c.h, 200)
-		// An unknown key gets a 503 instead of a 401. Another node may have just created the key, and without a free slot this node can't
-		// check.
+		// An unknown key gets a 503 instead of a 401. Another node may have just created the key. This node can't ask other nodes about the key,
+		// because the request has no slot.
 		ask{method: "GET", path: "/v1/config", as: "new"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/health", as: "-"}.want(t, c.h, 200)
 		elsewhere, w := form.request(), httptest.NewRecorder()

@@ -28,8 +28,8 @@ const (
 	maxSignings = 10_000
 )
 
-// signingRead is the consistency of the state that signatures depend on. A node asks the leader once a second instead of once for
-// each file. A revoked permission therefore stops working within a second.
+// signingRead is the read consistency for signing requests. It allows a state that is up to one second old. A node therefore asks the leader
+// once a second instead of once for each file, and a revoked permission stops working within a second.
 var signingRead = ledger.Read{Consistency: cluster.Bounded, MaxStaleness: time.Second}
 
 // allowSigning adds the settings for remote signing to a response.
@@ -64,7 +64,7 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err := jsonbody.Decode(c.Body, req); err != nil {
 		return nil, err
 	}
-	// The permissions are rechecked at the end, regardless of the consistency that the client asks for.
+	// Ignore the consistency that the client asks for. A stale read would skip the recheck of the permissions that follows this handler.
 	c.Read = ledger.Read{Revision: c.Read.Revision}
 	action, caching := authz.ActionCommitTable, "no-cache"
 	if req.Reads() {
@@ -103,8 +103,8 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return rep, err
 }
 
-// sign signs a request for a file below the table's location. If everywhere is true, it also accepts the table's other
-// directories, which takes longer.
+// sign signs a request for a file below the table's location. If the parameter everywhere is true, sign also accepts files in the table's
+// other directories. Checking those directories takes longer.
 func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, read ledger.Read, everywhere bool) (*access.Signed, error) {
 	if read.Revision = c.Read.Revision; read.Revision != 0 {
 		everywhere = true // Do the full check, because another table may own the past location now.

@@ -213,7 +213,7 @@ func TestSigningForAStagedTable(t *testing.T) {
 	}
 	create.header = http.Header{"X-Iceberg-Access-Delegation": {"remote-signing"}}
 	config, properties := settingsIn(t, create.want(t, h, 200).Body.Bytes())
-	// A client may ignore the signer and use its own keys.
+	// A client may ignore the signer and use its own storage keys. The response must not overwrite these keys, not even with empty values.
 	for _, name := range []string{"s3.access-key-id", "s3.secret-access-key", "s3.session-token"} {
 		if value, ok := config[name]; ok {
 			t.Errorf("%s is %q, and would replace the client's own", name, value)

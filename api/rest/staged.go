@@ -16,13 +16,14 @@ import (
 // The catalog stores nothing about a staged table. The client therefore sends the table's directories with each request for remote signing
 // or for new credentials. The catalog checks each of these requests as if the client were staging a new table with those directories.
 const (
-	// stagedLocation is the parameter and the signing property with the table's location.
+	// stagedLocation names the query parameter and the signing property that carry the table's location.
 	stagedLocation = "location"
-	// stagedFolders is the parameter and the signing property with the table's other directories, separated by newlines.
+	// stagedFolders names the query parameter and the signing property that carry the table's other directories, separated by newlines.
 	stagedFolders = "folders"
 )
 
-// stagedProperties returns the values that the client of a staged table sends back.
+// stagedProperties encodes a staged table's location and other directories as properties. The client sends these properties back when it
+// requests a signature or new credentials.
 func stagedProperties(own folders.Folders) map[string]string {
 	// Keep the location's original spelling, because clients choose a credential by comparing its prefix with their paths.
 	out := map[string]string{stagedLocation: own[0].Spelling}
@@ -32,7 +33,7 @@ func stagedProperties(own folders.Folders) map[string]string {
 	return out
 }
 
-// stagedQuery returns stagedProperties as the end of a URL.
+// stagedQuery returns the result of stagedProperties as a URL query, including the leading "?".
 func stagedQuery(own folders.Folders) string {
 	query := url.Values{}
 	for name, value := range stagedProperties(own) {

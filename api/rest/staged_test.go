@@ -17,15 +17,15 @@ type staging struct {
 	*site
 	h     http.Handler
 	store *fakeStore
-	// root is the root of the warehouse. grant is the key of the team's grant on the namespace a.
+	// root is the root of the warehouse. The field "grant" is the state key of the team's grant on the namespace "a".
 	root  string
 	grant []byte
 	first withAccess
 	renew ask
 }
 
-// newStaging creates a site and stages the table a.t. The argument fields holds extra JSON members for the create
-// request, in which ROOT stands for the warehouse's root.
+// newStaging creates a site and stages the table a.t. The parameter "fields" contains extra JSON members for the create request. In these
+// members, ROOT stands for the warehouse's root.
 func newStaging(t *testing.T, fields string) *staging {
 	t.Helper()
 	s := &staging{site: newSite(t), store: newFakeStore()}
@@ -52,7 +52,7 @@ func TestStagedTableRenewsItsCredentials(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newStaging(t, fields)
-			// Each node has its own cache of credentials, and knows nothing of the staged table.
+			// Each renewal goes to a new node. The new node has no cached credentials, and knows nothing of the staged table.
 			wantRenewal := func(node string) {
 				t.Helper()
 				store := newFakeStore()

@@ -140,7 +140,8 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		delete(access.Config, planningMode) // a server-side plan can't mask the values of identity partitions
 	}
 	rep.Document, rep.Secret = document(t, refs), access.HasSecrets()
-	// Compute the ETag last. It depends on the lifetime of the credentials, and newly vended ones may have a different lifetime.
+	// Compute the ETag after vending the credentials. The ETag depends on the lifetime of the credentials, and new credentials may have a
+	// different lifetime than earlier ones.
 	rep.ETag = etag(c, t, refs, reading, files.identity(t))
 	shown := wire.Loaded{MetadataLocation: t.MetadataLocation, Metadata: t.Metadata, Access: access, Restrictions: limits.JSON(), Labels: labelsOf(&t.Labels)}
 	rep.Body, err = shown.Pieces()
@@ -197,7 +198,8 @@ func (a *api) commitTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return tableReply(c, t, reading, nil)
 }
 
-// checkCommit parses a commit, alone or in a transaction, and checks the permissions that the commit needs besides authz.OpUpdate.
+// checkCommit parses a commit to one table. The commit may be part of a transaction. Some commits need more permissions than authz.OpUpdate,
+// and checkCommit checks those additional permissions.
 func checkCommit(ctx context.Context, c *serve.Call, id catalog.Identifier, requirements, updates []byte) (req catalog.CommitTable, reading serve.Reading, err error) {
 	req.Identifier = id
 	if req.Requirements, err = iceberg.ParseRequirements(requirements); err != nil {

@@ -16,8 +16,9 @@ type probe struct {
 	hidden, absent ask
 }
 
-// probes returns the probes to measure: for namespaces, and for tables and views in both a visible and a hidden namespace. Both requests of
-// a probe use paths with equivalent policies, because the path determines which policies are evaluated, and so affects the timing.
+// probes returns the probes to measure. They cover namespaces, tables and views. Tables and views are probed both in a visible namespace and
+// in a hidden one. Equivalent policies apply to the two paths of a probe. This is needed because the path determines which policies are
+// evaluated, and so affects the timing.
 func probes() (all []probe) {
 	add := func(name, method, body, hidden, absent string) {
 		at := func(path string) ask {

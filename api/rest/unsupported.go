@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// unsupported returns the operations that the protocol defines and this catalog lacks. They are not in the list of endpoints. A
-// client that tries such an operation anyway gets a "not supported" error. Without these routes it would get a 404, which looks
+// unsupported returns routes for the protocol's operations that this catalog does not implement. The config response does not advertise these
+// operations. If a client tries one anyway, it gets a "not supported" error. Without these routes, the client would get a 404, which looks
 // like a missing table.
 func unsupported() []serve.Route {
 	const functions = "Functions are not supported"

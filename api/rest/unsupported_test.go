@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// An operation of the protocol that floeberg lacks is not advertised. It returns 406 to a caller that may load the namespace.
+// If floeberg does not implement an operation of the protocol, it does not advertise the operation. A caller that may load the namespace gets
+// a 406 for such an operation.
 func TestUnsupportedOperations(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")

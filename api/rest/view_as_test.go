@@ -10,7 +10,7 @@ import (
 
 func as(principal string) http.Header { return http.Header{"Floeberg-View-As": {principal}} }
 
-// teamPolicies give each of two teams its own namespace, and let the lead see policies and one namespace.
+// teamPolicies let each of the teams "a" and "b" read its own namespace. They let the group "lead" see the policies.
 const teamPolicies = `
 	@id("admin") permit (principal in Floeberg::Group::"admin", action, resource);
 	@id("way") permit (principal, action in [Floeberg::Action::"GetConfig", Floeberg::Action::"ListNamespaces"], resource == Floeberg::Warehouse::"default");

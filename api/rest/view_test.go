@@ -307,7 +307,7 @@ func TestViewNames(t *testing.T) {
 		ask{method: "POST", path: views, body: createViewBody(name, "select 1")}.want(t, h, 200)
 		ask{method: "GET", path: views + "/" + path}.want(t, h, 200)
 	}
-	// An existing view can be read regardless of its name.
+	// A view that already exists can be loaded even if its name would be refused for a new view.
 	s.put(state.ViewKey("default", []string{"a"}, "*"), encode(t, &state.ViewEntry{Id: []byte("0123456789abcdef"), Location: s.root + "/default/v", Metadata: []byte(`{}`)}))
 	ask{method: "GET", path: views + "/*"}.want(t, h, 200)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// AgeHeader is set on responses to bounded and stale reads. It has the seconds since the node's state was last known to
-// be current, or "unknown". The standard header Age would mean that the response came from a cache.
+// AgeHeader is set on responses to bounded and stale reads. Its value is the number of seconds since the node's state was last known to be
+// current, or "unknown". The standard header Age is not used, because Age would mean that the response came from a cache.
 const AgeHeader = "Floeberg-Age"
 
 // Ledger is the part of ledger.Ledger that bounded and stale reads need.
@@ -32,12 +32,14 @@ func (c *Call) acceptsOldState() bool {
 	return c.Read.Consistency != cluster.Linearizable && !c.Route.Operates && c.server.opts.Ledger != nil
 }
 
-// beginOldRead prepares a bounded or stale read. It waits until the node has applied the client's last change. It authenticates the call
-// first, so that the wait uses one of the principal's request slots: many clients may share an address and its slots. The call is
-// authenticated again after the wait, because the awaited change may have revoked the key.
+// beginOldRead prepares a bounded or stale read. It waits briefly until the node has applied the changes that it has acknowledged, so that a
+// client sees its own last change.
 //
-// beginOldRead also records when the node's state was last known to be current. It must record this time before the state is read, or the
-// response could look newer than it is.
+// The call is authenticated before the wait. The wait then occupies one of the principal's request slots, and not a slot of the client's
+// address, which many clients may share. The call is authenticated again after the wait, because an awaited change may have revoked the key.
+//
+// beginOldRead also records when the node's state was last known to be current. It must record this time before the state is read. Otherwise
+// the response could report an age that is too low.
 func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
 	if !c.acceptsOldState() {
 		return nil
@@ -68,8 +70,8 @@ func (s *server) renewReadIndex(ctx context.Context, c *Call) error {
 	return nil
 }
 
-// outdatedAfter is the age at which a node's state is considered outdated. It is much longer than an election, and much
-// shorter than the minimum age of the orphan files that engines delete.
+// outdatedAfter is the age at which a node's state is considered outdated. It is much longer than an election. It is much shorter than the age
+// that an orphan file must reach before an engine deletes the file.
 const outdatedAfter = time.Minute
 
 // MayBeOutdated reports whether this is a stale read on a node that has long been without a leader.

@@ -22,8 +22,8 @@ type Auditor interface {
 	// AddFailure queues a record of a failed authentication. Frequent failures are
 	// combined into one record.
 	AddFailure(r audit.Record)
-	// AddBefore records an operation that is about to run. If it returns an error, which
-	// is audit.ErrUnavailable, the operation must not run.
+	// AddBefore records an operation that is about to run. If the record can't be written, AddBefore returns audit.ErrUnavailable, and the
+	// operation must not run.
 	AddBefore(ctx context.Context, r audit.Record) error
 	// Announce is like AddBefore, but does not wait for the write, so the caller can prepare the operation meanwhile.
 	// The operation must not take effect until the returned function has returned nil.
@@ -69,8 +69,8 @@ func FailureRecord(ctx context.Context, err error) audit.Record {
 	return r
 }
 
-// TokenRecord returns the audit record of a token that was issued to a principal. The token has no more permissions
-// than the principal; grant is the OAuth grant type.
+// TokenRecord returns the audit record of a token that was issued to a principal. The token has no more permissions than the principal. The
+// parameter grant is the OAuth grant type.
 func TokenRecord(ctx context.Context, p *authz.Principal, grant string) audit.Record {
 	r := recordOf(ctx, p)
 	r.Event, r.Decision, r.Reason = audit.Credentials, audit.Allow, grant
@@ -91,8 +91,8 @@ func (c *Call) recordDenial(action authz.Action, resource authz.Resource, decisi
 	}
 }
 
-// recordAllowed writes an allowed operation to the audit log if it is audited. A change
-// must be recorded before it is made.
+// recordAllowed writes an audit record for an allowed operation. It does so only if the route is audited, or if the request uses ViewAsHeader.
+// For a change, the record must be written before the change is made.
 func (c *Call) recordAllowed(ctx context.Context, action authz.Action, resource authz.Resource, decision authz.Decision) error {
 	if !c.Route.audited() && c.viewedAs == "" {
 		return nil
@@ -138,7 +138,8 @@ func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, deci
 	return r
 }
 
-// circumstances returns the request context that policies could use at the time of the decision.
+// circumstances returns the request's attributes that were available to policies, such as the authentication method. The argument is the time
+// of the authorization decision.
 func (c *Call) circumstances(at time.Time) audit.Circumstances {
 	under := c.AuthzRequest("", authz.Resource{})
 	out := audit.Circumstances{
@@ -151,7 +152,8 @@ func (c *Call) circumstances(at time.Time) audit.Circumstances {
 }
 
 // recordOutcome writes the outcome of an allowed change to the audit log, with one record for each changed object. If a change of several
-// objects was denied, it writes these records too, because the denial's own record names only one of the objects.
+// objects was denied, recordOutcome also writes outcome records, for up to maxDeniedTargets objects. The denial's own record names only one of
+// the objects.
 func (c *Call) recordOutcome(rep *Reply, err error) {
 	targets := c.targets
 	switch {

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// readPeriod is how long one audit record covers further reads of the same table by the same caller.
+	// readPeriod is the minimum time between two audit records for one caller's reads of the same table.
 	readPeriod = time.Hour
 	// maxReads limits the entries in the cache of recently audited reads.
 	maxReads = 100_000

@@ -21,19 +21,18 @@ import (
 
 // Authorizer decides whether a principal may do something.
 type Authorizer interface {
-	// Authorize decides a request. If firm is true, Authorize confirms that its state is current before it returns a denial. It returns an
-	// error if it can't confirm this.
+	// Authorize decides a request. If the parameter firm is true, a denial must be based on the current state. If Authorize then can't confirm
+	// that the node's state is current, it returns an error instead of the denial.
 	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error)
-	// Filter returns a listing filter for the direct children of r.Resource that have the given kind. It also returns
-	// the filter's read set.
+	// Filter returns a listing filter for resources of the given kind directly below r.Resource. It also returns the filter's read set: the
+	// state records that the filter depends on, with their revisions.
 	Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error)
 	// LabelUse returns how the policies that apply in a warehouse depend on labels.
 	LabelUse(v *state.View, warehouse string) (authz.LabelUse, error)
-	// Recheck returns an error if records that earlier decisions depended on have
-	// changed.
+	// Recheck returns an error if a record in readSet has changed. The read set lists the state records that earlier decisions depended on.
 	Recheck(ctx context.Context, readSet []authz.KeyRevision) error
-	// LiftedPolicySets returns the policy sets in which a policy forbids or restricts reading under the old name
-	// (from), but not under the new name (to).
+	// LiftedPolicySets returns the policy sets that would stop protecting an object after a rename. In each returned set, a policy forbids or
+	// restricts reading under the old name (from), but not under the new name (to).
 	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error)
 }
 
@@ -76,8 +75,8 @@ func (c *Call) authorize(ctx context.Context, action authz.Action, resource auth
 	return decision, c.recordAllowed(ctx, action, resource, decision)
 }
 
-// Filter returns a listing filter for the resources of the given kind that are direct children of in. The filter matches the resources on
-// which the principal may perform action.
+// Filter returns a listing filter for resources of the given kind. The parameter "in" is their direct parent. The filter matches a resource if
+// the principal may perform the action on that resource.
 func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resource, kind authz.Kind) (ledger.Filter, error) {
 	filter, readSet, err := c.authorizer.Filter(ctx, c.AuthzRequest(action, in), kind)
 	if err != nil {
@@ -152,7 +151,7 @@ func (c *Call) AuthzRequest(action authz.Action, resource authz.Resource) authz.
 	}
 }
 
-// versions names the policy sets that took part in a decision, with their versions.
+// versions formats the names and versions of the policy sets that took part in a decision.
 func versions(of map[string]uint64) string {
 	var b strings.Builder
 	for _, scope := range slices.Sorted(maps.Keys(of)) {

@@ -71,11 +71,12 @@ type authorization struct {
 	checked bool
 	// readSet lists the records that the results depend on.
 	readSet []authz.KeyRevision
-	// loads are the tables for which ActionLoadTable was allowed.
+	// loads lists the tables that the call was allowed to load, each with its read restrictions.
 	loads []load
-	// inapplicable are the restrictions that were found not to apply.
+	// inapplicable lists the masks and filters that the call has ignored, because the table or view did not exist or lacked the restricted
+	// columns.
 	inapplicable []inapplicable
-	// grantedIn is the warehouse in which a grant has allowed a write, or nil.
+	// grantedIn is set if a grant, rather than a policy, has allowed a write in this call. It names the warehouse of that write.
 	grantedIn *string
 }
 
@@ -146,14 +147,13 @@ func SplitNamespace(joined string) catalog.Namespace {
 	return strings.Split(joined, Separator)
 }
 
-// referencedBy is the parameter in which engines name the views that a read goes
-// through.
+// referencedBy is the name of a query parameter. If an engine reads a table through views, the engine lists these views in the parameter.
 const referencedBy = "referenced-by"
 
-// maxReferences bounds how many views may be named.
+// maxReferences limits the number of views in the query parameter referenced-by.
 const maxReferences = 64
 
-// referringViews parses the views that a read goes through, outermost first.
+// referringViews parses the query parameter referenced-by. It returns the views through which the engine reads, outermost first.
 func referringViews(warehouse, text string) ([]authz.Resource, error) {
 	if text == "" {
 		return nil, nil
@@ -163,7 +163,7 @@ func referringViews(warehouse, text string) ([]authz.Resource, error) {
 	}
 	var out []authz.Resource
 	for item := range strings.SplitSeq(text, ",") {
-		// Decode the item again, because clients encode a comma within a name twice, to distinguish it from the separator.
+		// Decode the item a second time. Clients percent-encode a comma in a name twice, so that it differs from the commas between the items.
 		name, err := url.PathUnescape(item)
 		levels := SplitNamespace(name)
 		if err != nil || len(levels) < 2 || slices.Contains(levels, "") {

@@ -10,8 +10,9 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// Delegate makes authorization decisions for a user of the calling engine. It keeps no read set, so the handler must first wait
-// for a current state. Policies don't get the user's address, because the node does not know it.
+// Delegate makes authorization decisions for a user of the calling engine. Its decisions use this node's state and are not rechecked later.
+// The handler must therefore wait until that state is current before it asks for a decision. Policies don't get the user's address, because
+// the node does not know the address.
 type Delegate struct {
 	call *Call
 	user authz.Principal
@@ -39,13 +40,13 @@ func (d Delegate) Filter(ctx context.Context, action authz.Action, in authz.Reso
 	return filter, err
 }
 
-// SchemaHistory returns the schemas in a table's metadata document. It shares its cache with loads of restricted
-// tables.
+// SchemaHistory returns the schemas in a table's metadata document. The result is cached. Loads of restricted tables use the same cache.
 func (d Delegate) SchemaHistory(document [][]byte, name Document) (*types.SchemaHistory, error) {
 	return Reading{schemaHistories: d.call.server.schemaHistories}.schemaHistory(document, name)
 }
 
-// Split looks up a table or view in v, and splits set into the restrictions that apply to its columns and the rest.
+// Split looks up a table or view in v, and divides the given restrictions into two sets. The first set applies to the columns of that table or
+// view. The second set does not.
 func (d Delegate) Split(v *state.View, on authz.Resource, set restriction.Set) (applying, inapplicable restriction.Set, err error) {
 	return d.call.server.splitIn(v, on, set)
 }
@@ -55,7 +56,7 @@ type DelegatedCheck struct {
 	// Operation is the engine's name for the requested operation.
 	Operation string
 	Allowed   bool
-	// Reason is a fixed keyword that is set if the denial does not come from the authorizer.
+	// Reason is set if the request was denied by something other than the authorizer. It is one of a fixed set of keywords.
 	Reason string
 	// Action is "" if no policy was evaluated.
 	Action   authz.Action

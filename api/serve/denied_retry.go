@@ -9,9 +9,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// protectCommittedFiles replaces the denial of a retried commit with an "unknown outcome" error if an earlier attempt has succeeded. The
-// retry can be denied if the first response was lost, and the caller's token or permission ended before the retry. After a 401, 403 or 404,
-// Iceberg's Java client would delete the commit's files, although the table now needs them.
+// protectCommittedFiles handles the denial of a retried commit. If an earlier attempt has succeeded, it replaces the denial with an "unknown
+// outcome" error. This case arises if the first response was lost, and the caller's token or permission ended before the retry. After a 401,
+// 403 or 404, Iceberg's Java client would delete the commit's files, although the table now needs them.
 func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 	keyedCommit := c.Route.Action == authz.ActionCommitTable && c.idempotencyKey != ""
 	if !keyedCommit || c.server.opts.Ledger == nil {

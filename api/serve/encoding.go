@@ -27,7 +27,7 @@ func (e encoding) token() string {
 	}
 }
 
-// suffix distinguishes the ETags of differently encoded bodies.
+// suffix returns the text that is appended to an ETag for this encoding, so that each encoding of a body has its own ETag.
 func (e encoding) suffix() string {
 	if e == encodingNone {
 		return ""
@@ -43,7 +43,8 @@ type accepted struct {
 	only bool
 }
 
-// preference orders encodings of equal weight: zstd is faster and smaller.
+// preference decides between encodings to which the client gives equal weight. zstd comes first, because it is faster than gzip and its output
+// is smaller.
 var preference = []encoding{encodingZstd, encodingGzip}
 
 // accept parses Accept-Encoding. Malformed items are skipped: at worst the response is not compressed.

@@ -39,7 +39,7 @@ var (
 	errNotReady = errors.New("not ready")
 )
 
-// ErrJoinToken is the failed authentication of a new machine.
+// ErrJoinToken is returned when a new machine presents an unknown, expired or revoked join token. It counts as a failed authentication.
 var ErrJoinToken error = &authn.TokenError{Word: "join_token", Err: errors.New("unknown, expired or revoked")}
 
 // requestError is a bad request whose text is sent to the client.
@@ -116,9 +116,9 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindAlreadyExists:       {status: http.StatusConflict, errorType: "AlreadyExistsException"},
 	ledger.KindNotEmpty:            {status: http.StatusConflict, errorType: "NamespaceNotEmptyException"},
 	ledger.KindCommitFailed:        {status: http.StatusConflict, errorType: "CommitFailedException"},
-	// An unknown outcome must never be a 502, 503 or 504. After those statuses, older Java clients either retry without an Idempotency-Key,
-	// or delete files that the commit needs. A 500 is safe. Java 1.12 retries it with the same Idempotency-Key. DuckDB retries it without a
-	// key, but the catalog recognizes the repeated commit by its snapshot.
+	// An unknown outcome must never be a 502, 503 or 504. After those statuses, older Java clients either retry without an Idempotency-Key, or
+	// delete files that the commit needs. A 500 is safe. After a 500, Iceberg's Java library 1.12 retries the commit with the same
+	// Idempotency-Key. DuckDB retries the commit without a key, but the catalog recognizes the repetition by the commit's snapshot.
 	ledger.KindCommitUnknown: {status: http.StatusInternalServerError, errorType: "CommitStateUnknownException"},
 	ledger.KindRevoked:       {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryBusy},
 	ledger.KindUnavailable:   {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryUnavailable},
@@ -173,7 +173,8 @@ var otherErrors = []struct {
 	{archive.ErrDamaged, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
 	{archive.ErrForeign, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
 	{archive.ErrNewerFormat, errorResponse{status: http.StatusConflict, errorType: "DamagedBackupException"}},
-	// These messages don't reveal the cluster key's location or the details of the problem. Operators find both in the status and the log.
+	// secret.ErrWrongKey and secret.ErrUnavailable get fixed messages, so that the response reveals neither the cluster key's location nor the
+	// details of the problem. Operators find both in the output of "floeberg secret status" and in the log.
 	{secret.ErrRefused, errorResponse{status: http.StatusConflict, errorType: "SecretKeyException"}},
 	{secret.ErrNoKey, errorResponse{status: http.StatusConflict, errorType: "SecretKeyException"}},
 	{secret.ErrWrongKey, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "This node can't read the cluster's secrets: its --secret-key is not the cluster's key; 'floeberg secret status' shows which it has", retryAfter: retryUnavailable}},

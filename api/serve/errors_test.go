@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// kinds reads the kinds of refusals from the source, so that the tests notice a new kind that has no response of its own.
+// kinds parses the source code of package ledger, and returns all ledger.Kind constants. The tests therefore notice if a new kind has no
+// response of its own.
 func kinds(t *testing.T) []ledger.Kind {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "../../internal/ledger/error.go", nil, 0)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// encodedTag returns the ETag of a body in an encoding. An ETag identifies bytes, so
-// each encoding needs its own.
+// encodedTag returns the ETag for a body that is sent with the content encoding e. An ETag identifies exact bytes, so each encoding needs its
+// own ETag.
 func encodedTag(etag string, e encoding) string {
 	return strings.TrimSuffix(etag, `"`) + e.suffix() + `"`
 }
@@ -17,8 +17,8 @@ func MatchesETag(h http.Header, etag string) bool {
 	return ok
 }
 
-// heldTag returns the form of the ETag that the client sent in If-None-Match. ETags without quotes match too: older servers sent
-// unquoted ETags, and clients send them back.
+// heldTag searches If-None-Match for the given ETag, in any content encoding. It returns the ETag of the encoding that matched. ETags without
+// quotes match too, because older servers sent unquoted ETags, and clients send those back.
 func heldTag(h http.Header, etag string) (held string, ok bool) {
 	for _, line := range h.Values("If-None-Match") {
 		for item := range strings.SplitSeq(line, ",") {

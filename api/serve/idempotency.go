@@ -45,8 +45,9 @@ func idempotencyKey(h http.Header) (string, error) {
 // table or view with another UUID.
 const ExpectedUUIDHeader = "Floeberg-Expected-Uuid"
 
-// expectedMetadataHeader makes an unregister, or a register with overwrite, fail if the table has another metadata file.
-// Its value is escaped like a segment of a path.
+// expectedMetadataHeader names the metadata file that the client expects the table to have. If the table has a different metadata file, the
+// request fails. The header applies when a client unregisters a table, or registers one with overwrite. The value is escaped like a segment of
+// a URL path.
 const expectedMetadataHeader = "Floeberg-Expected-Metadata"
 
 // Change returns the principal, the Idempotency-Key and the read set of a change, for the catalog. It panics if the handler has
@@ -84,7 +85,8 @@ func (c *Call) guards() (all []ledger.Guard) {
 		all = append(all, ledger.Guard{Key: e.Key, Revision: e.Revision})
 	}
 	if c.recheckInapplicable(c.Request.Context()) != nil {
-		// Add a precondition that always fails, so that the call is restarted. No record has this revision.
+		// A restriction that the call has ignored may apply now. To restart the call, add a precondition that always fails: no record has the
+		// revision math.MaxUint64.
 		all = append(all, ledger.Guard{Key: state.RulesMarkKey(c.Warehouse), Revision: math.MaxUint64})
 	}
 	return all

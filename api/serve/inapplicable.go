@@ -23,7 +23,7 @@ type inapplicable struct {
 	revision uint64
 }
 
-// Applying filters set down to the restrictions that apply to the columns of the given table or view. It uses this node's state.
+// Applying returns those of the given restrictions that apply to the columns of a table or view. It uses this node's state.
 func (c *Call) Applying(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, error) {
 	set, _, err := c.split(ctx, on, set)
 	return set, err
@@ -48,8 +48,9 @@ func (c *Call) SchemaHistory(ctx context.Context, of authz.Resource) (*types.Sch
 	return all[0], nil
 }
 
-// narrow removes the inapplicable restrictions from decision, and remembers them for the recheck. The call is restarted
-// if the table or view gains one of the restricted columns in the meantime.
+// narrow removes a restriction from the decision if the restriction does not apply to the columns of the table or view. It remembers the
+// removed restrictions for recheckInapplicable. If the table or view gains one of the restricted columns while the call runs, the call is
+// restarted.
 func (c *Call) narrow(ctx context.Context, on authz.Resource, decision *authz.Decision) error {
 	applying, rest, err := c.split(ctx, on, decision.Restrictions)
 	if err != nil {
@@ -84,8 +85,8 @@ func (s *server) warehouseOf(r authz.Resource) string {
 	return r.Warehouse
 }
 
-// splitIn looks up a table or view in v, and splits set into the restrictions that apply to its columns and the rest. A
-// table or view that does not exist is treated as having no columns.
+// splitIn looks up a table or view in v, and divides the given restrictions into two sets. The first set applies to the columns of that table
+// or view. The second set does not. If the table or view does not exist, splitIn treats it as having no columns.
 func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) (applying, rest restriction.Set, err error) {
 	if !set.DependsOnColumns() || s.warehouseOf(on) == "" {
 		return set, nil, nil
@@ -103,8 +104,8 @@ func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) 
 	return applying, rest, nil
 }
 
-// splitForVersion splits set into the restrictions that apply to the columns of an object version, and the rest. If the
-// schemas can't be read, all restrictions apply, so that one damaged table does not fail a listing.
+// splitForVersion is like splitIn, but uses the columns of the given version of a table or view. If the schemas can't be read, all
+// restrictions apply. One damaged table therefore does not fail a whole listing.
 func (s *server) splitForVersion(v *state.View, seen *catalog.ObjectVersion, set restriction.Set) (applying, rest restriction.Set) {
 	schemaHistories, err := seen.SchemaHistories(v, s.schemaHistories)
 	if err != nil || len(schemaHistories) == 0 {
@@ -127,8 +128,9 @@ func (s *server) applyingTo(ctx context.Context, seen *catalog.ObjectVersion, se
 	return applying, nil
 }
 
-// recheckInapplicable returns authn.ErrChanged if an ignored restriction has become applicable since the decision. The read set can't
-// detect this, because it omits the table's record. If it included that record, every commit to the table would restart the call.
+// recheckInapplicable returns authn.ErrChanged if a restriction that the call has ignored has become applicable since the decision. The call's
+// read set can't detect this, because the read set omits the table's record. If the read set included that record, every commit to the table
+// would restart the call.
 func (c *Call) recheckInapplicable(ctx context.Context) error {
 	if len(c.authorization.inapplicable) == 0 {
 		return nil

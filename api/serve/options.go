@@ -25,7 +25,7 @@ type Options struct {
 	// Ledger lets bounded and stale reads wait for the changes that this node has acknowledged, and report the age of their
 	// state. If Ledger is nil, these reads neither wait nor report an age.
 	Ledger Ledger
-	// FindPerson returns the user of an identity provider that ViewAsHeader names, or nil. Optional.
+	// FindPerson looks up the identity provider's user that a request names in ViewAsHeader. It returns nil if there is no such user. Optional.
 	FindPerson func(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error)
 	// Timeline lets clients read a warehouse as it was at a past point in time. It requires Ledger to be set. Optional.
 	Timeline Timeline
@@ -34,7 +34,7 @@ type Options struct {
 	CurrentAt func() time.Time
 	// Audit is the audit log; nil discards all records.
 	Audit Auditor
-	// DefaultWarehouse returns the warehouse that the audit log names for a request without one. Optional.
+	// DefaultWarehouse returns the name of the default warehouse. If a request names no warehouse, the audit log records this name. Optional.
 	DefaultWarehouse func() string
 	// NodeID is sent in a header of each response. Required.
 	NodeID string
@@ -44,12 +44,12 @@ type Options struct {
 	Ready func() error
 	// ReadyForReads is like Ready, but for stale reads. Default: Ready.
 	ReadyForReads func() error
-	// InRotation returns the reason why clients should be routed to other nodes although this node is ready, or nil. Optional.
+	// InRotation returns an error if clients should be routed to other nodes even though this node is ready. The error gives the reason.
+	// Optional.
 	InRotation func() error
 	// Promoted returns an error while a ready node waits to be promoted to voter. Optional.
 	Promoted func() error
-	// HasMember reports whether the given IP address belongs to a cluster member. If it is nil, all addresses are
-	// treated as external.
+	// HasMember reports whether the given IP address belongs to a cluster member. If HasMember is nil, all addresses are treated as external.
 	HasMember func(ip string) bool
 	// Warnings returns problems of a ready node, in words that anybody may read.
 	// Optional.
@@ -69,8 +69,8 @@ type Options struct {
 	// ReadRestrictions lets a client load a restricted table if the client enforces read restrictions. If it is false,
 	// such a table can't be loaded.
 	ReadRestrictions bool
-	// GuardViewOwners makes authz.ActionDecideForUsers a requirement for writing a view that Trino runs as the view's
-	// owner.
+	// GuardViewOwners protects the views that Trino runs with the permissions of the view's owner. If it is set, a principal needs
+	// authz.ActionDecideForUsers to write such a view.
 	GuardViewOwners bool
 
 	// Consistency applies to reads that do not choose one. Default linearizable.

@@ -30,9 +30,9 @@ func (c *Call) Visibility(ctx context.Context, table authz.Resource) catalog.Vis
 	return VisibilityUnder(set)
 }
 
-// ReadingOrOutline is like Reading, but lets a restricted caller receive the table's outline instead of its full metadata. The
-// client must opt in with management.OutlineHeader. Engines don't opt in, because they would mistake the outline for the table.
-// To get an outline in response to a change, the caller also needs authz.OpOperate.
+// ReadingOrOutline is like Reading, but a restricted caller can receive an outline: a reduced form of the table's metadata, without access to
+// files. The client must opt in with management.OutlineHeader. Engines don't opt in, because they would mistake the outline for the table. To
+// get an outline in response to a change, the caller also needs authz.OpOperate.
 func (c *Call) ReadingOrOutline(ctx context.Context, table authz.Resource) (Reading, error) {
 	if c.Request.Header.Get(management.OutlineHeader) == "true" {
 		if v := c.Visibility(ctx, table); v != catalog.Whole && (!c.Route.Change || c.operates(ctx, table, nil)) {

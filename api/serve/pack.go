@@ -93,7 +93,8 @@ func (p *packer) compressor(e encoding, w io.Writer) (c compressor, release func
 	}
 }
 
-// pack compresses a body. If a document is named, its compressed form is cached.
+// pack compresses a body. If the Document argument has a name, pack compresses all pieces but the last, and caches the result under that name.
+// The last piece then stays uncompressed.
 func (p *packer) pack(e encoding, pieces [][]byte, of Document) ([][]byte, error) {
 	if of.Name == "" {
 		start, err := p.compress(e, pieces)
@@ -156,7 +157,7 @@ func (p *packer) compress(e encoding, pieces [][]byte) (packed, error) {
 	return start, nil
 }
 
-// end returns the bytes that complete the stream: rest as uncompressed blocks, followed by the stream's trailer.
+// end returns the bytes that complete the stream: the content of "rest" in uncompressed blocks, followed by the stream's trailer.
 func (s packed) end(e encoding, rest []byte) []byte {
 	var out []byte
 	for block := range slices.Chunk(rest, math.MaxUint16) { // the limit of gzip; zstd allows more

@@ -47,7 +47,7 @@ func unpack(t rapid.TB, e encoding, body []byte) []byte {
 	return plain
 }
 
-// snapshots returns about size bytes of JSON such as in table metadata.
+// snapshots returns about size bytes of JSON that resembles the snapshot list in table metadata.
 func snapshots(size int) []byte {
 	random := rand.New(rand.NewPCG(1, 2))
 	var out bytes.Buffer
@@ -202,7 +202,7 @@ func FuzzAccept(f *testing.F) {
 	})
 }
 
-// BenchmarkPack measures the first response with a document, which is not cached yet.
+// BenchmarkPack measures the compression of a document that is not cached yet.
 func BenchmarkPack(b *testing.B) {
 	p, err := newPacker(1 << 20)
 	if err != nil {

@@ -92,9 +92,9 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 	return catalog.NamespaceObject, r.Namespace
 }
 
-// authorizeVersion decides a request under each name of an object, and combines the restrictions. For a dropped object, the principal also
-// needs ActionLoadDropped. In two cases it is enough that no policy forbids ActionLoadDropped: if the principal dropped the object itself
-// (see isOwnDrop), or if the object was rebuilt.
+// authorizeVersion decides a request under each name of an object, and combines the restrictions. If the object was dropped, the principal
+// also needs ActionLoadDropped. If the principal itself dropped the object (see isOwnDrop), or if dbt replaced the object with a new build, no
+// policy has to permit that action. A policy that forbids the action still applies.
 func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (joint authz.Decision, err error) {
 	actions := []authz.Action{r.Action}
 	own, readSet, err := isOwnDrop(ctx, a, r, s, firm)
@@ -159,7 +159,8 @@ var createActions = map[catalog.ObjectKind]authz.Action{
 	catalog.NamespaceObject: authz.ActionCreateNamespace, catalog.TableObject: authz.ActionCreateTable, catalog.ViewObject: authz.ActionCreateView,
 }
 
-// pastAuthorizer allows only reads, and only of objects that the principal may see both at the revision and now.
+// pastAuthorizer authorizes requests for a past revision of the catalog. It allows only reads. The principal must be allowed to see the object
+// both as it was at that revision and as it is now.
 type pastAuthorizer struct {
 	Authorizer
 	server   *server

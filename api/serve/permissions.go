@@ -26,16 +26,16 @@ type permissions struct{ c *Call }
 func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	on := authz.Resource{Kind: authz.KindTable, Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name}
 	ctx := p.c.Request.Context()
-	// The caller must also have no read restrictions on the table whose directory it wants to share. If that table is dropped later, the
-	// caller's table becomes the only owner of the directory.
+	// The caller wants to share the directory of this table, so the caller must also have no read restrictions on this table. If this table is
+	// dropped later, the caller's own table becomes the only owner of the directory.
 	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
 }
 
 // DropsToUnregister reports whether a drop without a purge means "unregister" for this caller, which is true for Trino. Trino's DROP TABLE
 // always asks for a purge, so a drop without a purge comes from its unregister_table procedure.
 //
-// Trino sends the same headers as Spark, so it is recognized by its principal: either the principal is a trusted engine, or its name
-// contains "trino". The name covers a Trino without access control, which must not be a trusted engine.
+// Trino sends the same headers as Spark, so only the principal can identify Trino. The principal must be a trusted engine, or have "trino" in
+// its name. The name check is for a Trino without access control, because such a Trino must not be a trusted engine.
 func (p permissions) DropsToUnregister() bool {
 	caller := &p.c.Principal
 	return slices.Contains(caller.Groups, authz.GroupTrustedEngine) || strings.Contains(strings.ToLower(caller.Name), "trino")
@@ -51,9 +51,9 @@ func (p permissions) MayTake(claim *state.Claim) (bool, error) {
 	return len(binding) == 0, err
 }
 
-// RequireUsable keeps callers from locking themselves out of a table or view. It returns an error if the given columns would activate a
-// restriction under which the caller could neither change nor drop the object. It checks the restrictions that the call has ignored so far,
-// because the object did not exist or lacked the restricted columns.
+// RequireUsable keeps callers from locking themselves out of a table or view. A restriction is inactive while the object does not exist or
+// lacks the restricted columns. RequireUsable checks the restrictions that the call has ignored for this reason. If the given columns would
+// activate one of them, and the caller could then neither change nor drop the object, RequireUsable returns an error.
 func (p permissions) RequireUsable(path []string, view bool, columns func() ([]string, error)) error {
 	c, kind := p.c, catalog.TableObject
 	if view {
@@ -125,8 +125,8 @@ func (p permissions) MayOwnViews(inherited bool) (bool, error) {
 	if !p.c.server.opts.GuardViewOwners {
 		return true, nil
 	}
-	// Decide adds nothing to the read set, but nothing is needed: the call's read set already covers the cluster's policies and the
-	// caller's groups.
+	// Decide adds nothing to the read set. This is safe, because the call's read set already covers the cluster's policies and the caller's
+	// groups.
 	decision, err := p.c.Decide(p.c.Request.Context(), authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
 	return decision.Allowed && !inherited, err
 }
@@ -183,7 +183,8 @@ func (p permissions) Loads(s catalog.ObjectVersion) (bool, error) {
 	return decision.Allowed, err
 }
 
-// UndoDenial checks that the caller has the permissions to make the step's changes through ordinary requests.
+// UndoDenial returns the reason why the caller may not perform a step of an undo, or "" if the caller may. The caller needs the same
+// permissions as for making the step's changes through ordinary requests.
 func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 	may, today := checker{ctx: p.c.Request.Context(), call: p.c, past: &s.ObjectVersion}, Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
 	switch {

@@ -30,7 +30,8 @@ func (p permissions) TopNamespaces(warehouse string) ([]string, bool, error) {
 	return tops.names, tops.all, err
 }
 
-// topNamespaces is the result of authz.TreeFilter's method TopNamespaces.
+// topNamespaces lists the top-level namespaces in which the caller's actions may be allowed. If no namespace can be ruled out, the field "all"
+// is true.
 type topNamespaces struct {
 	names []string
 	all   bool
@@ -54,8 +55,8 @@ func (c *Call) treeFilter(warehouse string) (authz.TreeFilter, error) {
 }
 
 // NamespaceDecisions speeds up a scan by deciding once for each action, kind and namespace, instead of once for each object. The cached
-// decisions miss later changes of permissions. So open the view to scan before the first decision, or the view could be newer than the
-// decisions.
+// decisions miss later changes of permissions. Open the scan's state.View before you ask for the first decision. Otherwise the view could be
+// newer than the decisions.
 type NamespaceDecisions struct {
 	c     *Call
 	known map[string]*namespaceDecision

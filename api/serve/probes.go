@@ -11,8 +11,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 )
 
-// registerProbes registers the routes that need no authentication: a supervisor has no
-// key.
+// registerProbes registers the routes that need no authentication. A supervisor that checks the node's health has no API key.
 func (s *server) registerProbes(engine *gin.Engine) {
 	for _, method := range []string{http.MethodGet, http.MethodHead} {
 		engine.Handle(method, "/health", setRoute("/health"), func(g *gin.Context) {

@@ -150,8 +150,8 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 	return p, nil
 }
 
-// handle runs the route's handler and then checks that the permissions have not changed. A change that was made needs
-// no such check: its transaction had the read set as a precondition.
+// handle runs the route's handler and then checks that the permissions have not changed. A committed change needs no such check, because its
+// transaction already required that the permission records were unchanged.
 func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	now := time.Now()
 	trace.Of(ctx).Authorized(now)
@@ -178,8 +178,8 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	var recheck error
 	switch {
 	case !c.Route.Change && c.Read.Consistency == cluster.Stale:
-		// A stale read is authorized on the local state, so its permissions need no recheck. Recheck only the restrictions that were
-		// ignored as inapplicable, because the name may now belong to another table to which they do apply.
+		// A stale read is authorized on the local state, so its permissions need no recheck. Recheck only the restrictions that the call ignored
+		// because they did not apply to the table. The table's name may now belong to another table, and the restrictions may apply to that table.
 		recheck = c.recheckInapplicable(ctx)
 	case !c.Route.Change || dependsOnState(err):
 		recheck = c.Recheck(ctx)
@@ -265,8 +265,8 @@ func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {
 // this size, compression takes longer than sending the uncompressed response.
 const maxPlainChange = 64 << 10
 
-// encodingOf returns how to compress a reply. For a read, the choice depends only on the size of the metadata document, and not on the
-// client-specific rest. The encoding is part of the ETag, so the choice must be the same for all responses with the same document.
+// encodingOf returns how to compress a reply. For a read, the choice depends only on the size of the metadata document. The client-specific
+// part of the body does not count. The encoding is part of the ETag, so the choice must be the same for all responses with the same document.
 func (s *server) encodingOf(c *Call, rep *Reply) encoding {
 	longest, size := 0, 0
 	for _, piece := range rep.Body {

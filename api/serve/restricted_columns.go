@@ -50,8 +50,8 @@ func (c *Call) RestrictedColumns(ctx context.Context, table authz.Resource) (out
 	return out, nil
 }
 
-// restrictedColumnsOf returns the fields that a restriction masks or filters on. It returns none if the restriction
-// does not fit the table's schema, because reading the table reports that error.
+// restrictedColumnsOf returns the fields that a restriction masks or uses in a row filter. If the restriction does not fit the table's schema,
+// the result is empty. The client gets an error for that mismatch when it reads the table.
 func restrictedColumnsOf(r *restriction.Restriction, l *types.SchemaHistory) (out []management.RestrictedColumn) {
 	bound, _ := restriction.Set{r}.Bind(l)
 	for _, id := range bound.Masked() {

@@ -24,8 +24,8 @@ const CapabilitiesHeader = "X-Iceberg-Client-Capabilities"
 const readRestrictions = "read-restrictions"
 
 // Reading represents the permission to see a table's metadata, with the read restrictions that apply. Every function that shows a table or
-// gives access to its files requires a Reading. Only a Call can create a Reading, and it refuses if the client would not apply the
-// restrictions. So no handler can leak a restricted table to such a client.
+// gives access to its files requires a Reading. Only a Call can create a Reading. If the client would not apply the restrictions, the Call
+// refuses to create one. So no handler can leak a restricted table to such a client.
 type Reading struct {
 	table           authz.Resource
 	set             restriction.Set
@@ -54,8 +54,8 @@ func (r Reading) Identity() string {
 // Bind returns the restrictions that a reader of this metadata document must apply, or nil if there are none. If the restrictions don't fit
 // the table's schema, Bind returns an error, and nothing of the table may be read.
 //
-// The argument name is the document's cache key, as in Reply.Document. If the document is an older version of the table, the argument today
-// is the current metadata; otherwise it is nil.
+// The parameter "name" is the document's cache key, as in Reply.Document. If the document is an older version of the table, the parameter
+// "today" holds the current metadata. Otherwise "today" is nil.
 func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restriction.Bound, error) {
 	if len(r.set)+len(r.inapplicable) == 0 {
 		return nil, nil
@@ -178,8 +178,8 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 		if err != nil {
 			return authz.AccessNone, err
 		}
-		// Deny file access if it has different restrictions than the metadata. The client applies only the restrictions
-		// that it receives with the metadata.
+		// Deny file access if the files are restricted differently from the metadata. The client applies only the restrictions that it receives
+		// with the metadata.
 		if !decision.Allowed || len(decision.Restrictions) > 0 && decision.Restrictions.Digest() != shown.Digest() {
 			break
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Route is one operation. Every operation must be declared as a Route in a route table, so every operation has a path and a required
+// Route describes one operation of the API. An operation can be served only as a Route, so no operation can lack a path or a required
 // permission.
 type Route struct {
 	// Declaration is set by Bind. It is nil for the Iceberg protocol, which has its own description.
@@ -28,8 +28,8 @@ type Route struct {
 	// Action and Resource define the permission that is required. New returns an error if either is missing.
 	Action   authz.Action
 	Resource func(*Call) authz.Resource
-	// Needs is optional. If it is set, all permissions that this authz.Operation requires are checked on Resource, and not only Action.
-	// Action must be the first of those permissions.
+	// Needs is optional. Without Needs, only Action is checked on Resource. With Needs, every permission that this authz.Operation requires is
+	// checked on Resource. Action must be the first of those permissions.
 	Needs authz.Operation
 	// Checks declares the permission check that Handle must perform before it changes anything or responds. Checks is required for a change
 	// that sets ByBody. It is also required if Action is GetConfig: every user has that permission, so it protects nothing.
@@ -85,8 +85,8 @@ type Check string
 const (
 	// ChecksHistory means that the handler authorizes each object in the history through Call.Permissions.
 	ChecksHistory Check = "history"
-	// ChecksNothing means that the handler needs no further check, because it only describes the connection or the
-	// caller, or because it uses Call.OwnChange.
+	// ChecksNothing means that the handler needs no further check. Such a handler only describes the connection or the caller, or changes the
+	// caller's own credentials (see Call.OwnChange).
 	ChecksNothing Check = "nothing"
 )
 
@@ -127,11 +127,11 @@ type Reply struct {
 	CacheControl string
 	// NoKeepAlive closes the connection after the response.
 	NoKeepAlive bool
-	// Index is the log index of the state that the response shows; 0 omits the header.
+	// Index is the log index of the state that the response shows. It is sent in IndexHeader, unless it is 0.
 	Index uint64
 }
 
-// drop closes a reply, written or not.
+// drop calls the reply's Close function, whether or not the reply was written.
 func (r *Reply) drop() {
 	if r != nil && r.Close != nil {
 		r.Close()
@@ -147,7 +147,7 @@ func JSON(index uint64, body any) (*Reply, error) {
 	return &Reply{Status: http.StatusOK, Body: [][]byte{data}, Index: index}, nil
 }
 
-// NoContent returns a reply without a body, or the error.
+// NoContent returns a reply without a body. If err is not nil, it returns err instead.
 func NoContent(index uint64, err error) (*Reply, error) {
 	if err != nil {
 		return nil, err

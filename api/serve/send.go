@@ -13,7 +13,8 @@ import (
 // call. Smaller bodies are already buffered by net/http, and larger ones seldom fit into the socket buffer.
 const minJoined, maxJoined = 2 << 10, 128 << 10
 
-// send writes a body of size bytes. The body is written piece by piece if there is no memory for the copy.
+// send writes a body of size bytes. It copies a medium-sized body into one buffer, to save system calls. If there is no memory for that copy,
+// send writes the body piece by piece.
 func (s *server) send(g *gin.Context, c *Call, body [][]byte, size int) error {
 	write := func() error { return writePieces(g.Writer, body) }
 	if size < minJoined || size > maxJoined {

@@ -118,7 +118,8 @@ func setRoute(template string) gin.HandlerFunc {
 	return func(g *gin.Context) { middleware.SetRoute(g, template) }
 }
 
-// commonHeaders sets the headers of every response. A response is only for the principal that asked, and caches must revalidate the response.
+// commonHeaders sets the headers that every response has. They mark the response as private to the requesting principal, and make caches
+// revalidate it.
 func commonHeaders(nodeID string) gin.HandlerFunc {
 	plain := http.Header{}
 	plain.Set(NodeHeader, nodeID)

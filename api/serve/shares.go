@@ -15,7 +15,8 @@ const (
 	// adminSlots is the number of concurrent requests that are reserved for administration, in addition to Options.MaxRequests.
 	// adminBytes is the memory reserved for administration, in addition to Options.Memory.
 	adminSlots, adminBytes = 48, 8 << 20
-	// minHeldResponse is the size from which a response counts against the memory limit. A smaller response fits into the socket's buffer.
+	// minHeldResponse is the size of the smallest response that counts against the memory limit. A smaller response fits into the socket's
+	// buffer.
 	minHeldResponse = 32 << 10
 	// compressorBytes is the memory of a compressor.
 	compressorBytes = 1 << 20
@@ -91,8 +92,8 @@ func (s *shares) memoryOf(c *Call) *budget.Memory {
 	return s.memory
 }
 
-// holdResponse counts a large response against the memory limit while the client reads it. It never fails for a change or for an
-// operation on the cluster itself, whose responses must always be sent.
+// holdResponse counts a large response against the memory limit while the client reads the response. The response to a change, or to an
+// operation on the cluster itself, must always be sent. For those responses, holdResponse never fails.
 func (s *shares) holdResponse(c *Call, body [][]byte, size int) (release func(), err error) {
 	if size < minHeldResponse {
 		return func() {}, nil

@@ -54,8 +54,8 @@ func (c *Call) viewAs(ctx context.Context) error {
 	return nil
 }
 
-// withPerson looks up the viewed principal among the users of identity providers, and fills in its details. If ViewAsHeader sets neither
-// groups nor a tenant, both come from the user's last sign-in, provided that the caller may list keys.
+// withPerson looks up the principal from ViewAsHeader among the users of identity providers, and fills in the user's details. If the header
+// sets neither groups nor a tenant, and the caller may list keys, withPerson takes the groups and the tenant from the user's last sign-in.
 func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Principal, error) {
 	find := c.server.opts.FindPerson
 	if find == nil {

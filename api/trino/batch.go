@@ -61,8 +61,8 @@ func (q *request) groups() map[[2]string][]int {
 	return out
 }
 
-// listing returns a function that authorizes each batch entry in the Trino schema n.Schema. The argument entries is the number of these
-// entries. For a batch of several tables, listing scans the schema once instead of looking up each table.
+// listing returns a function that authorizes one batch entry in the Trino schema n.Schema. The parameter entries is the number of batch
+// entries in that schema. For a batch of several tables, listing scans the schema once instead of looking up each table.
 func (q *request) listing(n name, entries int) (func(*resource) (bool, error), error) {
 	single := func(r *resource) (bool, error) {
 		if err := q.ctx.Err(); err != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// certificateMemory is how long a certificate counts as in use after its last request. A newer certificate does not end this period,
-// because it might belong to a second Trino instead of replacing the older certificate.
+// certificateMemory is how long a certificate counts as in use after its last request. A newer certificate does not end this period. The newer
+// certificate might belong to a second Trino, while the first Trino still uses the older one.
 const certificateMemory = 24 * time.Hour
 
 // CertificateWatch tracks the earliest expiry of the client certificates in use. It learns the expiry from connections, because
@@ -17,7 +17,7 @@ type CertificateWatch struct {
 	expires, seen time.Time
 }
 
-// Observe records the verified certificate of a connection, and its CAs. The connection is nil without TLS.
+// Observe records the expiry of a connection's verified client certificate and of the certificate's CAs. Without TLS, conn is nil.
 func (w *CertificateWatch) Observe(conn *tls.ConnectionState) {
 	if w == nil || conn == nil || len(conn.VerifiedChains) == 0 {
 		return

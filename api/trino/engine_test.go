@@ -25,7 +25,8 @@ func TestOnlyTrustedEnginesAsk(t *testing.T) {
 	}
 }
 
-// The user mal has the groups admin and trino:root in Trino.
+// A Trino user joins a built-in group only through Users.Groups. Trino reports the groups admin and trino:root for the user mal, but neither
+// group makes mal an admin.
 func TestBuiltInGroupsComeOnlyFromTheMap(t *testing.T) {
 	t.Parallel()
 	newLake(t).only("root", "SelectFromColumns", on("lake/hr/pay"))

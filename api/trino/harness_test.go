@@ -90,7 +90,7 @@ func (l *lake) post(path string, body any) {
 	apitest.Ask{Method: "POST", Path: "/v1/default/namespaces" + path, As: "trino", Body: encode(l.t, body)}.Want(l.t, l.handler, 200)
 }
 
-// split returns the schema and the last name of a dotted name.
+// split splits a name such as sales.eu.orders at the last dot, into the schema and the last part.
 func split(name string) (schema, last string) {
 	at := strings.LastIndexByte(name, '.')
 	return name[:at], name[at+1:]
@@ -251,7 +251,7 @@ func (l *lake) masks(user, table string, columns ...string) (out []string) {
 	return out
 }
 
-// restrict adds a policy with annotations for the analysts.
+// restrict adds a policy that lets the analysts load a table in sales, with the given row filter and column masks.
 func (l *lake) restrict(table, filter, masks string) {
 	l.t.Helper()
 	text := policies

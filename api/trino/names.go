@@ -31,7 +31,8 @@ func (q *request) warehouse(n name) authz.Resource {
 	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: q.mapping.Warehouses[n.Catalog]}
 }
 
-// literally returns the resource with exactly this name, without a lookup. It is empty if the catalog maps to no warehouse.
+// literally returns the resource with exactly this name, without a lookup. If the Trino catalog maps to no warehouse, it returns the zero
+// Resource.
 func (q *request) literally(n name) authz.Resource {
 	r := q.warehouse(n)
 	if r.Warehouse == "" {
@@ -146,7 +147,7 @@ func (q *request) eachRelation(in authz.Resource, fn func(kind authz.Kind, name 
 // fewNames is the number of names up to which a scan is cheaper than another seek.
 const fewNames = 16
 
-// spellings returns the names in a key range that equal the argument of, if case is ignored.
+// spellings returns the names in a key range that equal the given name, ignoring case.
 func (q *request) spellings(keys state.KeyRange, of string) ([]string, error) {
 	return q.spellingsAfter(keys, "", []rune(of))
 }

@@ -12,8 +12,8 @@ import (
 // if it is not, and another error if the check itself failed.
 type rule func(q *request, n name) error
 
-// rules maps each Trino operation on a catalog or its objects to the rule that authorizes it. An operation that is not here, in
-// enginePermissions or in unsupported is always denied.
+// rules maps each Trino operation on a catalog or its objects to the rule that authorizes the operation. An operation is always denied unless
+// it is listed in one of the variables rules, enginePermissions and unsupported.
 var rules = map[string]rule{
 	"AccessCatalog":             onWarehouse(authz.ActionGetConfig),
 	"FilterCatalogs":            onWarehouse(authz.ActionGetConfig),

@@ -45,7 +45,7 @@ type name struct {
 	Schema  string   `json:"schemaName"`
 	Table   string   `json:"tableName"`
 	Columns []string `json:"columns"`
-	// Properties are those that the statement sets.
+	// Properties holds the properties that the SQL statement sets on the object.
 	Properties map[string]any `json:"properties"`
 }
 

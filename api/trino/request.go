@@ -21,7 +21,8 @@ type request struct {
 	user     serve.Delegate
 	// state is a linearizable view, from which names and labels are read.
 	state *state.View
-	// audited is the check to write to the audit log: the denied one if there is one, and otherwise the first.
+	// audited is the permission check to write to the audit log. If the request has a denied check, audited holds that check. Otherwise audited
+	// holds the request's first check.
 	audited serve.DelegatedCheck
 }
 
@@ -118,9 +119,9 @@ func (q *request) allow() (any, error) {
 	return ok, nil
 }
 
-// unsettled converts the denial for a missing or ambiguous table name into an error that fails the query. It returns nil for any other
-// result. A plain denial is not safe, because Trino would continue without masks, or with the row filter "false". If the name became valid
-// again before Trino's next check, Trino would then read the table that it had already loaded.
+// unsettled converts the denial for a missing or ambiguous table name into an error that fails the query. It returns nil for any other result.
+// A plain denial is not safe, because Trino would continue without masks, or with the row filter "false". The name could become valid again
+// before Trino's next check. Trino would then run the query with the wrong masks or filter.
 func unsettled(result error, n name) error {
 	switch {
 	case errors.Is(result, deniedMissing):

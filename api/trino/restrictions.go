@@ -55,12 +55,13 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 	return translated, err
 }
 
-// swapWindowMs bounds the time between Trino's two consecutive requests for a table's masks and its filters.
+// swapWindowMs is the longest time that is assumed to pass between Trino's request for a table's masks and its request for the table's
+// filters.
 const swapWindowMs = 30_000
 
-// checkNoFilterLost fails a query if a row filter has stopped applying under this name within the last swapWindowMs. The name then belonged
-// to an earlier table or view, and Trino may have loaded that earlier object. The node can't determine which object Trino loaded, because
-// Trino's request for row filters lists no columns.
+// checkNoFilterLost fails a query if a row filter does not apply to the named object now, but applied under the same name within the last
+// swapWindowMs. In that case, the name belonged to an earlier table or view, and Trino may have loaded that earlier object. The node can't
+// determine which object Trino loaded, because Trino's request for row filters lists no columns.
 func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.Set) error {
 	filters := slices.DeleteFunc(slices.Clone(inapplicable), func(r *restriction.Restriction) bool { return r.Filter == nil })
 	lost, err := q.appliedRecently(on, filters)

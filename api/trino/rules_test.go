@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// fieldsOf numbers columns such as "id long" by their position.
+// fieldsOf converts columns such as "id long" to the JSON fields of a schema. Each field's id is its position, starting at 1.
 func fieldsOf(columns ...string) string {
 	fields := make([]string, len(columns))
 	for i, c := range columns {
@@ -19,7 +19,7 @@ func fieldsOf(columns ...string) string {
 	return strings.Join(fields, ",")
 }
 
-// update commits to a path in sales, such as views/v.
+// update commits updates to a table or view in the namespace sales, and expects the given HTTP status. The path has a form such as views/v.
 func (l *lake) update(status int, path string, updates ...object) {
 	l.t.Helper()
 	body := encode(l.t, object{"requirements": []object{}, "updates": updates})

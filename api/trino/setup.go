@@ -10,7 +10,7 @@ import (
 
 // Step is one part of connecting a Trino.
 type Step struct {
-	// File is the path below Trino's folder, or "" if the text is not one of Trino's files.
+	// File is the path below Trino's directory, or "" if the text is not one of Trino's files.
 	File string `json:"file,omitempty"`
 	// Title is the instruction for the user, such as the place to put Text.
 	Title string `json:"title"`

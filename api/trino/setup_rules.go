@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// fileRules returns the steps that chain Trino's file-based access control after floeberg's. A statement runs only if both access controls
-// allow it, so the generated rules must allow every operation that floeberg authorizes. The rules must list some operations explicitly,
-// because Trino denies them if their section is missing from the file.
+// fileRules returns the steps that add Trino's file-based access control as a second check after floeberg's. A statement runs only if both
+// access controls allow it, so the generated rules file must allow every operation that floeberg authorizes. Trino denies some operations
+// unless the rules file has a section for them, so the file lists these operations explicitly.
 func fileRules(m Mapping) []Step {
 	decided := strings.Join(append(m.catalogs(), systemCatalog), "|")
 	return []Step{

@@ -57,7 +57,7 @@ func TestStructsAreRebuiltByPosition(t *testing.T) {
 		`u"r: IF("u""r" IS NOT NULL, ROW("u""r"[1], date_trunc('year', "u""r"[2])))`, `w: ROW(CAST(0 AS decimal(5, 2)), rpad(X'', 3, X'00'))`)
 }
 
-// A query of an old snapshot has the names and the types of an old schema.
+// A query of an old snapshot uses the column names and types of an old schema. The masks must fit that schema.
 func TestMasksFitEachSchema(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

@@ -10,9 +10,8 @@ import (
 type Users struct {
 	// Prefix is prepended to a user's name to form the principal's id. Default authz.TrinoPrefix.
 	Prefix string
-	// NameClaim is the value of --oidc-name-claim. It matters if Prefix names an OIDC issuer. If NameClaim is set, every Trino
-	// user name is treated as a verified name at that issuer. Otherwise only a user name that is an email address is treated as
-	// verified.
+	// NameClaim is the value of --oidc-name-claim. It matters only if Prefix names an OIDC issuer. If NameClaim is set, every Trino user name
+	// counts as a name that this issuer has verified. If NameClaim is empty, only email addresses count as verified names.
 	NameClaim string
 	// Groups maps Trino's groups, or ids of single principals, to groups of this cluster. A Trino user can join a
 	// built-in group only through this mapping.

@@ -32,9 +32,9 @@ func (q *request) readForView(n name) error {
 	return deniedInvoker
 }
 
-// checkOpenToViews denies reading a table or view through a view that runs as its owner, if a mask or filter blocks such views. A mask or
-// filter for any principal counts, because the node does not know who is querying the view. The check ignores the columns in the request,
-// because Trino does not always list all of them.
+// checkOpenToViews authorizes reading a table or view through a definer view, which is a view that runs with its owner's permissions. If a
+// mask or filter on the object blocks definer views, the read is denied. A mask or filter for any principal counts, because the node does not
+// know who is querying the view. The check ignores the columns in the request, because Trino does not always list all of them.
 func (q *request) checkOpenToViews(on authz.Resource) error {
 	rules, err := authz.ClosedRulesOver(q.state, on)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// inOrder returns the first error of checks.
+// inOrder runs the checks one after another, and returns the first error.
 func inOrder(checks ...func() error) error {
 	for _, check := range checks {
 		if err := check(); err != nil {

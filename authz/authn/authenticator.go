@@ -31,9 +31,9 @@ var (
 	ErrExpiredKey = fmt.Errorf("%w: expired key", ErrUnauthenticated)
 	// ErrRevokedKey is returned when the key was revoked.
 	ErrRevokedKey = fmt.Errorf("%w: revoked key", ErrUnauthenticated)
-	// ErrUnknownSigner is returned when the state lacks the key that signed a token.
+	// ErrUnknownSigner is returned when a token was signed with a key that is not in the replicated state.
 	ErrUnknownSigner = fmt.Errorf("%w: unknown signer", ErrUnauthenticated)
-	// ErrBadToken is returned when a token's signature or its cluster is wrong.
+	// ErrBadToken is returned when a token has an invalid signature, or was issued by another cluster or by a removed node.
 	ErrBadToken = fmt.Errorf("%w: bad token", ErrUnauthenticated)
 	// ErrExpiredToken is returned when the token has expired.
 	ErrExpiredToken = fmt.Errorf("%w: expired token", ErrUnauthenticated)
@@ -99,15 +99,14 @@ type Credentials struct {
 type Options struct {
 	// Local returns this node's state, which may be behind. Required.
 	Local func(context.Context) (*state.View, error)
-	// MonotonicView returns a state that includes everything that reads on this node have returned.
-	// Required.
+	// MonotonicView returns a state that is at least as new as the state of every earlier read on this node. Required.
 	MonotonicView func(context.Context) (*state.View, error)
 	// Current returns a state that includes all changes acknowledged before the call. Required.
 	Current func(context.Context) (*state.View, error)
 	// NowMs returns the replicated time. It advances without commands, so keys expire on an
 	// idle cluster too. Required.
 	NowMs func() uint64
-	// Issuers are the identity providers whose users' login tokens are accepted.
+	// Issuers lists the trusted identity providers. A login token is accepted only if its user belongs to one of them.
 	Issuers []string
 	// Used is called, if it is not nil, after each successful authentication with a key.
 	Used func(keyID string, nowMs uint64)
@@ -162,7 +161,8 @@ type Session struct {
 	authz.Principal
 	// EndsMs is the replicated time at which the API key expires, or 0.
 	EndsMs uint64
-	// validMs is the replicated time until which the session stays valid if the records in its read set do not change.
+	// validMs is the replicated time at which the session expires. A change to a record in the session's read set invalidates the session
+	// earlier.
 	validMs uint64
 }
 

@@ -282,7 +282,7 @@ func TestRecheck(t *testing.T) {
 	}
 }
 
-// A read may return a newer state than the node has applied. Recheck must use that newer state.
+// A read may return a state that is newer than the node's applied state. Recheck must use that newer state.
 func TestRecheckGoesByWhatWasShown(t *testing.T) {
 	t.Parallel()
 	local, shown := &fakeState{}, &fakeState{}

@@ -12,10 +12,11 @@ import (
 
 // Cutoff is the point up to which a person's tokens are revoked.
 type Cutoff struct {
-	// Revision is the cutoff for login tokens and confirmed login codes. A restore or recovery raises this cutoff, because the restored
-	// state may lack a revocation, which would make revoked tokens valid again.
+	// Revision is the cutoff for login tokens and confirmed login codes: those stored at or before this revision are revoked. A restore or
+	// recovery raises this cutoff. The restored state may lack a revocation, so revoked tokens would otherwise become valid again.
 	Revision uint64
-	// TimeMs is the cutoff for the issue time of the identity provider's tokens. If TimeMs is 0, none of these tokens is revoked.
+	// TimeMs is the cutoff for tokens of the identity provider: those issued at or before this time are revoked. If TimeMs is 0, none of these
+	// tokens is revoked.
 	TimeMs  uint64
 	ReadSet []authz.KeyRevision
 }

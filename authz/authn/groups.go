@@ -7,12 +7,12 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// MapGroups returns a principal's groups, from two sources:
-//   - The argument listed has the groups that another system reports for the principal.
-//   - The argument names assigns further groups to a reported group, or to the principal's id.
+// MapGroups returns a principal's groups. It combines two parameters:
+//   - listed: the groups that another system reports for the principal.
+//   - names: a map from a reported group, or from the principal's id, to further groups.
 //
-// A reported group with the name of a built-in group, such as "admin", is left out, because the name means something else in the other
-// system. MapGroups calls the function omit for each group whose name is unusable.
+// If a reported group has the name of a built-in group, such as "admin", MapGroups leaves it out, because the name means something else in the
+// other system. If a reported group has an unusable name, MapGroups leaves it out and calls omit.
 func MapGroups(id string, listed []string, names map[string][]string, omit func(group string, reason error)) []string {
 	var out []string
 	seen := make(map[string]bool, len(listed))

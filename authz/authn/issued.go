@@ -11,13 +11,14 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Nodes issue tokens for API keys. A token names its API key and has the permissions that the key has when the token is used. The
-// token expires no later than the key.
+// Nodes issue tokens for API keys. A token names its API key. Each time the token is used, it gets the key's current permissions. The token
+// expires no later than the key.
 
 // maxIssuedBytes is the size limit for a token that a node has issued. Real tokens are a fifth as long.
 const maxIssuedBytes = 2048
 
-// issuerPrefix is the prefix of the issuer claim in tokens that nodes sign. The issuer of an identity provider is a URL with another scheme.
+// issuerPrefix is the prefix of the issuer claim in tokens that nodes sign. In the tokens of an identity provider, that claim is a URL with a
+// different scheme.
 const issuerPrefix = "floeberg:"
 
 // claims are the claims of a token.
@@ -31,8 +32,8 @@ type claims struct {
 	ID      string `json:"jti"`
 }
 
-// issuerOf returns the issuer in a cluster's tokens. The issuer contains the cluster's id, so another cluster's tokens are
-// refused even if that cluster's signing keys were restored here from a backup.
+// issuerOf returns the issuer claim of a cluster's tokens. The claim contains the cluster's id. So a cluster refuses the tokens of another
+// cluster, even if it has restored the other cluster's signing keys from a backup.
 func issuerOf(clusterID string) string { return issuerPrefix + clusterID }
 
 // IsToken reports whether text has the form of a signed token, and so can't be an API key.

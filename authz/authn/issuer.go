@@ -20,7 +20,7 @@ import (
 // tokens write nothing to the state.
 const signFor = 24 * time.Hour
 
-// TokenLifetimeMs returns how long the tokens of a signing key are valid.
+// TokenLifetimeMs returns the lifetime of the tokens that are signed with key.
 func TokenLifetimeMs(key *state.SigningKey) uint64 {
 	return key.ExpiresMs - min(key.CreatedMs+uint64(signFor.Milliseconds()), key.ExpiresMs)
 }
@@ -127,8 +127,8 @@ func (i *Issuer) currentKey(ctx context.Context, nowMs uint64) (*signingKey, err
 		return nil, ctx.Err()
 	}
 	defer func() { i.lock <- struct{}{} }()
-	// Also replace the key if the replicated time was set back. The old key must expire: its tokens have expiry times from before the time
-	// was set back, so they would remain valid for too long.
+	// If the replicated time was set back, also replace the key. The old key's tokens now have expiry times that are too far in the future. The
+	// old key must expire, or those tokens would remain valid for too long.
 	if i.current == nil || nowMs >= i.current.until || nowMs+calendar.MaxStepMs < i.current.record.CreatedMs {
 		key, err := i.newSigningKey(nowMs)
 		if err != nil {

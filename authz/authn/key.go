@@ -78,8 +78,8 @@ func IsKeyID(text string) bool {
 	return ok && err == nil && len(raw) == keyIDBytes
 }
 
-// IsID reports whether text has the form of a key id or a principal id. Such a text is never looked up as a name, because the creator
-// of a key could choose a name that equals another principal's id.
+// IsID reports whether text has the form of a key id or a principal id. Such a text is never looked up as the name of a key. Otherwise the
+// creator of a key could pose as another principal, by using that principal's id as the key's name.
 func IsID(text string) bool {
 	source, _, found := strings.Cut(text, ":")
 	return IsKeyID(text) || text == AnonymousID || found && (source == "oidc" || source == "cert" || source == "trino")

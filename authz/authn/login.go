@@ -20,7 +20,7 @@ func IsLoginToken(text string) bool {
 	return ok && LooksMinted(KeyPrefix+secret)
 }
 
-// LoginPrincipal returns the principal that was stored from the provider's token when the person logged in.
+// LoginPrincipal returns the principal of a person who has logged in. The record p was filled from the identity provider's token at the login.
 func LoginPrincipal(p *state.LoginPerson) authz.Principal {
 	return authz.Principal{
 		ID: p.GetId(), Name: p.GetName(), VerifiedName: p.GetVerifiedName(), Tenant: p.GetTenant(), Groups: p.GetGroups(),

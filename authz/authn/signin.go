@@ -8,8 +8,8 @@ import (
 // SignIn is the result of a person's sign-in at an identity provider.
 type SignIn struct {
 	IDToken string
-	// UserInfo has the provider's further claims about the token's subject. It is nil if the provider has no needed claim that
-	// the token lacks.
+	// UserInfo holds the claims that the provider's UserInfo endpoint returned for the token's subject. It is set only if the ID token lacks a
+	// needed claim and the endpoint supplies that claim.
 	UserInfo map[string]json.RawMessage
 }
 

@@ -13,7 +13,7 @@ const MaxTokenBytes = 16 << 10
 
 // TokenError is returned when a token is invalid. It is an ErrUnauthenticated.
 type TokenError struct {
-	// Word is the reason in metrics, from a short list.
+	// Word is the label for the reason in metrics. It is one of a few fixed values.
 	Word string
 	// Err is the reason in the log.
 	Err error

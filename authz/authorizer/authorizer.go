@@ -19,8 +19,7 @@ import (
 type Options struct {
 	// Local returns this node's state, which may be behind. Required.
 	Local func(context.Context) (*state.View, error)
-	// MonotonicView returns a state that includes everything that reads on this node have returned.
-	// Required.
+	// MonotonicView returns a state that is at least as new as the state of every earlier read on this node. Required.
 	MonotonicView func(context.Context) (*state.View, error)
 	// Current returns a state that includes all changes acknowledged before the call. Required.
 	Current func(context.Context) (*state.View, error)
@@ -67,10 +66,9 @@ func New(opts Options) (*Authorizer, error) {
 // Authorize decides about a request. It returns authn.ErrUnavailable if the state can't be read, or authn.ErrChanged if a record in the
 // principal's read set has changed.
 //
-// If the local state allows the request, Authorize returns that decision at once. Later steps detect a revocation by checking the
-// decision's read set. If the local state denies the request, the denial may be wrong, because another node may have just granted the
-// permission. Clients take irreversible steps after a denial, so if firm is set, Authorize decides a denied request again on the current
-// state.
+// If the local state allows the request, Authorize returns that decision at once. Later steps detect a revocation by checking the decision's
+// read set. If the local state denies the request, the denial may be wrong, because another node may have just granted the permission. Clients
+// take irreversible steps after a denial. So if the parameter firm is true, Authorize decides a denied request again on the current state.
 func (a *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	v, err := a.opts.Local(ctx)
 	if err != nil {

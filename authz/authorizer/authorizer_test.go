@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// changes counts the changes of all fake states, like a node's PermissionsVersion.
+// changes counts the changes of all fake states. It stands in for a node's PermissionsVersion.
 var changes atomic.Uint64
 
 // fakeState is the state of one node.

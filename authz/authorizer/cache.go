@@ -27,7 +27,8 @@ type compiled struct {
 	set      *cedar.Set // nil if it can't be used
 }
 
-// get returns the set of a scope in a state, or nil if it can't be used.
+// get returns the compiled policy set of a scope (a warehouse, or "" for the cluster). If the set's text is missing from v or can't be parsed,
+// get returns nil.
 func (s *setCache) get(v *state.View, scope string, version, revision uint64) (*cedar.Set, error) {
 	kept, _ := s.scopes.LoadOrStore(scope, &cachedSet{})
 	at := kept.(*cachedSet)

@@ -19,7 +19,7 @@ import (
 // An authorizer that caches decisions returns the same results as one without a cache, after any sequence of changes.
 func TestCachedDecisions(t *testing.T) {
 	t.Parallel()
-	// The requests differ from each other in single attributes, which the policies test.
+	// The requests differ from each other in only one attribute at a time. The policies depend on these attributes.
 	principals := []authz.Principal{
 		{ID: "u"}, {ID: "v"}, {ID: "u", Groups: []string{"g"}}, {ID: "u", Groups: []string{"h"}}, {ID: "u", Tenant: "g"},
 		{ID: "u", Name: "g"}, {ID: "u", Type: authz.TypeService}, {ID: "u", BreakGlass: true},

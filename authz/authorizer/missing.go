@@ -26,8 +26,8 @@ func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.
 		return nil
 	}
 	if r.Resource.Labels != nil {
-		// An object that labels hide must get the same response as a nonexistent object, which has no labels. So decide again without
-		// labels. If that yields a 403, return a 403 here too, because a 404 would reveal that the object exists.
+		// If an object is hidden because of its labels, it must get the same response as a nonexistent object. A nonexistent object has no labels,
+		// so decide again without labels. If that yields a 403, return a 403 here too, because a 404 would reveal that the object exists.
 		missing := r.Resource
 		missing.Labels, missing.ModelLabels = &state.Labels{}, &state.Labels{}
 		if may(see, missing) && !may(r.Action, missing) {

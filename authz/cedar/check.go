@@ -24,8 +24,8 @@ func (p *policy) withoutConditions() *policy {
 	return &out
 }
 
-// check returns the errors of a policy in a scope's set. It checks names first, and then types
-// by the schema.
+// check returns the errors of a policy. The parameter scope names the warehouse that the policy belongs to, or is "" for the cluster. check
+// first checks the names in the policy, and then checks the types against the Cedar schema.
 func (p *policy) check(scope string) PolicyErrors {
 	var out PolicyErrors
 	failAt := func(part, format string, args ...any) {

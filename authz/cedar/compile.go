@@ -92,10 +92,9 @@ type policy struct {
 	ofContext bool
 	// ofLabels is true if its conditions or masks use labels.
 	ofLabels bool
-	// restriction limits the rows and columns of a table that this policy permits to load. It is
-	// nil if there is no limit.
+	// restriction holds the row filter and the masks that apply when this policy permits loading a table. It is nil if the policy has neither.
 	restriction *restriction.Restriction
-	// grant is the record of the grant that the policy stands for, or nil.
+	// grant is set only if the policy represents a grant. It holds the key and the revision of the grant's record.
 	grant *authz.KeyRevision
 }
 
@@ -135,7 +134,7 @@ func (s *Set) texts(text string) iter.Seq2[*policy, string] {
 	}
 }
 
-// Load compiles policies that Compile accepted before, perhaps in another floeberg version. If a policy uses a name that this
+// Load compiles a policy text that Compile has already accepted, perhaps in another floeberg version. If a policy uses a name that this
 // version does not know, that name matches nothing.
 func Load(text, scope string) (*Set, error) {
 	text = normalize(text)
@@ -280,8 +279,8 @@ func checkText(text string) error {
 	return nil
 }
 
-// skipLength returns the length of the comment or string at the start of text, 0 if there is none,
-// or -1 if it does not end.
+// skipLength returns the length of the comment or string at the start of text. If text starts with neither, it returns 0. If the comment or
+// string is unterminated, it returns -1.
 func skipLength(text string) int {
 	switch {
 	case strings.HasPrefix(text, "//"):
@@ -311,8 +310,8 @@ func skipLength(text string) int {
 	return -1
 }
 
-// findLookalike returns an error about the first character that only looks like ASCII, or nil if
-// there is none. Comments and strings may have such characters.
+// findLookalike returns an error about the first non-ASCII character that resembles an ASCII character, such as a curly quote. It returns nil
+// if there is none. Comments and strings may have such characters.
 func findLookalike(text string) *PolicyError {
 	inStrings := false
 	for i := 0; i < len(text); {

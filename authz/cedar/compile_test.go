@@ -169,7 +169,7 @@ func FuzzCompile(f *testing.F) {
 	})
 }
 
-// Editors end lines in three ways, and some write a byte-order mark.
+// A policy file compiles with LF, CRLF or CR line endings, and with or without a byte-order mark.
 func TestFilesOfAllEditors(t *testing.T) {
 	t.Parallel()
 	text := "// all may read\npermit(principal, action in Floeberg::Action::\"Read\", resource);\n// nobody writes\nforbid(principal, action in Floeberg::Action::\"Write\", resource);"

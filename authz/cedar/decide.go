@@ -60,9 +60,9 @@ type Result struct {
 	Failures []Failure
 	// Restrictions limit reading the loaded table, in the order of the policies.
 	Restrictions []Restricting
-	// Contextual is true if another context of the request could change the decision.
+	// Contextual is true if the decision could be different with another request context, such as another time or source address.
 	Contextual bool
-	// Grants are the records of the grants among Policies.
+	// Grants holds the record key and revision of each grant in Policies.
 	Grants []authz.KeyRevision
 }
 
@@ -103,8 +103,8 @@ func (s Sets) Decide(r authz.Request) Result {
 	return s.forbidLikeModel(s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource), &r)
 }
 
-// forbidLikeModel extends the forbid policies on a dbt model to the temporary tables and views that dbt creates for the model,
-// because they contain the same rows. Policies that forbid only changes are ignored, because dbt must be able to drop the
+// forbidLikeModel extends the forbid policies on a dbt model to the temporary tables and views that dbt creates for the model. These temporary
+// objects contain the same rows as the model. If a policy forbids only changes, it is not extended, because dbt must be able to drop the
 // temporary objects.
 func (s Sets) forbidLikeModel(d Result, r *authz.Request) Result {
 	model, isTemporary := r.Resource.Model()
@@ -256,8 +256,8 @@ func (s policyList) byKey(key types.PolicyID) *policy {
 	panic(fmt.Sprintf("the Cedar library returned policy %q, which it was not given", key)) // a bug in the library
 }
 
-// decide evaluates policies. The library ignores policies that fail, but a failing policy that
-// forbids must deny the request.
+// decide evaluates the given policies. If a forbid policy fails to evaluate, decide denies the request, although the Cedar library would
+// ignore that policy.
 func (q *preparedRequest) decide(of policyList) Result {
 	contextual := slices.ContainsFunc(of, func(p *policy) bool { return p.ofContext })
 	if contextual {

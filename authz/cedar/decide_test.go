@@ -167,7 +167,8 @@ func TestAPolicyThatFailsGivesNoRight(t *testing.T) {
 	}
 }
 
-// A listing filter evaluates conditions in order too: it ignores an error in a condition if an earlier condition is false.
+// A listing filter evaluates conditions in order, as Decide does. If an earlier condition is false, the filter ignores an error in a later
+// condition.
 func TestAFilterLooksAtConditionsInTheirOrder(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {

@@ -21,7 +21,8 @@ type entities struct {
 	labels *state.Labels
 	// made caches the entities of this request, which are few.
 	made []types.Entity
-	// place is the parent of the resource. The set around contains place and all its ancestors. Both are reused for all entries of a listing.
+	// place is the parent of the resource. The field "around" holds this parent and all its ancestors. Both fields are reused for all entries of
+	// a listing.
 	place  types.EntityUID
 	around types.EntityUIDSet
 }
@@ -136,7 +137,7 @@ func labelSet(labels map[string]string) types.Set {
 	return types.NewSet(names...)
 }
 
-// ancestors returns a place and everything that contains it.
+// ancestors returns the given entity and all entities that contain it, up to the cluster.
 func (e *entities) ancestors(place types.EntityUID) types.EntityUIDSet {
 	if place != e.place {
 		all := []types.EntityUID{place}

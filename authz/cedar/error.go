@@ -38,7 +38,7 @@ func (e *PolicyError) locate(policy string) {
 	e.advance(before)
 }
 
-// advance moves the error's line and column forward, past the text in the argument before.
+// advance moves the error's line and column forward, past the given text.
 func (e *PolicyError) advance(before string) {
 	if lines := strings.Count(before, "\n"); lines > 0 {
 		e.Line, e.Column = e.Line+lines, 1

@@ -32,8 +32,7 @@ type Considered struct {
 // Explanation is a decision with the result of each policy.
 type Explanation struct {
 	Result
-	// Considered are the policies that the index found for the request, in the order of the
-	// texts. No other policy can match.
+	// Considered lists the policies that the index found for the request, in the order in which they are written. No other policy can match.
 	Considered []Considered
 	// Total is the number of policies in all sets.
 	Total int

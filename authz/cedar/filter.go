@@ -23,11 +23,11 @@ type Filter struct {
 	allowed bool
 	// restricts is true if a policy with a row filter or a mask can apply to all entries.
 	restricts bool
-	// granted are the sorted names of the entries that are allowed by a grant on or below them.
+	// granted holds the sorted names of the entries that a grant allows. The grant may be on the entry itself, or on an object below the entry.
 	granted []string
 	// byName are the policies whose conditions depend on the entry's name.
 	byName []policyNames
-	// heads has, for each policy set, the entry names that its policies mention in their (principal, action, resource) clause.
+	// heads holds, for each policy set, the entry names that appear in a policy's head: the (principal, action, resource) clause.
 	heads [2][]string
 	asked policyList // reused by Allows for the policies that the library evaluates
 	// Labels returns the labels of an entry. It is required if Sets.UseLabels.

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// TopNamespaces implements authz.TreeFilter. It reads the (principal, action, resource) clause of each permit for the principal,
-// and ignores their conditions.
+// TopNamespaces implements authz.TreeFilter. It examines each permit policy for the principal. It reads only the policy's (principal, action,
+// resource) clause, and ignores the policy's conditions.
 func (f *Filter) TopNamespaces(actions ...authz.Action) (names []string, all bool) {
 	q := f.preparedRequest
 	// In these cases the filter has not read the grants on and below the top-level namespaces. Any namespace might have a grant, so report

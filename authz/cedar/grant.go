@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Grants looks up the grants that apply to a principal, as a Set's index looks up the policies.
+// Grants looks up the grants that apply to a principal. It plays the same role for grants as a Set's index does for policies.
 type Grants interface {
 	// Over returns the grants on a resource and on its ancestors.
 	Over(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
@@ -25,7 +25,8 @@ type Grants interface {
 //go:embed grants.cedar
 var grantsText string
 
-// way is the id of the policy that lets a grant's holder navigate to the granted name, through the warehouse and the parent namespaces.
+// way is the id of a policy in grants.cedar. This policy lets a grant's holder navigate to the granted object, through the warehouse and the
+// parent namespaces.
 const way = "way"
 
 // grantPolicies returns the policies of grantsText by id.
@@ -41,14 +42,15 @@ var grantPolicies = sync.OnceValue(func() map[string]*policy {
 	return out
 })
 
-// includes reports whether a policy from grants.cedar covers the request's action. id is the name of a grant level, or
-// the constant way.
+// includes reports whether the policy with the given id in grants.cedar covers the request's action. The id is the name of a grant level, or
+// "way" for the policy that allows navigating to a granted object.
 func (q *preparedRequest) includes(id string) bool {
 	p := grantPolicies()[id]
 	return p != nil && p.actions.has(q.action)
 }
 
-// grantPolicy returns the policy that represents a grant. id is the name of the grant's level, or the constant way.
+// grantPolicy returns the policy that represents a grant. The parameter id is the name of the grant's level, or "way" for the policy that
+// allows navigating to the granted object.
 func grantPolicy(g authz.Grant, id string) *policy {
 	holder := g.Holder
 	if g.KeyName != "" {
@@ -63,7 +65,8 @@ func grantPolicy(g authz.Grant, id string) *policy {
 	return &p
 }
 
-// granted returns the policies of the grants that allow the request's action on a resource. It returns at most one way policy.
+// granted returns the policies of the grants that allow the request's action on a resource. A grant below the resource can also allow the
+// action, so that the holder can navigate to the granted object. The result includes at most one such grant.
 func (s Sets) granted(q *preparedRequest, r authz.Resource) iter.Seq[*policy] {
 	return func(yield func(*policy) bool) {
 		if s.Grants == nil || !warehouseDecides(vocab().actions[q.action], r) {
@@ -112,7 +115,8 @@ func (s Sets) grantedAll(q *preparedRequest, place authz.Resource) bool {
 	return false
 }
 
-// grantedNames returns the sorted names of the entries in place that are allowed by a grant on the entry itself or below it.
+// grantedNames returns the sorted names of the entries that a grant allows. The parameter place is the listed warehouse or namespace. The
+// grant may be on the entry itself, or on an object below the entry.
 func (s Sets) grantedNames(q *preparedRequest, place authz.Resource, kind authz.Kind) []string {
 	var names []string
 	switch {

@@ -30,9 +30,8 @@ const (
 	warehousePolicy = "warehouse/"
 )
 
-// The id of a warehouse, namespace, table or view is its path: the names from the warehouse on,
-// joined by slashes. Slashes, quotes, percent signs and invisible characters in a name are
-// escaped as percent signs and hexadecimal digits, so each id stands for exactly one path.
+// The id of a warehouse, namespace, table or view is its path. The path starts with the warehouse's name, and slashes separate the names.
+// Slashes, quotes, percent signs and invisible characters in a name are percent-encoded, so each id stands for exactly one path.
 
 // appendEscaped appends one name of a path.
 func appendEscaped(dst []byte, name string) []byte {
@@ -176,7 +175,7 @@ func minNames(t types.EntityType) int {
 	return 0
 }
 
-// checkID returns an error, with a fix, if a policy names an entity that can't exist.
+// checkID returns an error if a policy names an entity that can't exist. The error suggests a fix.
 func checkID(uid types.EntityUID) error {
 	id := string(uid.ID)
 	switch uid.Type {
@@ -201,7 +200,8 @@ func checkID(uid types.EntityUID) error {
 	return nil
 }
 
-// checkPath checks the names of a path and their number; most = 0 means no upper limit.
+// checkPath checks that each name in a path is valid. The parameters fewest and most limit the number of names. If most is 0, there is no
+// upper limit.
 func checkPath(uid types.EntityUID, id string, fewest, most int) error {
 	names := strings.Split(id, "/")
 	if len(names) < fewest || most > 0 && len(names) > most {

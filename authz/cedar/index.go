@@ -20,7 +20,7 @@ type index struct {
 	children map[child][]string
 }
 
-// cell is a row and a column of the table.
+// cell is a position in the index's table: a principal's row and a resource's column.
 type cell struct{ principal, resource uint32 }
 
 // child identifies the resources of one type that are directly in one parent.
@@ -88,7 +88,7 @@ func (x *index) addChild(uid types.EntityUID) {
 	}
 }
 
-// lines returns the rows of the table for a principal.
+// lines appends the numbers of the index rows that apply to a principal.
 func (x *index) lines(dst []uint32, p *authz.Principal) []uint32 {
 	dst = append(dst, 0)
 	add := func(t types.EntityType, id string) {
@@ -106,7 +106,7 @@ func (x *index) lines(dst []uint32, p *authz.Principal) []uint32 {
 	return dst
 }
 
-// columns returns the columns of the table for a resource and everything that contains it.
+// columns appends the numbers of the index columns that apply to a resource. These include the columns of the resource's ancestors.
 func (x *index) columns(dst []uint32, resource types.EntityUID) []uint32 {
 	dst = append(dst, 0)
 	for {
@@ -120,7 +120,7 @@ func (x *index) columns(dst []uint32, resource types.EntityUID) []uint32 {
 	}
 }
 
-// candidates appends the policies in the given rows and columns that include the action.
+// candidates appends the policies that are in the given rows and columns and that cover the action.
 func (x *index) candidates(dst []*policy, lines, columns []uint32, action int) []*policy {
 	for _, line := range lines {
 		for _, column := range columns {

@@ -84,9 +84,9 @@ func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
 	return out
 }
 
-// LiftedByRename returns the policies that forbid or restrict reading a table or view now, but would stop applying after a rename. It omits
-// a policy if some policy puts the same limit on the same principals under the new name. viewColumns is nil for a table, or if a view's
-// columns are unknown.
+// LiftedByRename returns the policies that forbid or restrict reading a table or view now, but would stop applying after a rename. If the same
+// limit applies to the same principals under the new name, the policy is omitted from the result. For a table, viewColumns is nil. It is also
+// nil if a view's columns are unknown.
 func (s Sets) LiftedByRename(from, to authz.Resource, viewColumns *schema.SchemaHistory) (lifted []Ref) {
 	// dbt builds a model under a temporary name and then renames it. A policy may exempt the model's final name but not the temporary name.
 	// The rename then seems to lift the policy, but the policy's author did not mean to block the rename.

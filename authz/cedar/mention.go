@@ -30,8 +30,9 @@ type Mention struct {
 	text   string // of the policy
 }
 
-// Mentions returns the entities that the policies of a compiled text name, once for each policy. It leaves out actions, the
-// cluster and the cluster's policy set, because these always exist.
+// Mentions returns the entities that the set's policies name. The parameter text is the source from which the set was compiled. An entity
+// appears once for each policy that names it. Mentions leaves out actions, the cluster and the cluster's policy set, because these always
+// exist.
 func (s *Set) Mentions(text string) iter.Seq[Mention] {
 	return func(yield func(Mention) bool) {
 		for p, own := range s.texts(text) {
@@ -74,8 +75,8 @@ func resourceOf(uid types.EntityUID) authz.Resource {
 	return authz.Resource{Kind: authz.KindView, Warehouse: names[0], Namespace: names[1:last], Name: names[last]}
 }
 
-// writtenResource returns the kind and the names of a refused id. Only namespaces, tables and
-// views get a kind.
+// writtenResource returns the kind and the names in an invalid id, as the policy's author wrote them. The result has a Kind only for a
+// namespace, table or view.
 func writtenResource(uid types.EntityUID) authz.Resource {
 	kinds := map[types.EntityType]authz.Kind{typeNamespace: authz.KindNamespace, typeTable: authz.KindTable, typeView: authz.KindView}
 	names := strings.Split(string(uid.ID), "/")

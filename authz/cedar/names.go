@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// nameSet describes the listing entries for which an expression holds, by their names. Comparing a name is far cheaper than
+// nameSet is a set of names of listing entries. It covers the entries for which an expression is true. Comparing a name is far cheaper than
 // calling the Cedar library, which needs an entity for each entry.
 type nameSet struct {
 	// match reports whether a name is in the set; nil matches all names.

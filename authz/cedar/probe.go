@@ -10,11 +10,11 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Probe is a principal whose possible permissions are tested, in order to warn about mistakes in policies. The request context
-// is unknown in these tests.
+// Probe is a principal for testing which requests the policies could permit. These tests produce warnings about mistakes in policies. They
+// treat the request context as unknown.
 type Probe struct {
 	authz.Principal
-	// Partial is true if only the principal's id, groups and tenant are known, but not its attributes.
+	// Partial is true if only the principal's id, groups and tenant are known. The principal's other attributes then count as unknown.
 	Partial bool
 	// Unrestricted makes the probe ignore permit policies that have a row filter or a mask.
 	Unrestricted bool

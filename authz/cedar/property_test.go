@@ -213,8 +213,8 @@ func TestTheIndexLeavesOutWhatDoesNotMatter(t *testing.T) {
 	})
 }
 
-// drawnEntryCondition generates a random condition on the entries of a listing. Its result may differ between entries, and its
-// evaluation may fail. Conditions are nested up to deep levels.
+// drawnEntryCondition generates a random condition on the entries of a listing. The condition's result may differ between entries, and its
+// evaluation may fail. The parameter deep limits the nesting depth.
 func drawnEntryCondition(t *rapid.T, in authz.Resource, kind authz.Kind, deep int) string {
 	name := rapid.SampledFrom(entryNames[1:]).Draw(t, "name")
 	one := in

@@ -28,7 +28,7 @@ type Permit struct {
 // Restricts reports whether the policy has a row filter or a mask.
 func (p Permit) Restricts() bool { return p.policy.restriction != nil }
 
-// MayApplyTo reports whether the policy can apply to any request of a principal.
+// MayApplyTo reports whether the policy can apply to at least one request of a principal.
 func (p Permit) MayApplyTo(by *Probe) bool {
 	user := types.NewEntityUID(typeUser, types.String(by.ID))
 	return guess{
@@ -93,11 +93,12 @@ func reachesWarehouses(scope ast.IsScopeNode) bool {
 	return true
 }
 
-// ShallowForbids finds forbid policies that match only a namespace or warehouse itself, with "resource ==", but are probably meant to cover
-// its contents. It assumes this intent if the policy has an action that applies to tables or views, or that is needed to list them.
+// ShallowForbids finds forbid policies that are probably too narrow. Such a policy uses "resource ==", so it matches a namespace or warehouse
+// but not the contents. If one of the policy's actions applies to tables or views, or is needed to list them, ShallowForbids assumes that the
+// author meant the contents too.
 //
-// The result has the matched namespaces and warehouses. It omits a namespace or warehouse if another policy already forbids the same
-// principals to load its tables. The argument text is the source of the set.
+// The result has the matched namespaces and warehouses. If another policy already forbids the same principals to load the tables in a
+// namespace or warehouse, the result omits that namespace or warehouse. The parameter "text" is the source of the set.
 func (s *Set) ShallowForbids(text string) iter.Seq[Mention] {
 	meant := actionsWhere(func(a authz.Action) bool {
 		return appliesTo(a, typeTable, typeView) && !appliesTo(a, typeWarehouse, typeNamespace)

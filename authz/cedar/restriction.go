@@ -124,8 +124,8 @@ func (s *Set) Restricting() []Ref {
 	return out
 }
 
-// Restrict adds the masks and filters that are stored in v to the decision d, if d allows loading a table or view. It returns the
-// read set of these masks and filters.
+// Restrict adds to the decision d the masks and row filters that are stored in v. It does so only if d allows loading a table or view. It
+// returns the keys and revisions of the records that it has read.
 func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRevision, error) {
 	if loads := r.Action == authz.ActionLoadTable || r.Action == authz.ActionLoadView; !loads || !d.Allowed {
 		return nil, nil
@@ -150,8 +150,8 @@ func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRe
 	return read, err
 }
 
-// restrictLike adds to d the restrictions that policies would put on a hypothetical table. The argument like provides the name and
-// the labels of that table. If the request loads a view, a restriction applies only if the view has the restricted columns.
+// restrictLike adds to d the restrictions that policies would put on a hypothetical table. The hypothetical table has the name and the labels
+// of the parameter "like". If the request loads a view, a restriction applies only if the view has the restricted columns.
 func (s Sets) restrictLike(d *Result, r authz.Request, like authz.Resource) {
 	isView, ownLabels := r.Action == authz.ActionLoadView, r.Resource.Labels
 	like.Kind = authz.KindTable

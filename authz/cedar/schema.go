@@ -33,7 +33,7 @@ const (
 // vocabulary is the parsed schema.
 type vocabulary struct {
 	schema *resolved.Schema
-	// numbers has the position of each action in actions, which are sorted by name.
+	// numbers maps each action to its index in the slice "actions", which is sorted by name.
 	numbers map[authz.Action]int
 	actions []authz.Action
 	// members maps an action, or a group of actions, to the actions that it includes.

@@ -28,7 +28,7 @@ type Change struct {
 	Holder string
 	On     authz.Resource
 	By     authz.Principal
-	// ListsKeys is true if the principal may know the groups of keys.
+	// ListsKeys is true if the principal in the field By may list API keys. A warning may then reveal the groups of those keys.
 	ListsKeys bool
 }
 

@@ -16,11 +16,12 @@ type Grants struct {
 	Ledger *ledger.Ledger
 	// Issuers are the identity providers whose tokens this node accepts.
 	Issuers []string
-	// NameClaim is --oidc-name-claim.
+	// NameClaim is the token claim that contains a user's name (--oidc-name-claim).
 	NameClaim string
 	// OtherMembers is true if groups may have members without an API key.
 	OtherMembers bool
-	// SharedTrino is --trino-access-control, and TrinoIssuer is --trino-issuer.
+	// SharedTrino is true if the catalog checks the permissions of Trino's users (--trino-access-control). TrinoIssuer is the identity provider
+	// of those users (--trino-issuer).
 	SharedTrino bool
 	TrinoIssuer string
 }
@@ -39,7 +40,7 @@ type Grant struct {
 	AuthorID, AuthorName string
 }
 
-// Place is a warehouse, namespace, table or view name to which grants can be attached.
+// Place is a name to which grants can be attached: the name of a warehouse, namespace, table or view.
 type Place struct {
 	// Resource is the name of the place. Its Kind is taken from the object that has this name. A missing table or view counts as a table.
 	authz.Resource
@@ -48,8 +49,7 @@ type Place struct {
 	key []byte
 }
 
-// locate returns the Place that r names, and records in it whether an object exists there. If r.Name is set, it tries a table first, then a
-// view.
+// locate returns the Place that r names, with the field Exists filled in. If r.Name is set, locate looks for a table first, then for a view.
 func locate(v *state.View, r authz.Resource) (Place, error) {
 	readings := []Place{{Resource: r, key: state.WarehouseKey(r.Warehouse)}}
 	switch {
@@ -78,7 +78,7 @@ func locate(v *state.View, r authz.Resource) (Place, error) {
 // Reading is one interpretation of a path. A path is ambiguous, because a namespace and a table may have the same path.
 type Reading struct {
 	Place
-	// Held is true if the holder has a grant on Place.
+	// Held is true if the holder that was passed to Readings has a grant on Place.
 	Held bool
 }
 

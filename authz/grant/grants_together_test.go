@@ -64,7 +64,7 @@ func TestGrantKeepsFoldersInsideItsNamespace(t *testing.T) {
 	}
 	m.Want(200, "ann", "POST", admintest.NamespaceAt("hr")+"/properties", client.Object{"updates": client.Object{"location": root + "/hr", "comment": "x"}})
 
-	// The table hr.t is now in a location that the writer has chosen.
+	// The principal "writer" has moved hr.t to a location that ann may not choose. Ann can still drop and undrop the table.
 	m.Want(204, "ann", "DELETE", admintest.TableAt("hr.t"), nil)
 	m.Want(204, "ann", "POST", admintest.WarehousesPath+"/default/undrop", client.Object{"kind": "table", "path": []string{"hr", "t"}})
 }

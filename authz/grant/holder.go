@@ -22,7 +22,7 @@ const (
 	KindUser  = "user"
 )
 
-// maxUserBytes bounds the id of a user, which may have an issuer and a subject.
+// maxUserBytes limits the length of a user's id. The id may contain both an issuer and a subject.
 const maxUserBytes = 1024
 
 // Holder is a group, an API key or a user.
@@ -33,7 +33,7 @@ type Holder struct {
 	ID string
 	// KeyName is the name of a key.
 	KeyName string
-	// Name is the verified name of a user, if that alone identifies the user.
+	// Name is the verified name of a user. It is set only if the name alone identifies the user, so that no issuer is needed.
 	Name string
 }
 

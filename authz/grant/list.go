@@ -20,7 +20,7 @@ type Query struct {
 	// Around optionally narrows the scan to the top-level namespace of this path. Set it only if every wanted grant is on that
 	// namespace, below it, or on the warehouse.
 	Around []string
-	// Wanted reports whether the grants of a stored holder on a name belong to the listing.
+	// Wanted reports whether to list a holder's grants on a resource. The holder has the form that Holder.Stored returns.
 	Wanted func(holder string, on authz.Resource) bool
 	// Visible is a second filter, which is called after Wanted. Unlike Wanted, it also receives the kind of the object that the grant is on.
 	Visible func(holder string, on Place) bool

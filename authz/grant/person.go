@@ -15,12 +15,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// nameID returns the id of a person's verified name, or "".
+// nameID returns the id that consists of a person's issuer and verified name. It returns "" if the person has no verified name.
 func nameID(p *state.Person) string {
 	return (&authz.Principal{ID: p.GetId(), VerifiedName: p.GetVerifiedName()}).NameID()
 }
 
-// atProvider returns the issuer and the subject or name of a user of an identity provider.
+// atProvider splits h.ID into an issuer and a subject or name. The result ok is false unless h is a user of an identity provider.
 func (h Holder) atProvider() (issuer, name string, ok bool) {
 	if issuer, name, ok = authz.SplitID(h.ID, authz.NamePrefix); !ok {
 		issuer, name, ok = authz.SplitID(h.ID, authz.SubjectPrefix)
@@ -171,7 +171,8 @@ func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]
 		if h.ID == p.GetId() || h.ID == nameID(p) {
 			return nil, nil
 		}
-		// A shared domain alone does not make two addresses similar.
+		// Suggest only names that are nearly equal to this name or contain it. Two email addresses are not similar just because they have the same
+		// domain.
 		if other := p.GetVerifiedName(); other != "" && other != name && (spelling.Distance(name, other) <= 2 || strings.Contains(other, name)) {
 			names = append(names, other)
 		}
@@ -196,7 +197,7 @@ func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]
 	return []string{fmt.Sprintf("nobody has signed in with the %s %s so far: %s%s", kind, name, advice, spelling.Suggest(name, names))}, err
 }
 
-// Users returns the known users with a verified name, sorted. It leaves out other tenants.
+// Users returns the known users that have a verified name, sorted. If the caller has a tenant, Users omits the users of other tenants.
 func (g *Grants) Users(ctx context.Context, read ledger.Read, by authz.Principal) (users []Holder, index uint64, err error) {
 	v, err := g.Ledger.View(ctx, read)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// rangesAround returns sorted ranges with all grants on, above and below a namespace.
+// rangesAround returns sorted key ranges that contain all grants on a namespace, on its ancestors and on its contents.
 func rangesAround(v *state.View, warehouse string, namespace []string) ([]state.KeyRange, error) {
 	if len(namespace) == 0 {
 		return []state.KeyRange{state.GrantsOf(warehouse)}, nil

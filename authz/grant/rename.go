@@ -48,7 +48,7 @@ type grantee struct {
 	tenant string
 }
 
-// access has the highest level of each grantee on a name.
+// access maps each grantee to the highest level that its grants give on one table or view name.
 type access map[grantee]authz.Level
 
 func (g *Grants) accessTo(v *state.View, on authz.Resource) (access, error) {
@@ -64,8 +64,8 @@ func (g *Grants) accessTo(v *state.View, on authz.Resource) (access, error) {
 	return a, err
 }
 
-// beyond describes the grantees whose level in the receiver is higher than their level in the argument other. If named is true, the
-// text lists these grantees. Otherwise it gives only their number. The text is "" if there are no such grantees.
+// beyond compares the receiver with the parameter "other", and describes the grantees that have a higher level in the receiver. If named is
+// true, the text lists these grantees. Otherwise it gives only their number. The text is "" if there are no such grantees.
 func (a access) beyond(other access, named bool) string {
 	var texts []string
 	for to, level := range a {

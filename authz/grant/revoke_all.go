@@ -20,8 +20,8 @@ type Holdings struct {
 	Grants  []Grant
 	// Exists is true for an API key, and for a user who has signed in.
 	Exists bool
-	// TokenIDs are the user's ids (principal ids or name ids) under which tokens are to be revoked. A caller with a tenant gets
-	// only the ids that belong to that tenant.
+	// TokenIDs are the ids of the user, for revoking the user's tokens. Each is a principal id or an authz.NameID. If the caller has a tenant,
+	// TokenIDs has only the ids that belong to that tenant.
 	TokenIDs []string
 	// Groups are the user's groups at the last sign-in.
 	Groups   []string

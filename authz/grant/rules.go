@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Locate looks up the object that has the name of a mask or filter.
+// Locate returns the Place that r names, and records in the Place whether an object exists there. Callers use it to find the object that a
+// mask or filter is attached to.
 func Locate(v *state.View, r authz.Resource) (Place, error) { return locate(v, r) }
 
 // holderList matches a list of several holders, which a user may have typed in place of a single name. A comma alone does not

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Older binaries wrote no index entry from a key's id to its record. Such a key can be managed once the entry has been added.
+// An index entry maps an API key's id to the key's record. Older binaries did not write this entry. A key from such a binary can be managed
+// once its entry has been added.
 func TestKeysWithoutANameGetOne(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)

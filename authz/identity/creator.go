@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Creator is the principal that created a key, either directly or by rotating its predecessor. KeyID is the API key that this
-// principal authenticated with, if any.
+// Creator is the principal that created a key, either from scratch or by rotating an earlier key. KeyID is the API key that this principal
+// authenticated with, if any.
 type Creator struct{ Principal, Name, KeyID string }
 
 func creatorRecord(by authz.Principal) *state.KeyCreator {
@@ -28,9 +28,8 @@ func visibleCreator(rec *state.APIKey, by authz.Principal) *state.KeyCreator {
 	return rec.Creator
 }
 
-// CreatedBy returns the keys that a creator has created, and recursively the keys that were created with those keys. The argument
-// creator is a key id, a principal id or a principal name. The result untraced is the number of valid keys without a recorded
-// creator.
+// CreatedBy returns the keys that a creator has created, and recursively the keys that were created with those keys. The parameter creator is
+// a key id, a principal id or a principal name. The result "untraced" counts the valid keys that have no recorded creator.
 func (k *Keys) CreatedBy(ctx context.Context, read ledger.Read, by authz.Principal, creator string, page ledger.Page) (list *List, untraced int, err error) {
 	v, err := k.ledger.View(ctx, read)
 	if err != nil {
@@ -80,7 +79,8 @@ func (k *Keys) Names(ctx context.Context, read ledger.Read, by authz.Principal) 
 	return namesOf(all), err
 }
 
-// VisibleKeys returns the keys of all tenants that by may know about (see authz.Principal.Knows). It includes expired and revoked keys.
+// VisibleKeys returns the API keys that the principal "by" may see, including expired and revoked keys. A principal with a tenant sees only
+// that tenant's keys.
 func VisibleKeys(v *state.View, by authz.Principal) (out []*state.APIKey, err error) {
 	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
 		if err != nil {

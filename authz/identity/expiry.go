@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// expiryNotice is the maximum time before a key's expiry at which warnings about the expiry begin.
+	// expiryNotice is the longest warning period: warnings begin at most this long before a key expires.
 	expiryNotice = 30 * 24 * time.Hour
 	// temporaryLifetime is the longest lifetime of a temporary key, such as the key for one CI run. Such keys are meant to
 	// expire, so they cause no warning.
@@ -73,7 +73,7 @@ func (k *Keys) ExpiryProblems(context.Context) ([]health.Problem, error) {
 	return problems, nil
 }
 
-// ValidPrincipals returns the ids of the principals of all tenants that have a valid key.
+// ValidPrincipals returns the id of each principal that has a valid key. It covers all tenants.
 func ValidPrincipals(v *state.View, nowMs uint64) (map[string]bool, error) {
 	all, err := VisibleKeys(v, authz.Principal{})
 	valid := map[string]bool{}

@@ -116,8 +116,8 @@ func (g *Grants) issue(ctx context.Context, p authn.Session, refusal error) (*au
 	return t, nil
 }
 
-// refusedAs wraps an authentication failure in kind, a sentinel error such as ErrInvalidClient. It returns any other err unchanged,
-// since a retry may succeed.
+// refusedAs wraps an authentication failure in the given sentinel error, such as ErrInvalidClient. If err is not an authentication failure,
+// refusedAs returns err unchanged, since a retry may succeed.
 func refusedAs(kind, err error) error {
 	if errors.Is(err, authn.ErrUnauthenticated) {
 		return fmt.Errorf("%w: %w", kind, err)

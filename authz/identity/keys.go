@@ -22,7 +22,7 @@ type Status string
 const (
 	// Active means that the key is valid.
 	Active Status = "active"
-	// Rotated means that the key was replaced and stays valid until the overlap ends.
+	// Rotated means that the key was replaced. It stays valid for a transition period; see Rotation.Overlap.
 	Rotated Status = "rotated"
 	// Expired means that the key's lifetime is over.
 	Expired Status = "expired"
@@ -56,7 +56,7 @@ type Key struct {
 	Index uint64
 }
 
-// List is a page of keys, by id.
+// List is a page of keys, sorted by id.
 type List struct {
 	Keys  []Key
 	Next  string // "" on the last page
@@ -69,7 +69,7 @@ type Minted struct {
 	Secret string
 	// Warnings are for the caller.
 	Warnings []string
-	// Replaced is the rotated key; nil if the key is not from a rotation.
+	// Replaced is the old key that this key replaces. It is nil unless a rotation created this key.
 	Replaced *Key
 }
 
@@ -188,8 +188,8 @@ func (s *stored) put(p *ledger.Plan, event string) error {
 	return p.PutExpiring(state.KeyUseKey(s.Id), s.use, s.KeptUntilMs())
 }
 
-// writes returns three writes: the key's record, the index entry for its id, and state.KeysChangedKey, which is rewritten whenever any
-// API key changes.
+// writes returns three writes. They store the key's record, the index entry for the key's id, and the marker state.KeysChangedKey. Every
+// change of an API key rewrites that marker.
 func (s *stored) writes(dates calendar.Calendar) ([]*command.Write, error) {
 	data, err := state.Encode(s.APIKey)
 	if err != nil {

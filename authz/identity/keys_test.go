@@ -70,7 +70,8 @@ func TestLifeOfAKey(t *testing.T) {
 	}
 }
 
-// The key's record is in the read set of a change, so the change can't commit once the key is revoked.
+// A change can't commit if its API key was revoked after authentication. The reason is that the change requires the key's record to be
+// unchanged.
 func TestNoChangeLandsOnARevokedKey(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
@@ -257,7 +258,7 @@ func TestRepeats(t *testing.T) {
 	}
 }
 
-// A principal can't create, take over or revoke a key that has more permissions than it has itself.
+// A principal can't create, take over or revoke a key that has more permissions than the principal.
 func TestNobodyGivesMoreThanItHas(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// maxKeys bounds the cost of reading all keys.
+	// maxKeys limits the number of API keys, and so the cost of reading all of them.
 	maxKeys = 100_000
-	// maxGroups bounds the cost of an authorization.
+	// maxGroups limits the number of groups of a key, and so the cost of an authorization.
 	maxGroups = 32
 	// maxText bounds names, in characters.
 	maxText     = 128
@@ -23,8 +23,7 @@ const (
 	maxOverlap = 90 * 24 * time.Hour
 )
 
-// DefaultOverlap is how long a rotated key stays valid by default, so that its clients can
-// be given the new one.
+// DefaultOverlap is how long the old key stays valid after a rotation, by default. This leaves time to give the new key to the clients.
 const DefaultOverlap = 24 * time.Hour
 
 func invalid(format string, args ...any) error {

@@ -17,7 +17,7 @@ import (
 // maxUnstored limits the queue of users whose records have not been written yet.
 const maxUnstored = 256
 
-// maxFormerNames bounds the record of a person.
+// maxFormerNames limits how many earlier names a person's record keeps.
 const maxFormerNames = 20
 
 // People records the users who sign in through an identity provider. It does not retry a failed write: a token in use is verified
@@ -77,8 +77,9 @@ func (d *People) store(ctx context.Context, rec *state.Person) error {
 	return err
 }
 
-// updated merges the data from a token (seen) into a person's stored record (old). It keeps the stored name and email address if
-// the token has none, because providers often put these claims only into the ID token, and not into access tokens.
+// updated merges the data from a token (seen) into a person's stored record (old). Providers often put the name and the email address only
+// into the ID token, and not into access tokens. So if the token has no email address, updated keeps the stored address. If the token has no
+// verified name but the record has one, updated keeps every stored field except the email address, including the groups.
 func updated(old, seen *state.Person) *state.Person {
 	next := proto.CloneOf(seen)
 	next.FormerNames = formerNames(old, seen.GetVerifiedName())

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxNamed is the number of keys that the refusal of an ambiguous name lists.
+// maxNamed is the maximum number of keys that the error for an ambiguous name lists.
 const maxNamed = 10
 
 // FindKey resolves nameOrID, which is a key id, a principal id or a key name. For a principal id or a name, it returns the
@@ -74,9 +74,9 @@ func (k *Keys) Principal(ctx context.Context, read ledger.Read, by authz.Princip
 	return FindPrincipal(v, by, nameOrID, k.now(v))
 }
 
-// findToChange returns the key with the given id, or the keys with the given name. Unlike FindKey, it does not resolve principal
-// ids, because a principal has the same id as its first key. Otherwise a delayed request for the first key could change the key's
-// successor, once the first key has been deleted.
+// findToChange returns the key with the given id, or the keys with the given name. Unlike FindKey, it does not resolve principal ids, because
+// a principal has the same id as its first key. Suppose that a delayed request names a first key that has since been deleted. If findToChange
+// resolved principal ids, the request would change the deleted key's successor.
 func findToChange(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) ([]*stored, error) {
 	if key, err := find(p.View, by, nameOrID); err == nil {
 		return []*stored{key}, nil
@@ -91,7 +91,7 @@ func findToChange(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uin
 	if err != nil {
 		return nil, err
 	}
-	// The name may stand for another key in a newer state.
+	// Require that no API key changes meanwhile, because the name could then refer to another key.
 	if _, err := p.RequireUnchanged(state.KeysChangedKey()); err != nil {
 		return nil, err
 	}

@@ -129,8 +129,8 @@ func TestRepeatChangesNoOtherKeyOfTheName(t *testing.T) {
 	v.wantGroups(later.Secret, "reader")
 }
 
-// A principal's first key is deleted some time after its rotation. Its id then still finds the principal's current key, but
-// can't revoke that key.
+// A principal's first key is deleted some time after its rotation. A lookup with the deleted key's id then finds the principal's current key.
+// A revocation with that id must not revoke the current key.
 func TestIDOfADeletedKey(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)

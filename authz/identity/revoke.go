@@ -69,8 +69,9 @@ func keyToRevoke(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint
 	return key, checkTakeover(p, by, key.APIKey)
 }
 
-// keepAdmin refuses to remove or replace the given keys if the cluster would then run out of valid admin keys earlier than before.
-// It adds a precondition to the plan that no API key changes in the meantime.
+// keepAdmin keeps the cluster from running out of valid admin keys sooner than it would without the change. If removing or replacing the given
+// keys would have that effect, keepAdmin returns an error. If keepAdmin allows a change to an admin key, it adds a precondition to the plan:
+// no API key may change in the meantime.
 func keepAdmin(p *ledger.Plan, nowMs uint64, replacement *state.APIKey, keys ...*stored) error {
 	ending := slices.MaxFunc(keys, func(a, b *stored) int { return cmp.Compare(end(a.APIKey), end(b.APIKey)) }).APIKey
 	if !slices.Contains(ending.Groups, authz.GroupAdmin) {

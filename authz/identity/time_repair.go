@@ -24,8 +24,9 @@ func repairKey(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
 		return nil
 	}
 	if rec.ExpiresMs > setMs && setMs > now {
-		// The record's own expiry (e.ExpiresMs) is stored in steady time, so it has moved back with the time; see Calendar.Steady.
-		// The times inside the record have not moved. The difference shows how far the time was set back.
+		// Work out how far the replicated time was set back. The record's storage expiry (e.ExpiresMs) is in steady time, which never jumps. So
+		// Calendar.Time converts that expiry to a time that has moved back with the replicated time. The expiry inside the record (KeptUntilMs)
+		// has not moved. The difference between the two expiries is the size of the jump.
 		kept := rec.KeptUntilMs()
 		back := max(setMs-now, kept-min(p.View.Calendar.Time(e.ExpiresMs), kept))
 		rec.ExpiresMs -= min(back, rec.ExpiresMs-1)

@@ -16,7 +16,8 @@ type Update struct {
 	// Groups replaces the key's groups, unless it is nil. It can't be combined with Add or Remove.
 	Groups      []string
 	Add, Remove []string
-	// Force accepts groups whose names look like a typing error. It also lets the last admin key expire earlier than before.
+	// Force accepts group names that look like a typing error. It also allows removing the group admin from a key, even if the cluster then runs
+	// out of valid admin keys sooner.
 	Force bool
 }
 
@@ -86,7 +87,7 @@ func keysToUpdate(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uin
 	if !IsValid(key.APIKey, nowMs) {
 		return nil, ledger.Refuse(ledger.KindKeyRefused, "Refused: %s has ended at %s; update a valid key", key.Id, state.Time(key.EndedMs()).Format(time.RFC3339))
 	}
-	// A concurrent rotation would give the old groups to a new key.
+	// Require that no API key changes meanwhile. Otherwise a concurrent rotation could create a new key with the old groups.
 	if _, err := p.RequireUnchanged(state.KeysChangedKey()); err != nil {
 		return nil, err
 	}

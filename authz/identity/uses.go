@@ -15,8 +15,7 @@ import (
 )
 
 const (
-	// useInterval is the shortest time between two writes of a key's last use, by all nodes
-	// together.
+	// useInterval is the shortest time between two updates of a key's stored last use. The limit applies to the whole cluster, not to each node.
 	useInterval = time.Hour
 	// flushInterval is how often Run calls Flush.
 	flushInterval = time.Minute
@@ -60,7 +59,7 @@ func (u *Uses) Run(ctx context.Context) {
 	}
 }
 
-// Flush stores the uses that are due.
+// Flush stores the last use of each key, if that use is at least useInterval later than the stored one.
 func (u *Uses) Flush(ctx context.Context) error {
 	due, err := u.due()
 	if err != nil {

@@ -51,7 +51,7 @@ func TestLastUseIsWrittenOnceAnHour(t *testing.T) {
 	if second.Sub(first) < time.Hour || v.site.Log.Index() != before+2 {
 		t.Errorf("last used %v, written in %d entries", second, v.site.Log.Index()-before)
 	}
-	// Revoking the key keeps its last use. A use that another node flushes after the revocation does not set that time back.
+	// Revoking the key does not erase the time of its last use. If another node flushes a use after the revocation, the time does not move back.
 	v.clock.by = 4 * time.Hour
 	late := identity.NewUses(v.ledger(), slog.New(slog.DiscardHandler))
 	late.Note(made.ID, v.clock.NowMs())

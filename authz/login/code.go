@@ -38,7 +38,7 @@ func userCodeOf(hash []byte) string {
 	return FormatCode(string(code[:]))
 }
 
-// FormatCode returns a typed code as XXXX-XXXX, or "" if it has another length.
+// FormatCode converts a typed code to the form XXXX-XXXX. It ignores dashes and spaces. Unless exactly eight characters remain, it returns "".
 func FormatCode(typed string) string {
 	code := strings.ToUpper(strings.NewReplacer("-", "", " ", "").Replace(typed))
 	if len(code) != 8 {
@@ -51,8 +51,8 @@ func noSuchCode() error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "The login code is wrong, expired or already used: run floeberg login again")
 }
 
-// Start begins a login. The argument source is the client's IP address. The login counts toward the limit for the given network.
-// The terminal keeps the device code secret and shows the user code.
+// Start begins a login. The parameter source is the client's IP address. The parameter network is the client's network: each network may have
+// only maxCodesPerNetwork unexpired logins. The client keeps the device code secret, and shows the user code to the person.
 func (l *Logins) Start(ctx context.Context, source, network string) (deviceCode, userCode string, err error) {
 	if err := l.requireSingleSignOn(); err != nil {
 		return "", "", err

@@ -84,7 +84,7 @@ func (s *testServer) keysFor(issuers ...string) *authn.Keys {
 	return keys
 }
 
-// signIn returns a provider's token, which has the name in place of a signature.
+// signIn returns a fake token of the identity provider. The token has the user's name in place of a signature.
 func (s *testServer) signIn(name string) string {
 	return "eyJ." + base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"iat":%d}`, s.Log.NowMs()/1000)) + "." + name
 }

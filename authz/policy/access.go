@@ -60,11 +60,12 @@ type candidate struct {
 	hiddenKey *state.APIKey
 	// ended is true if the holder has a grant, but is an API key that is no longer valid.
 	ended bool
-	// onlyInPolicies is true if no grant or key names the holder.
+	// onlyInPolicies is true if a policy names the holder, but no grant or API key does.
 	onlyInPolicies bool
 }
 
-// Access returns a page of the holders that have permissions on a resource. It also lists holders whose grant is overridden by a policy.
+// Access returns a page of the holders that have permissions on a resource. A holder with a grant is listed even if a policy overrides that
+// grant.
 func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, page ledger.Page) (*AccessList, error) {
 	after, err := base64.RawURLEncoding.DecodeString(page.Token)
 	if err != nil {
@@ -115,7 +116,7 @@ func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, 
 	return out, nil
 }
 
-// candidates returns the holders that grants, policies and keys name, in the order of the list.
+// candidates returns every holder that appears in a grant, a policy or an API key. The holders are sorted as in AccessList.
 func (s *accessScan) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 	found := map[string]*candidate{}
 	add := func(stored string) *candidate {

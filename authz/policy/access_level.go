@@ -22,8 +22,8 @@ type Access struct {
 	Denied []authz.Action
 	// Restricted is true if policies, masks or filters hide rows or columns.
 	Restricted bool
-	// Rules describes the masks and filters that restrict the holder. Each applies only to the tables and views that
-	// have its column.
+	// Rules describes the masks and filters that restrict the holder. Each mask or filter names a column, and applies only to the tables and
+	// views that have that column.
 	Rules []string
 	// Ended is true if the holder is a key that is no longer valid.
 	Ended bool
@@ -31,8 +31,8 @@ type Access struct {
 	Grants []grant.Grant
 	// Groups is set for an API key. It lists the key's groups that have permissions or grants on the resource.
 	Groups []string
-	// Policies lists the policies that permit the access. It also lists a forbid policy if the forbidden action belongs to Level or
-	// to one of the holder's grants.
+	// Policies lists the policies that permit the access. It also lists the policies that forbid an action of Level, or an action that one of
+	// the holder's grants would allow.
 	Policies []cedar.Ref
 }
 
@@ -106,10 +106,10 @@ func (p *Policies) newAccessScan(v *state.View, q AccessQuery) (s *accessScan, e
 	return s, err
 }
 
-// accessOf returns the permissions of a holder, and reports whether it belongs in the list.
+// accessOf returns the permissions of a holder, and reports whether the holder belongs in the AccessList.
 func (s *accessScan) accessOf(c *candidate) (Access, bool) {
-	// If no valid key was found, the key has ended or is hidden from the caller. So report it as ended only if the caller sees all
-	// keys. A caller with a tenant sees only that tenant's keys.
+	// If c.key is nil, the API key is either no longer valid or hidden from the caller. So conclude that the key has ended only if the caller
+	// sees all keys. A caller with a tenant sees only that tenant's keys.
 	if c.ended || c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
 		return Access{Holder: c.Holder, Ended: true, Grants: s.grants[c.stored]}, len(s.grants[c.stored]) > 0
 	}

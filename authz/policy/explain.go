@@ -20,14 +20,14 @@ type Explanation struct {
 	ClusterVersion, WarehouseVersion *uint64
 	// HandedOut reports whether this node sends restrictions to clients.
 	HandedOut bool
-	// Closed lists the masks and filters that prevent definer views (views that run as their creator) from reading the
-	// table or view. It includes masks and filters for other principals.
+	// Closed lists the masks and filters that block reading the table or view through a definer view, which is a view that runs as its creator.
+	// The list includes masks and filters for other principals.
 	Closed restriction.Set
 	Index  uint64
 }
 
-// HideUnrelated keeps only the policies that apply to the request or that determine the decision. It also clears the failure
-// messages. Use it for a caller that may not read policies, because the removed parts may contain the names of other teams.
+// HideUnrelated keeps only the policies that apply to the request or that determine the decision. It also clears the failure messages. Use it
+// for a caller that may not read policies: the other policies and the messages may reveal names that belong to other teams.
 func (e *Explanation) HideUnrelated() {
 	e.Considered = slices.DeleteFunc(e.Considered, func(c cedar.Considered) bool {
 		return c.Outcome != cedar.OutcomeApplies && !slices.Contains(e.Policies, c.Ref)
@@ -37,8 +37,7 @@ func (e *Explanation) HideUnrelated() {
 	}
 }
 
-// Explain evaluates the current policies for a request and returns those that decide. The
-// resource need not exist.
+// Explain evaluates the current policies for a request. It returns the decision and the policies that led to it. The resource need not exist.
 func (p *Policies) Explain(ctx context.Context, read ledger.Read, q authz.Request) (*Explanation, error) {
 	if q.Action.Class() == authz.ClassNone {
 		return nil, ledger.Refuse(ledger.KindInvalid, "There is no action %q", ledger.Brief(string(q.Action)))

@@ -20,7 +20,7 @@ type History struct {
 	Index    uint64
 }
 
-// History returns the versions of a scope's set that were not deleted.
+// History returns a page of the versions of a scope's policy set. Old versions that have been deleted are missing.
 func (p *Policies) History(ctx context.Context, read ledger.Read, scope string, page ledger.Page) (*History, error) {
 	v, h, err := p.open(ctx, read, scope)
 	if err != nil {

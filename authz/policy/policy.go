@@ -29,7 +29,7 @@ type Options struct {
 	// ReadRestrictions allows policies with row filters and column masks. If it is false, such policies are refused, because this
 	// node would not send their restrictions to clients.
 	ReadRestrictions bool
-	// Trino is true if there are principals with authz.TrinoPrefix.
+	// Trino is true if the catalog treats each Trino user as a separate principal. The ids of these principals start with authz.TrinoPrefix.
 	Trino bool
 	// Issuers are the identity providers whose tokens this node accepts. Certificates is true if client certificates identify
 	// principals. Both fields affect the warnings about a policy text, because the principals and groups from these two sources
@@ -57,9 +57,9 @@ type Version struct {
 	Created              time.Time
 	AuthorID, AuthorName string
 	Comment              string
-	// RolledBackTo is the version whose text was restored; nil if the text was new.
+	// RolledBackTo is set if a rollback created this version. It is the number of the version that the rollback restored.
 	RolledBackTo *uint64
-	// Forced reports whether the author forced a change that locks the author out.
+	// Forced is true if this version denies its author the permission to change policies, and the author stored it anyway with Force.
 	Forced bool
 	// InForce reports whether this is the current version.
 	InForce bool
@@ -92,7 +92,7 @@ func builtIn(scope string) *state.PolicyVersion {
 	return rec
 }
 
-// head describes a scope's set in one state.
+// head is the record of a scope's policy set, as read from one view of the state. The record has the number of the current version.
 type head struct {
 	scope string
 	*state.PolicySet
@@ -177,7 +177,7 @@ type Difference struct {
 	Diff string
 }
 
-// Diff compares two versions of a scope's set. If to is nil, it compares from with the current version.
+// Diff compares two versions of a scope's policy set. If the parameter "to" is nil, the current version takes its place.
 func (p *Policies) Diff(ctx context.Context, read ledger.Read, scope string, from uint64, to *uint64) (*Difference, error) {
 	v, h, err := p.open(ctx, read, scope)
 	if err != nil {

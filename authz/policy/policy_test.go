@@ -203,7 +203,8 @@ func TestLockout(t *testing.T) {
 	if err != nil || v.Forced {
 		t.Errorf("%+v, %v", v, err)
 	}
-	// A warehouse's policies don't control the permission to change them.
+	// A warehouse's policies can't lock their author out, because only the cluster's policies control the permission to change a warehouse's
+	// policies.
 	if v := o.putPolicy(policy.Put{Scope: "other", Text: nobodyMay}); v.Forced {
 		t.Errorf("got %+v", v)
 	}

@@ -36,7 +36,7 @@ type Put struct {
 type Terms struct {
 	// Expect is the version that must be the current one; nil accepts any.
 	Expect *uint64
-	// Force allows policies that forbid the author to change them again.
+	// Force accepts the new policies even if they would deny the author the permission to change policies.
 	Force   bool
 	Comment string
 }
@@ -117,7 +117,7 @@ func (p *Policies) accept(text, scope string) (*cedar.Set, error) {
 	return set, nil
 }
 
-// change calls next to build a new version of a policy set, and stores the result as the current version.
+// change builds a new version of a policy set with the callback "next", and stores the result as the current version.
 func (p *Policies) change(
 	ctx context.Context, ch ledger.Change, by By, scope string, terms Terms,
 	next func(*state.View, *head) (*state.PolicyVersion, *cedar.Set, error),

@@ -15,7 +15,7 @@ import (
 // Rename describes the renaming of a table or view within its warehouse.
 type Rename struct {
 	From, To authz.Resource
-	// Dropped is true for an undrop under another name. The labels are then unknown.
+	// Dropped is true if the object was dropped, and an undrop restores it under another name. The object's labels are then unknown.
 	Dropped bool
 	// ViewColumns has the schemas of a view. It is nil for a table, and for a view whose schemas are unknown.
 	ViewColumns *types.SchemaHistory
@@ -23,7 +23,8 @@ type Rename struct {
 	ShowsPolicies bool
 }
 
-// RenameWarnings names the policies that forbid or restrict reading the old name, but not the new one.
+// RenameWarnings returns a warning for each policy that a rename would escape. Such a policy forbids or restricts reading the object under its
+// old name, but not under its new name.
 func (p *Policies) RenameWarnings(ctx context.Context, read ledger.Read, q Rename) (warnings []string, _ error) {
 	v, err := p.ledger.View(ctx, read)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 type Replay struct {
 	// Requests is the number of evaluated requests.
 	Requests int
-	// Changed has the first requests whose decision changes, in the given order. More counts
-	// the others.
+	// Changed lists the requests that get a different decision, in the order of the input. It has at most maxChanged entries. More counts the
+	// changed requests beyond that limit.
 	Changed []Changed
 	More    int
 	Index   uint64
@@ -22,7 +22,7 @@ type Replay struct {
 
 // Changed is a request whose decision changes.
 type Changed struct {
-	// Number is the index of the request.
+	// Number is the request's index in the slice that was passed to Policies.Replay.
 	Number int
 	// Now is the decision under the current policies. Then is the decision under the new policies.
 	Now, Then cedar.Result

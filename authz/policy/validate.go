@@ -37,7 +37,7 @@ func problemOf(e *cedar.PolicyError) Problem {
 	return Problem{Policy: e.Policy, Line: e.Line, Column: e.Column, Message: e.Message}
 }
 
-// Validate validates a text as a scope's set.
+// Validate checks whether text is a valid policy set for the given scope. It stores nothing.
 func (p *Policies) Validate(ctx context.Context, read ledger.Read, by Viewer, scope, text string) (*ValidationResult, error) {
 	v, _, err := p.open(ctx, read, scope)
 	if err != nil {

@@ -20,8 +20,8 @@ const (
 	maxComparisons = 300_000
 )
 
-// Viewer is the principal that receives the warnings. An entity that the viewer may not see is reported as missing, so
-// the warnings don't reveal it.
+// Viewer is the principal that receives the warnings. If the viewer may not see an entity, the warnings treat that entity as missing, and so
+// don't reveal that it exists.
 type Viewer struct {
 	Principal authz.Principal
 	// May reports whether the principal has a permission.
@@ -33,11 +33,11 @@ type Viewer struct {
 type Warnings struct {
 	// List has at most maxProblems entries, in the order of the policies.
 	List []Problem
-	// Unchecked is the number of ids that the viewer may not look up, or that are beyond the limits.
+	// Unchecked is the number of ids that were not checked, because the viewer lacks the permission or because a work limit was reached.
 	Unchecked int
 }
 
-// lookup looks up the ids of one text in one state.
+// lookup checks whether the entity ids in one policy text exist. It reads a single view of the state.
 type lookup struct {
 	Viewer
 	view  *state.View
@@ -45,7 +45,7 @@ type lookup struct {
 	scope string
 	// comparisons is the remaining budget of name comparisons. It starts at maxComparisons.
 	comparisons int
-	// keys is nil until an id needs it.
+	// keys is the index of the API keys. It is nil until the first call of keyIndex.
 	keys *keyIndex
 	// err is the first error of reading the state.
 	err error

@@ -27,7 +27,7 @@ type keyIndex struct {
 	// byWord maps a familiar name, such as the name of an API key, to the entities that it may refer to.
 	byWord map[string][]entity
 	words  []string // sorted
-	// members maps each entity to sample API keys that belong to it. Each sample has a different list of groups.
+	// members maps each entity to a sample of the API keys that belong to it. No two keys in a sample have the same groups.
 	members map[entity][]*cedar.Probe
 }
 
@@ -139,7 +139,8 @@ func (l *lookup) user(written entity) finding {
 	return f
 }
 
-// alike suggests entities for a mistyped id. It returns those whose familiar name (see keyIndex.byWord) is most similar to the id.
+// alike suggests entities for a mistyped id. It finds the word in keyIndex.byWord that is most similar to the id, such as the name of an API
+// key. It returns the entities for that word.
 func (l *lookup) alike(written entity) (meant []string) {
 	best, lowest := written.id, maxCost+1
 	if l.keys.byWord[best] == nil {

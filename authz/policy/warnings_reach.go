@@ -11,14 +11,14 @@ import (
 	"github.com/floeberg/floeberg/authz/cedar"
 )
 
-// These constants limit the work of reach, which looks for holders that can't navigate to a resource that they may use. Once a
-// limit is hit, some warnings may be missing.
+// These constants limit the work of the type "reach". This type looks for holders that have a permission on a resource, but can't navigate to
+// the resource. Once a limit is hit, some warnings may be missing.
 const (
 	// maxEvaluations is the maximum number of policies that are evaluated.
 	maxEvaluations = 150_000
 	// maxOtherSets is the maximum number of other policy sets that are compiled.
 	maxOtherSets = 16
-	// maxMembers limits how many API keys, each with different groups, are tested as sample members of a group or tenant.
+	// maxMembers limits how many API keys are tested as sample members of one group or tenant. No two of these keys have the same groups.
 	maxMembers = 8
 )
 
@@ -30,11 +30,11 @@ type reach struct {
 	others map[string]*cedar.Set // by scope
 	grants *authz.GrantReader
 	budget int
-	// visible has the warehouses that the viewer sees; nil until a permit needs it.
+	// visible lists the warehouses that the viewer may see. It is nil until warehousesOf first needs the list.
 	visible []string
 	// permitted caches the results of the method may, keyed by probe, action and resource id.
 	permitted map[stepOf]bool
-	// keyless has the probes for holders without a known key.
+	// keyless caches a synthetic test principal for each holder that has no known API key.
 	keyless map[entity]*cedar.Probe
 }
 
@@ -82,7 +82,8 @@ func (l *lookup) reachWarnings(ctx context.Context, set *cedar.Set, text string,
 	return out, nil
 }
 
-// check returns the warning about one holder of a permit, or "".
+// check returns a warning if a holder of a permit can't connect to the warehouse, or can't find the permitted resource in listings. Otherwise
+// it returns "".
 func (r *reach) check(permit cedar.Permit, holder cedar.Mention) string {
 	warehouses := r.warehousesOf(permit)
 	if len(warehouses) == 0 {

@@ -16,11 +16,11 @@ import (
 
 var entityType = regexp.MustCompile(`([ \[])((?:User|Group|Tenant|Action|Warehouse|Namespace|Table|PolicySet)\b)`)
 
-// qualified adds the prefix of the schema to the types of a text.
+// qualified adds the prefix "Floeberg::" to the entity types in a policy text.
 func qualified(text string) string { return entityType.ReplaceAllString(text, "${1}Floeberg::$2") }
 
-// teamsHarness has the table eu.sales.orders, and keys in the groups analysts and mixed. The key in mixed is also in the
-// group reader.
+// teamsHarness returns a harness with the table eu.sales.orders. The groups "analysts" and "mixed" each have an API key. The key in "mixed" is
+// also in the group "reader".
 func teamsHarness(t *testing.T) *harness {
 	t.Helper()
 	o := newHarness(t)

@@ -24,12 +24,12 @@ const (
 const (
 	// maxScanned is the maximum number of names that one scan reads.
 	maxScanned = 2000
-	// maxWords limits the path components of an id. No correction is suggested for a longer id.
+	// maxWords is the maximum number of path components in an id for which a correction is suggested.
 	maxWords = 32
 )
 
-// slipCost returns the cost of the typos in written, assuming that the author meant the given name. The result exceeds maxCost if
-// the two strings are not similar.
+// slipCost returns the cost of the typos, assuming that the author typed the parameter "written" but meant the parameter "name". The result
+// exceeds maxCost if the two strings are not similar.
 func slipCost(written, name string) int {
 	allowed := min(len(written)/3, 2)
 	switch {
@@ -46,7 +46,8 @@ func slipCost(written, name string) int {
 	return maxCost + 1
 }
 
-// resource looks up a warehouse, its policy set, or something in it.
+// resource checks that a resource exists and that the viewer may see it. The resource is a warehouse, an object in a warehouse, or a
+// warehouse's policy set.
 func (l *lookup) resource(r authz.Resource) finding {
 	policySet := r.Kind == authz.KindPolicySet
 	if policySet {
@@ -109,7 +110,7 @@ func join(place authz.Resource, kind authz.Kind, name string) authz.Resource {
 	return place
 }
 
-// entries returns the range of the resources of a kind directly in a place.
+// entries returns the key range of the direct children of place that have the given kind.
 func entries(place authz.Resource, kind authz.Kind) state.KeyRange {
 	switch kind {
 	case authz.KindNamespace:
@@ -154,7 +155,7 @@ type search struct {
 // nearest returns the visible resource that is most like a missing one. Its kind is "" if there
 // is none.
 func (l *lookup) nearest(r authz.Resource) authz.Resource {
-	// Dots and slashes are confused in both directions, so both separate words.
+	// Authors type dots for slashes and slashes for dots. So split the id into words at both characters.
 	path := slices.Concat([]string{r.Warehouse}, r.Namespace)
 	if r.Name != "" {
 		path = append(path, r.Name)
@@ -210,8 +211,8 @@ func (s *search) walk(place authz.Resource, words []string, cost int) {
 	}
 }
 
-// candidates returns the names in a key range that the author might have meant. The argument written is the name as the author
-// typed it. Of a large range, candidates reads only the first names, and the names that begin like the typed name.
+// candidates returns the names in a key range that the author might have meant. The parameter "written" is the name as the author typed it. If
+// the range is large, candidates reads only two parts: the start of the range, and the names that begin like the typed name.
 func (s *search) candidates(in state.KeyRange, written string) []string {
 	if s.comparisons--; s.comparisons <= 0 {
 		return nil

@@ -16,7 +16,7 @@ var ErrUnfit = errors.New("the restrictions do not fit the table")
 
 var errStaging = errors.New("restricted readers can't read the table or view in which dbt stages new rows; read the model instead")
 
-// Bound holds the restrictions for one table, by field ids. A nil Bound restricts nothing.
+// Bound holds the restrictions for one table, with the column names resolved to field ids. A nil Bound restricts nothing.
 type Bound struct {
 	filter  []byte // nil without a row filter
 	columns []projection
@@ -89,8 +89,8 @@ func (s Set) Bind(l *types.SchemaHistory) (*Bound, error) {
 	return out, nil
 }
 
-// columns returns the columns that the mask applies to. If the mask selects by label, the labeled column may have been dropped,
-// which is not an error.
+// columns returns the columns that the mask applies to. For a mask that selects by label, a missing column is not an error: the labeled column
+// may have been dropped.
 func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, error) {
 	if m.Nested {
 		return m.columnsAnywhere(l)
@@ -108,8 +108,8 @@ func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, 
 	return []types.Column{*c}, nil
 }
 
-// columnsAnywhere returns the fields that a mask with Nested covers, at any depth. For a field inside a list or map it
-// returns the whole list or map, because readers can't mask a part of one.
+// columnsAnywhere returns the fields that m covers, at any depth. It is for masks that have the field Nested set. If a field is inside a list
+// or map, the result has the whole list or map, because readers can't mask a part of one.
 func (m *Mask) columnsAnywhere(l *types.SchemaHistory) (out []types.Column, _ error) {
 	for _, field := range l.IDsAnywhere(m.Column) {
 		for _, id := range l.Maskable(field) {

@@ -23,8 +23,8 @@ func (r *Restriction) Resolve(records ...*state.Labels) *Restriction {
 		out.Unreadable = "the labels of the table are unknown"
 		return &out
 	}
-	// A label remains after its column is dropped. So if the restriction consists only of masks by label, it applies only to
-	// objects that have one of the labeled columns.
+	// A column's label remains after the column is dropped, so a labeled column may be missing. If all masks select by label and there is no
+	// filter, set IfPresent. The restriction then applies only to objects that have one of the labeled columns.
 	out.IfPresent = !r.Restricts()
 	out.Masks = nil
 	for _, m := range r.Masks {
@@ -60,7 +60,8 @@ func (m *Mask) forLabelledColumns(records []*state.Labels) (out []Mask) {
 	return out
 }
 
-// Restricts reports whether a resolved restriction has an effect. It has none if it consists only of masks by label, and no column has those labels.
+// Restricts reports whether a restriction has an effect. Call it on the result of Resolve. A restriction has no effect if it only masks
+// columns by label, and no column has those labels.
 func (r *Restriction) Restricts() bool {
 	return r.Unreadable != "" || r.Filter != nil || slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Column != "" || m.Field != 0 })
 }

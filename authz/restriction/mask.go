@@ -83,7 +83,7 @@ func (a Action) checkColumn(c types.Column) error {
 	return nil
 }
 
-// fitting returns the action, or the next stricter one that readers can apply to the column.
+// fitting returns the action itself if readers can apply it to the column. Otherwise it returns the first stricter action that they can apply.
 func (a Action) fitting(c types.Column) Action {
 	for a.checkColumn(c) != nil {
 		a = nextStricter[a]

@@ -41,7 +41,7 @@ func maskedBy(t interface{ Fatal(...any) }, b *restriction.Bound) []int {
 	return slices.Sorted(maps.Keys(ids))
 }
 
-// conditions splits a filter into the conditions that it joins with "and".
+// conditions splits a filter of the form "a and b and c" into its conditions.
 func conditions(t *rapid.T, filter json.RawMessage) []string {
 	if len(filter) == 0 {
 		return nil

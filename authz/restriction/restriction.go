@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Restriction is the limits of one policy. It is immutable.
+// Restriction holds the row filter and the column masks of one policy or stored rule. It is immutable.
 type Restriction struct {
 	// Policy is the name of the policy.
 	Policy string
@@ -111,8 +111,8 @@ func parseMasks(text string) ([]Mask, error) {
 	return out, nil
 }
 
-// labelsField is the JSON key for masks that select columns by label: {"labels":{"pii":"replace-with-null"}}. If its
-// value is a string instead of an object, it masks a column named "labels".
+// labelsField is the JSON key for masks that select columns by label: {"labels":{"pii":"replace-with-null"}}. If the key's value is a string
+// instead of an object, the entry is an ordinary mask on a column named "labels".
 const labelsField = "labels"
 
 // readMasks parses the remaining members of a JSON object as masks, and appends them to out.
@@ -195,7 +195,7 @@ func (s Set) Includes(other Set) bool {
 	return true
 }
 
-// Digest is equal for equal sets and different for all others.
+// Digest returns a hash of the set. Equal sets have the same hash, and different sets have different hashes.
 func (s Set) Digest() string {
 	var all bytes.Buffer
 	part := func(text []byte) { fmt.Fprintf(&all, "%d:%s", len(text), text) }

@@ -44,7 +44,7 @@ func schemaHistory(t interface{ Fatal(...any) }, schemas ...string) *types.Schem
 	return l
 }
 
-// fields are columns of all kinds; id is required, card and user are not.
+// fields is the JSON for columns of many types. The column "id" is required. The columns "card" and "user" are optional.
 const fields = `{"id":1,"name":"id","type":"long","required":true},{"id":2,"name":"card","type":"string","required":false},` +
 	`{"id":3,"name":"born","type":"date","required":false},{"id":4,"name":"user","required":false,"type":{"type":"struct","fields":[` +
 	`{"id":5,"name":"ssn","type":"string","required":false},{"id":6,"name":"phone","type":"string","required":true}]}},` +
@@ -168,7 +168,7 @@ func TestMasksFollowRenamedColumns(t *testing.T) {
 		"renamed, another added":  {[]string{column(1, "ssn"), column(1, "x") + "," + column(2, "ssn")}, `[1 2]`},
 		"swapped":                 {[]string{column(1, "ssn") + "," + column(2, "x"), column(1, "x") + "," + column(2, "ssn")}, `[1 2]`},
 		"dropped and added again": {[]string{column(1, "ssn"), column(3, "y"), column(2, "ssn")}, `[1 2]`},
-		// Time travel queries can still read a dropped column.
+		// A dropped column stays masked, because time travel queries can still read it.
 		"dropped": {[]string{column(1, "ssn"), column(3, "y")}, `[1]`},
 	} {
 		bound, err := mask.Bind(schemaHistory(t, tc.schemas...))

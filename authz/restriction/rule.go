@@ -46,7 +46,8 @@ func (s Set) DependsOnColumns() bool {
 	return slices.ContainsFunc(s, func(r *Restriction) bool { return r.IfPresent })
 }
 
-// Split separates the restrictions that apply to a table or view from those whose columns it never had.
+// Split divides the set into the restrictions that apply to a table or view, and those that don't. A restriction with IfPresent does not apply
+// if the object never had any of the restricted columns.
 func (s Set) Split(versions ...*types.SchemaHistory) (applying, inapplicable Set) {
 	for _, r := range s {
 		labelled := slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Field != 0 })

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// These limits keep each resource's rule record small, because authorizing a table reads the records of all its
-// ancestors in full.
+// These limits keep each resource's rule record small. To authorize access to a table, a node reads the whole record of each of the table's
+// ancestors.
 const (
 	maxRules       = 200
 	maxRecordBytes = 128 << 10
@@ -33,7 +33,7 @@ const (
 type Change struct {
 	Type string
 	On   authz.Resource
-	// ID selects the rule to drop, or to create again.
+	// ID selects an existing rule. Drop removes that rule, and Create updates it.
 	ID           string
 	Column, Mask string
 	Values       []string
@@ -83,7 +83,7 @@ func (q *Change) check(creates bool) error {
 
 func sortedSet(texts []string) []string { return slices.Compact(slices.Sorted(slices.Values(texts))) }
 
-// resolve returns the rule that a request describes, with its defaults.
+// resolve returns the rule that a request describes. It fills in defaults for the fields that the request omits.
 func (s *Rules) resolve(v *state.View, q *Change) (Rule, error) {
 	r := &state.Rule{
 		Column: q.Column, Values: sortedSet(q.Values), KeyNames: map[string]string{},
@@ -127,8 +127,7 @@ func noSuchPlace(on authz.Resource) error {
 // already exists, Create makes at most two changes. It updates whether the rule allows definer views (views that run as their
 // creator). If the rule is a mask from an older release, Create also extends the mask to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
-	// Compute the report before the commit. If computing the report failed after the commit, a successful change would be
-	// returned as an error.
+	// Compute the result before the commit. If this step ran after the commit and failed, Create would return an error for a successful change.
 	out, wanted, err := s.report(ctx, &q)
 	if err != nil {
 		return nil, err
@@ -202,7 +201,7 @@ func requireRules(v *state.View) error {
 	return ledger.RequireRelease(v, command.HoldsVersion, "A mask or filter")
 }
 
-// Drop removes the one rule that a request describes. Its object need not exist any more.
+// Drop removes the one rule that a request describes. The object that the rule is attached to need not exist any more.
 func (s *Rules) Drop(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
 	err := q.check(false)
 	if err != nil {
@@ -230,8 +229,8 @@ func (s *Rules) Drop(ctx context.Context, ch ledger.Change, q Change) (*Result, 
 	return out, err
 }
 
-// selected returns the rules that a drop request matches. An exact match takes precedence: if Create would make one of the rules
-// from q, only that rule is returned. Otherwise the result has all rules that match the non-empty fields of q.
+// selected returns the rules that the drop request q matches. If a rule is identical to the one that q would create, selected returns only
+// that rule. Otherwise it returns all rules that match the non-empty fields of q.
 func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rule) {
 	same := func(given, stored string) bool { return given == "" || given == stored }
 	sameList := func(given, stored []string) bool { return len(given) == 0 || slices.Equal(given, stored) }
@@ -290,8 +289,8 @@ func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, c
 	return res.Index, nil
 }
 
-// MarkHeld sets the field Held of each grant.Reading whose resource has masks or filters. A Reading is one interpretation of a
-// path, such as a namespace or a table.
+// MarkHeld sets the field Held of a grant.Reading if masks or filters are attached to that reading's resource. A Reading is one interpretation
+// of a path, such as a namespace or a table.
 func (s *Rules) MarkHeld(ctx context.Context, read ledger.Read, readings []grant.Reading) error {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {

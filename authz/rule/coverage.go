@@ -22,7 +22,7 @@ const (
 	// maxLoads limits the number of objects whose schemas one coverage report reads. maxSteps limits the report's
 	// authorization decisions.
 	maxLoads, maxSteps = 2000, 50_000
-	// viewOwnerProperty names the user as whom Trino runs a view.
+	// viewOwnerProperty is a view property. It names the view's owner, and Trino runs the view with that user's permissions.
 	viewOwnerProperty = "trino.run-as-owner"
 )
 
@@ -34,12 +34,13 @@ type Coverage struct {
 	// NestedFields are the nested fields that a mask covers. MissedFields are the nested fields that stay readable, because the
 	// mask was created by an older release.
 	NestedFields, MissedFields Sample
-	// StoppedViews and BypassingViews list the views that run as their creator and read a restricted object. If the rule denies
-	// such views, they are in StoppedViews, and otherwise in BypassingViews. Only Create and Preview fill in these fields.
+	// StoppedViews and BypassingViews list the definer views that read a restricted object. A definer view runs as its creator. If the rule
+	// denies definer views, the views are in StoppedViews. Otherwise they are in BypassingViews. Only Create and Preview fill in these fields.
 	StoppedViews, BypassingViews Sample
-	// Revealing objects are partitioned, sorted or filtered by a masked column.
+	// Revealing lists the objects that are partitioned, sorted or filtered by a masked column. Readers of these objects can infer the masked
+	// values.
 	Revealing Sample
-	// Keys are the API keys that the rule restricts on an object that they may load.
+	// Keys lists the API keys that the rule restricts. A key is included only if it may load one of the restricted objects.
 	Keys Sample
 	// Incomplete is true if some objects or keys were not checked.
 	Incomplete bool
@@ -223,7 +224,7 @@ func (s *coverageScan) load(on authz.Resource) object {
 	return o
 }
 
-// validKeys returns one record for each valid key of the caller's tenant, sorted by name.
+// validKeys returns the valid API keys that the caller may see, sorted by name. It returns only one key for each principal.
 func (s *coverageScan) validKeys() []*state.APIKey {
 	if s.keys == nil && s.err == nil {
 		s.keys, s.err = identity.VisibleKeys(s.view, s.By)

@@ -36,9 +36,9 @@ func sourcesOf(all []transforms) (ids []int) {
 	return ids
 }
 
-// revealingUses returns the ways in which an object uses a masked column so that readers can infer the column's values:
-// "partitioned", "sorted" or "filtered". r is either the mask or a row filter. For a row filter, revealingUses checks whether
-// another rule masks the filter's column.
+// revealingUses reports how readers of an object can infer the values of a masked column. The result lists the object's uses of that column:
+// "partitioned", "sorted" or "filtered". The parameter r is a mask or a row filter. If r is a row filter, revealingUses checks whether another
+// rule masks the filter's column.
 func (s *coverageScan) revealingUses(r *state.Rule, on authz.Resource, o object) (uses []string) {
 	l := o.schemaHistory
 	hides := func(mask *state.Rule, fields []int) bool {

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// addDefinerViews adds to r's coverage the views that run as their creator and read a restricted object, directly or through
-// other such views. It searches the whole warehouse. Views that the caller may not load are counted, but not named.
+// addDefinerViews adds to r's coverage the definer views that read a restricted object, directly or through other definer views. A definer
+// view runs as its creator. The search covers the whole warehouse. If the caller may not load a view, the view is counted but not named.
 func (s *coverageScan) addDefinerViews(ctx context.Context, r *Rule) {
 	c := r.Coverage
 	if len(c.restricted) == 0 {

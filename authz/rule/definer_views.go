@@ -39,7 +39,8 @@ func (s *Rules) toCreate(v *state.View, q *Change) (Rule, error) {
 	return r, nil
 }
 
-// setDefinerViews reports whether it has changed the rule.
+// setDefinerViews stores in the rule whether definer views are allowed, unless the choice is unspecified. It reports whether the rule has
+// changed.
 func setDefinerViews(r *state.Rule, choice state.DefinerViews) bool {
 	if choice == r.DefinerViews || choice == state.DefinerViews_DEFINER_VIEWS_UNSPECIFIED {
 		return false

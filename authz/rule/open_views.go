@@ -61,7 +61,7 @@ func (s *openSearch) run(l *ledger.Ledger) (err error) {
 		if failed != nil {
 			return failed
 		}
-		// An error in one warehouse must not hide the open views of the others.
+		// Continue after an error, so that the views in the other warehouses are still reported.
 		failed = s.inWarehouse(wh.Record.Name)
 		err = cmp.Or(err, failed)
 	}
@@ -93,8 +93,8 @@ func (s *openSearch) inWarehouse(warehouse string) error {
 	return cmp.Or(errTables, errViews, err)
 }
 
-// definerViews maps each name that appears in the query of a definer view to the views that mention it. It scans one
-// warehouse, and ignores a view's references to itself.
+// definerViews scans the queries of the definer views in one warehouse. It returns a map from each name in those queries to the views that
+// mention the name. It ignores a view's references to itself.
 func (s *openSearch) definerViews(warehouse string) (namedBy map[string][]string, _ error) {
 	namedBy = map[string][]string{}
 	for e, err := range state.All[state.ViewEntry](s.view, state.ViewsIn(warehouse)) {

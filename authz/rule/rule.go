@@ -22,7 +22,7 @@ const (
 	Filter = "filter"
 )
 
-// maxNamed is the number of objects, keys or values that a report names. The report for a new rule names up to maxAffected.
+// maxNamed is the maximum number of objects, keys or values that a report names. The report for a new rule uses maxAffected instead.
 const maxNamed, maxAffected = 10, 100
 
 // Rules manages the masks and filters of all warehouses for one caller.
@@ -115,9 +115,9 @@ type List struct {
 	Index    uint64
 }
 
-// List returns the rules on, above or below the given resources. The resources are the interpretations of one name, such as a
-// namespace and a table. ofType selects masks or filters, and "" selects both. The caller sees a rule only if the caller has
-// ShowGrants on the rule's resource, or on a requested resource below it.
+// List returns the rules on, above or below the resources in the parameter "asked". These resources are the interpretations of one name, such
+// as a namespace and a table. ofType selects masks or filters, and "" selects both. To see a rule, the caller needs ShowGrants on the rule's
+// resource. If a requested resource is below the rule's resource, the caller needs ShowGrants on the requested resource instead.
 func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resource, ofType string, page ledger.Page) (*List, error) {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {
@@ -195,8 +195,8 @@ func (s *Rules) shownParts(scope authz.Resource, asked []authz.Resource) (parts 
 	return parts
 }
 
-// RenameWarnings returns a warning for each rule that no longer applies after a table or view is renamed. If the object was
-// dropped, its columns are unknown, so every rule is assumed to match one of them.
+// RenameWarnings returns a warning for each rule that no longer applies after a table or view is renamed. If the object was dropped, its
+// columns are unknown. RenameWarnings then assumes that the object has the column of every rule.
 func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to authz.Resource, dropped bool) (warnings []string, _ error) {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {

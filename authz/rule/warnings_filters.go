@@ -15,9 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// noRowsWarnings warns if a new filter would leave some reader with no rows. This happens if the reader's filters on one column
-// have no value in common. The readers that are checked are the known keys and users. The holders that the filters name are checked
-// too, because the groups of Trino's users are unknown.
+// noRowsWarnings warns if a new filter would leave some reader with no rows. This happens if the reader's filters on one column have no value
+// in common. noRowsWarnings checks the known API keys and users. The groups of Trino's users are unknown, so noRowsWarnings also checks each
+// holder that appears in a filter.
 func (s *coverageScan) noRowsWarnings(ctx context.Context, r *Rule) ([]string, error) {
 	if r.Type != Filter {
 		return nil, nil
@@ -91,8 +91,9 @@ func (s *coverageScan) knownReaders() (map[string]authz.Principal, error) {
 	return readers, nil
 }
 
-// leavesNoRows reports whether p would see no rows: filter applies to p, and each of its values is rejected by another
-// filter that applies to p.
+// leavesNoRows reports whether p would see no rows. Two conditions must hold:
+//   - The given filter applies to p.
+//   - For each value that the given filter allows, one of p's other filters rejects that value.
 func leavesNoRows(filter authz.Rule, others []authz.Rule, p *authz.Principal) bool {
 	return filter.Reaches(p) && !slices.ContainsFunc(filter.Values, func(value string) bool {
 		return !slices.ContainsFunc(others, func(o authz.Rule) bool {

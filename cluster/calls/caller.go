@@ -58,8 +58,8 @@ var ErrRefused = errors.New("503 Service Unavailable")
 
 // Caller makes calls to other nodes. It keeps one connection to each.
 type Caller struct {
-	// MetSuccessor is called if another node responds that its cluster was recovered from this node's cluster. Set the field
-	// before the first call.
+	// MetSuccessor is called if another node reports that its own cluster is the successor of this node's cluster. A successor is the result of
+	// recovering a cluster. Set the field before the first call.
 	MetSuccessor func(clusterID, address string)
 
 	self      string
@@ -74,14 +74,14 @@ type Caller struct {
 // leaderCall is a call that makes sense only while its target leads.
 type leaderCall struct {
 	target string
-	// began is set only for calls to which the leader should respond at once; see WhileLeadingTimed.
+	// began is the call's start time. It is set only if the leader should respond to the call at once; see WhileLeadingTimed.
 	began  time.Time
 	cancel context.CancelCauseFunc
 }
 
 var errLeaderMoved = errors.New("another node is the leader now")
 
-// NewCaller returns the caller of the node self. clusterID returns "" until the node knows its cluster.
+// NewCaller returns a Caller for the local node. The parameter self is that node's id. clusterID returns "" until the node knows its cluster.
 func NewCaller(self string, p *port.Port, clusterID func() string, logger *slog.Logger) *Caller {
 	return &Caller{
 		self:      self,
@@ -205,7 +205,7 @@ func (c *Caller) LongestWait(target string) (longest time.Duration) {
 	return longest
 }
 
-// LeaderIs cancels the calls that went to a former leader.
+// LeaderIs takes the id of the current leader, and cancels the calls that are still waiting for a former leader.
 func (c *Caller) LeaderIs(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

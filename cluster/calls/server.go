@@ -25,8 +25,8 @@ const (
 
 // Server handles the calls of other nodes. It refuses those of nodes that belong to another cluster.
 type Server struct {
-	// CalledBy is invoked for each call from another cluster. It reports whether this cluster was recovered from the
-	// caller's cluster. Set the field before Start.
+	// CalledBy is invoked for each call from a node of another cluster. It reports whether this cluster was recovered from that other cluster.
+	// Set the field before Start.
 	CalledBy func(clusterID, host string) (predecessor bool)
 
 	clusterID func() string
@@ -123,7 +123,8 @@ func Handle[T any, In interface {
 
 type noClusterKey struct{}
 
-// MayBeForeign reports whether the caller does not know its cluster's id, and so may belong to another cluster.
+// MayBeForeign reports whether the calling node has sent no cluster id. Such a node does not know its cluster's id yet, and so may belong to
+// another cluster.
 func MayBeForeign(ctx context.Context) bool { return ctx.Value(noClusterKey{}) != nil }
 
 // Within returns a context that expires after timeoutMs, which is the time that the calling node has left. If timeoutMs is 0 or

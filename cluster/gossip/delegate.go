@@ -78,8 +78,8 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	return nil
 }
 
-// NotifyConflict implements memberlist.ConflictDelegate. Memberlist keeps the old address of a node that has moved
-// until that address stops responding.
+// NotifyConflict implements memberlist.ConflictDelegate. If a node has moved, memberlist keeps the node's old address until that address stops
+// responding. NotifyConflict therefore records the new cluster address.
 func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
 	if existing.Name == d.gossip.opts.ID {
 		d.gossip.configError.Store(&configError{fmt.Sprintf("another node has the same --node-id %s: give each new node its own id, "+

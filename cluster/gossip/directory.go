@@ -100,7 +100,7 @@ func (g *Gossip) update(node *memberlist.Node) {
 	if meta.GetStopping() {
 		m.absentUntil = time.Now().Add(plannedStop)
 	} else if before.GetStopping() || len(meta.GetClusterHash()) == 0 {
-		// A new node refuses Raft connections until the leader's response says that it was added.
+		// A new node refuses Raft connections until the leader has confirmed that the node was added.
 		m.absentUntil = time.Now().Add(returnGrace)
 	}
 	g.live[node.Name] = m
@@ -145,7 +145,7 @@ type lastSeen struct {
 	at                      time.Time
 }
 
-// ForeignNodes describes the nodes of other clusters that were seen since a time.
+// ForeignNodes describes the nodes that belong to other clusters and were seen at or after the given time.
 func (g *Gossip) ForeignNodes(since time.Time) []string {
 	if g == nil {
 		return nil
@@ -179,6 +179,6 @@ func (g *Gossip) ForeignAddresses() map[string]string {
 	return out
 }
 
-// foreignMemory is how long a refused node of another cluster is remembered. A running node retries within that time,
-// which renews its entry.
+// foreignMemory is how long this node remembers a node of another cluster after refusing it. If the refused node still runs, it tries again
+// within that time and is remembered anew.
 const foreignMemory = time.Minute

@@ -141,7 +141,7 @@ func resolve(ctx context.Context, address string) (ip string, port int, err erro
 	return ips[0].String(), port, nil
 }
 
-// firstLookup limits how long the start of a node waits until its advertised name resolves.
+// firstLookup is the longest time that Start waits for this node's advertised host name to resolve.
 const firstLookup = 2 * time.Second
 
 // Start begins to gossip. It returns nil if Listen is empty. The context bounds only the start.
@@ -202,7 +202,7 @@ func Start(ctx context.Context, opts Options) (*Gossip, error) {
 	return g, nil
 }
 
-// open starts to gossip, if the advertised address resolves; see isUnresolved.
+// open starts to gossip. If the advertised host name has no address yet, open returns an error that isUnresolved recognizes.
 func (g *Gossip) open(ctx context.Context, conf *memberlist.Config) (err error) {
 	if conf.AdvertiseAddr, conf.AdvertisePort, err = resolve(ctx, g.opts.Advertise); err != nil {
 		return fmt.Errorf("cluster: advertised gossip address: %w", err)
@@ -227,8 +227,8 @@ func isUnresolved(err error) bool {
 	return errors.As(err, &dns)
 }
 
-// awaitAddress retries open until the advertised address resolves; err is the error of the last attempt. The name may
-// get its address only after the node has started.
+// awaitAddress retries g.open until the advertised host name resolves. The name may get its address only after the node has started. The
+// parameter err is the error of the previous attempt.
 func (g *Gossip) awaitAddress(ctx context.Context, conf *memberlist.Config, err error) error {
 	began, pauses := time.Now(), joinPauses()
 	for isUnresolved(err) {
@@ -264,7 +264,7 @@ func (g *Gossip) Keys() *Keyring {
 	return g.ring
 }
 
-// Others returns the addresses to join, without this node's own.
+// Others returns the addresses in Options.Join, except for this node's own address.
 func (g *Gossip) Others() []string {
 	if g == nil {
 		return nil
@@ -343,8 +343,8 @@ func (g *Gossip) NextChange() <-chan struct{} {
 	return g.changed.Next()
 }
 
-// Find tries to join nodes at addresses, once. It returns ErrOtherCluster if it finds only
-// nodes of another cluster. The text of any other error is one line.
+// Find makes one attempt to join the nodes at the given addresses. It returns ErrOtherCluster if it finds only nodes of another cluster. The
+// text of any other error is one line.
 func (g *Gossip) Find(addresses []string) error {
 	list := g.list.Load()
 	if list == nil {
@@ -377,7 +377,7 @@ func (g *Gossip) Refresh() {
 	}
 }
 
-// Close announces that this node leaves, and stops.
+// Close announces that this node is leaving, and then stops gossip.
 func (g *Gossip) Close() error {
 	if g == nil {
 		return nil
@@ -393,7 +393,7 @@ func (g *Gossip) Close() error {
 		// Before calling Leave, publish the metadata that marks this node as stopping. If the metadata message were still queued,
 		// Leave would replace it.
 		g.Refresh()
-		// If this fails, the others notice that the node is down.
+		// If Leave fails, the other nodes still find out, because they detect that this node is down.
 		if err := list.Leave(leaveTimeout); err != nil {
 			g.logger.Debug("announcing that this node leaves failed", "error", err)
 		}

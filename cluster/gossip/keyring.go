@@ -210,8 +210,8 @@ func ParseKey(text string) ([]byte, error) {
 	return key, nil
 }
 
-// keyMismatch inspects the error of a failed join, and describes how this node's keys differ from those of the other nodes.
-// It returns "" for any other error. It matches the error's text, because memberlist has no types for these errors. A test
+// keyMismatch inspects the error of a failed join. If the cause is that this node and the other nodes use different keys, keyMismatch
+// describes the difference. Otherwise it returns "". It matches the error's text, because memberlist has no types for these errors. A test
 // fails if the texts change.
 func keyMismatch(err error) string {
 	switch text := err.Error(); {

@@ -6,9 +6,10 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// A batch in the file is a frame, and filler up to the end of its last block:
+// The file stores each batch as a frame. Filler bytes follow the frame up to the end of its last block. A frame has this layout, with sizes in
+// bytes:
 //
-//	magic 8 | xxh3 of everything behind it 8 | journal 8 | sequence 8 | first index 8 | bytes of the values 8 | values
+//	magic 8 | xxh3 of the rest of the frame 8 | journal 8 | sequence 8 | first index 8 | size of the values 8 | values
 //	value: length 4 | content
 const (
 	magic       = "floejrnl"
@@ -25,7 +26,7 @@ func blocksOf(values [][]byte) uint64 {
 	return uint64(size+blockBytes-1) / blockBytes
 }
 
-// appendFrame appends the blocks of a batch.
+// appendFrame encodes a batch as a frame, pads the frame to whole blocks, and appends the result to the given slice.
 func appendFrame(to []byte, journal uint64, b *Batch) []byte {
 	to = append(to, magic...)
 	for _, field := range []uint64{0, journal, b.sequence, b.First, 0} {

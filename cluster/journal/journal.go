@@ -41,7 +41,7 @@ type Position struct {
 	Sequence uint64
 }
 
-// Journal is an open journal. The zero value is one without a file, which is always full.
+// Journal is an open journal. The zero value has no file, and behaves like a journal that is always full.
 type Journal struct {
 	mu   sync.RWMutex
 	file *os.File
@@ -56,7 +56,8 @@ type Journal struct {
 	frame   []byte // a buffer
 }
 
-// Create creates the file. Append returns ErrFull until the caller has stored the position from Pending and passed it to Release.
+// Create creates the journal's file. The journal accepts no batches at first: Append returns ErrFull. To enable Append, the caller gets the
+// position from Pending, stores the position in the database, and passes it to Release.
 func (j *Journal) Create(path string) error {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -152,7 +153,7 @@ func (j *Journal) Suspend() {
 	j.ready = false
 }
 
-// Get returns the value with an index; nil if it is not in the journal.
+// Get returns the value at the given index, or nil if that value is not in the journal.
 func (j *Journal) Get(index uint64) []byte {
 	j.mu.RLock()
 	defer j.mu.RUnlock()

@@ -9,15 +9,16 @@ import (
 	"slices"
 )
 
-// ErrOtherJournal is returned if the position belongs to another journal than the file does. A node creates a new journal at each start.
+// ErrOtherJournal is returned by Read if the given position and the file belong to different journals. A node creates a new journal at each
+// start.
 var ErrOtherJournal = errors.New("the position belongs to another journal")
 
-// Read returns the complete batches after the given position, which is the last one moved to the database. It is used after a
-// crash. The last batch may be missing if the crash interrupted its write. This loss is harmless, because the batch was never
-// acknowledged.
+// Read returns the complete batches that follow the given position. This position identifies the last batch that the database has stored. Read
+// is used after a crash. If the crash interrupted the write of a batch, that batch may be missing. This loss is harmless, because the batch
+// was never acknowledged.
 //
-// Each batch is written only after the previous one was synced. So a gap between batches, or a missing file, means that
-// acknowledged values are damaged. The error for such damage is never an fs.PathError.
+// Each batch is written only after the previous one was synced. So a gap between batches, or a missing file, means that acknowledged values
+// are damaged. The error for such damage is never an fs.PathError.
 func Read(path string, moved Position) ([]Batch, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -56,12 +57,13 @@ func ReadAll(path string) ([]Batch, error) {
 	return batches, nil
 }
 
-// parseFile returns the complete batches of a file in the order in which they were written, and the number of their journal.
+// parseFile returns a file's complete batches, in the order in which they were written. It also returns the random number that identifies the
+// journal.
 func parseFile(data []byte) (batches []Batch, journal uint64) {
 	for at := uint64(0); at < uint64(len(data)); {
 		b, of, ok := parseFrame(data[at:])
-		// The bytes of a value could look like a frame, so skip frames with a different journal number than the first frame.
-		// The file's first block always begins with a real frame.
+		// The bytes of a value could look like a frame. So skip a frame if its journal number differs from the number in the first frame. The
+		// file's first block always begins with a real frame.
 		if !ok || len(batches) > 0 && of != journal {
 			at += blockBytes
 			continue

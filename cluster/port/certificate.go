@@ -91,8 +91,7 @@ func (c *credentials) warn(now time.Time) {
 	}
 }
 
-// peerOf is the certificate chain of a connection's other side, and the usage that the
-// chain must allow.
+// peerOf describes the peer of a connection: the peer's certificate chain, and the key usage that the chain must allow.
 type peerOf struct {
 	chain []*x509.Certificate
 	usage x509.ExtKeyUsage

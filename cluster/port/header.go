@@ -29,7 +29,8 @@ func CallHeader() []byte { return []byte{streamCall} }
 // RaftHeader returns the beginning of a Raft stream to a node.
 func RaftHeader(clusterID, node string) []byte { return streamHeader(streamRaft, clusterID, node) }
 
-// TermHeader returns the beginning of a term stream to a node. The receiver reads the sender's id with ReadName.
+// TermHeader returns the beginning of a term stream to a node. On such a stream, one node asks another for its current term. The receiver
+// reads the sender's id with ReadName.
 func TermHeader(clusterID, node, sender string) []byte {
 	return appendName(streamHeader(streamTerm, clusterID, node), sender)
 }

@@ -30,7 +30,7 @@ const (
 	probeCount    = 2
 )
 
-// DialTCP opens a connection that notices a dead peer.
+// DialTCP opens a TCP connection with keep-alive probes, so that a dead peer is detected quickly.
 func DialTCP(ctx context.Context, address string) (net.Conn, error) {
 	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
 		Enable: true, Idle: idleProbe, Interval: probeInterval, Count: probeCount,
@@ -60,10 +60,10 @@ type Options struct {
 	TLS *tlsfiles.Files
 	// CertificatesRead is called after each reload of the TLS files.
 	CertificatesRead func(err error)
-	// Accepts returns an error if this node must refuse a Raft stream or a term stream that is addressed to node. hash is the
-	// sender's ClusterHash, or nil if the sender does not know its cluster yet.
+	// Accepts decides whether this node accepts a Raft stream or a term stream. It returns an error to refuse the stream. The parameter node is
+	// the id of the stream's target. The parameter hash is the sender's ClusterHash, or nil if the sender does not know its cluster yet.
 	Accepts func(hash []byte, node string) error
-	// Dial and OpenListener are the network below TLS. Default: TCP.
+	// Dial opens outgoing connections, and OpenListener opens the listener. The port adds TLS on top of both. Default: TCP.
 	Dial         func(ctx context.Context, address string) (net.Conn, error)
 	OpenListener func(address string) (net.Listener, error)
 	Logger       *slog.Logger
@@ -134,13 +134,14 @@ func (p *Port) Address() string { return p.advertise }
 // Raft returns the listener of Raft streams.
 func (p *Port) Raft() *Listener { return p.raft }
 
-// Calls returns the listener of streams of calls.
+// Calls returns the listener for the streams that carry node-to-node calls.
 func (p *Port) Calls() *Listener { return p.call }
 
 // Terms returns the listener of term streams.
 func (p *Port) Terms() *Listener { return p.term }
 
-// advertised replaces port 0 by the port that the system has chosen.
+// advertised returns the address that other nodes should dial. If the given address has port 0, the result has the port that the system has
+// chosen.
 func advertised(address string, bound net.Addr) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || port != "0" {
@@ -183,7 +184,7 @@ func (p *Port) accept() {
 	}
 }
 
-// route does the handshake and gives the connection to its listener.
+// route performs the handshake on a new connection, and then passes the connection to the Listener for its kind of stream.
 func (p *Port) route(raw *trackedConn) {
 	defer p.wg.Done()
 	kind, conn, err := p.handshake(raw)

@@ -84,8 +84,8 @@ func readIdentity(files tlsfiles.Files) (*identity, error) {
 	id.client = &tls.Config{
 		MinVersion:   tls.VersionTLS13,
 		Certificates: []tls.Certificate{*cert},
-		// VerifyConnection verifies the chain. The name is not verified: a certificate of the cluster's own CA shows
-		// that the server is a node, whatever its address is.
+		// VerifyConnection verifies the certificate chain, but not the host name. A certificate from the cluster's own CA shows that the server is
+		// a node, whatever its address is.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			_, err := verify(state.PeerCertificates, ca, x509.ExtKeyUsageServerAuth)
@@ -95,7 +95,8 @@ func readIdentity(files tlsfiles.Files) (*identity, error) {
 	return id, nil
 }
 
-// explainRefusal handles the error for a certificate that other nodes would refuse. It adds advice on how to replace this node's certificate.
+// explainRefusal is called if other nodes would refuse this node's certificate. It takes the verification error, and returns an error that
+// advises how to replace the certificate.
 func explainRefusal(err error, files tlsfiles.Files) error {
 	var unknownCA x509.UnknownAuthorityError
 	var invalid x509.CertificateInvalidError

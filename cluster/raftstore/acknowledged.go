@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// acknowledgedFile stores the marks (see the type marks). Its name sorts first, so that a tool that copies a running node's
-// directory copies this file before the log.
+// acknowledgedFile stores the marks, which are lower bounds for the term, the vote and the end of the log. The file's name sorts first. So if
+// a tool copies a running node's directory, it copies this file before the log.
 const acknowledgedFile = "acknowledged"
 
 // syncDelay is how long changed marks may stay unsynced. A power cut can lose only the changes of this period, and kill -9 loses no changes.
@@ -83,7 +83,7 @@ func readMarks(path string, logger hclog.Logger) (marks, error) {
 	}, nil
 }
 
-// acknowledged keeps the marks in their file. They fit into one sector, which is overwritten in place.
+// acknowledged keeps the marks in acknowledgedFile. The marks fit into one sector, which is overwritten in place.
 type acknowledged struct {
 	mu    sync.Mutex
 	file  *os.File // nil unless it is open

@@ -19,7 +19,7 @@ var (
 // errNoKey is returned when valueBucket lacks a key.
 var errNoKey = raftboltdb.ErrKeyNotFound
 
-// openBolt opens the file, and returns the library's store and the database in it.
+// openBolt opens the log's file. It returns the store of the library raft-boltdb, and the bolt database that this store wraps.
 func openBolt(path string) (*raftboltdb.BoltStore, *bbolt.DB, error) {
 	store, err := raftboltdb.New(raftboltdb.Options{
 		Path: path,

@@ -14,8 +14,8 @@ type State interface {
 	NeedsRestore(latestSnapshotIndex uint64) bool
 }
 
-// Check returns an error if the state machine does not match log and snapshots. noRestore
-// is set if the state needs no snapshot.
+// Check returns an error if the state machine is inconsistent with the log and the snapshots. The result noRestore is true if the state need
+// not be restored from a snapshot.
 func (s *Store) Check(machine State) (noRestore bool, err error) {
 	first, last, err := s.Log().Bounds()
 	if err != nil {

@@ -14,8 +14,8 @@ func (l *Log) MarkCommitted(entry *raft.Log) {
 	}
 }
 
-// Uncertain returns the index of the last entry that the state machine may have applied before the restart. It returns 0 if
-// the state machine has certainly applied no entry after Committed.
+// Uncertain returns the index of the last entry that the state machine may have applied before the restart. If it is certain that the state
+// machine applied no entry beyond the index from Store.Committed, the result is 0.
 func (s *Store) Uncertain() uint64 { return s.uncertain.index }
 
 // closeMarks records a clean stop in acknowledgedFile. After an earlier crash, the node may still not know whether the entries from

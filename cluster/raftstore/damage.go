@@ -50,9 +50,9 @@ func (d *damage) record(err error) error {
 	return d.err()
 }
 
-// endRaft terminates raft's main goroutine, because raft would panic on the damage. endRaft must be called from that goroutine.
-// Raft's deferred functions still run, so a leader stops its heartbeats and fails its pending proposals with "leadership lost". The
-// outcome of these proposals is unknown.
+// endRaft terminates raft's main goroutine after damage was found, because raft would panic on the read error. endRaft must be called from
+// that goroutine. Raft's deferred functions still run, so a leader stops its heartbeats and fails its pending proposals with "leadership
+// lost". The outcome of these proposals is unknown.
 func (d *damage) endRaft() {
 	if d.running.Load() {
 		d.ended.Store(true)
@@ -75,7 +75,8 @@ func catchPanic(do func() error) (err error) {
 	return do()
 }
 
-// guard runs do, which calls into bolt, unless damage was already found.
+// guard runs a function that calls into bolt, and records a panic in bolt as damage. If damage was found earlier, guard skips the function and
+// returns that damage.
 func (s *Store) guard(do func() error) error {
 	if err := s.damage.err(); err != nil {
 		return err

@@ -53,7 +53,8 @@ func wholeLog(t *testing.T, entries uint64) string {
 	return dir
 }
 
-// copyWith returns a new directory with a copy of the log file whole, modified by change.
+// copyWith returns a new directory with a modified log file. The parameter "whole" is the content of an intact log file. The callback modifies
+// a copy of that content.
 func copyWith(t *testing.T, whole []byte, change func([]byte) []byte) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "raft")
@@ -102,8 +103,8 @@ func readBack(t *testing.T, dir, what string, entries uint64) error {
 	return nil
 }
 
-// After a flipped byte anywhere in the log's file, reads return the written data or report the
-// damaged file, even if bbolt panics.
+// The test flips a byte anywhere in the log's file. Each read must then either return the original data or report that the file is damaged,
+// even if bbolt panics.
 func TestFlippedByteOfTheLog(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -126,7 +127,8 @@ func TestFlippedByteOfTheLog(t *testing.T) {
 		err := readBack(t, copyWith(t, whole, func(b []byte) []byte { b[at] ^= 0x41; return b }), what, entries)
 		switch {
 		case err == nil, errors.Is(err, raft.ErrLogNotFound), errors.Is(err, errNoKey):
-			// The byte was unused, or the flip has made the log shorter than the state. TestShortLog covers the second case.
+			// Either the byte was unused, or the flip has cut off the end of the log, so that the log lacks entries that were applied. TestShortLog
+			// covers the second case.
 			continue
 		case !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), LogFile):
 			t.Errorf("%s: %v", what, err)
@@ -139,7 +141,7 @@ func TestFlippedByteOfTheLog(t *testing.T) {
 	}
 }
 
-// Every flipped byte of an entry is detected, including those of its checksum.
+// A flipped byte is detected anywhere in an entry, even in the entry's checksum.
 func TestFlippedByteOfAnEntry(t *testing.T) {
 	t.Parallel()
 	whole, err := os.ReadFile(filepath.Join(wholeLog(t, 3), LogFile))

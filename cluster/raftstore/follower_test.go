@@ -21,7 +21,8 @@ type follower struct {
 	leader *raft.InmemTransport
 }
 
-// newFollower starts a follower with entries of the terms 1, 1, 2, 2 and 2. It has no journal, so each write is a transaction.
+// newFollower starts a follower with five entries, which have the terms 1, 1, 2, 2 and 2. The store has no journal, so each write goes
+// directly to the database in a transaction.
 func newFollower(t *testing.T, s *Store) *follower {
 	t.Helper()
 	f := &follower{t: t, store: s}
@@ -53,7 +54,7 @@ func (f *follower) send(after int, terms ...uint64) (accepted bool) {
 	return resp.Success
 }
 
-// expectAfterRestart stops the follower and compares the terms of the entries on its disk.
+// expectAfterRestart stops the follower, and checks that the entries on its disk have the given terms.
 func (f *follower) expectAfterRestart(terms ...uint64) {
 	f.t.Helper()
 	if err := f.raft.Shutdown().Error(); err != nil {
@@ -75,8 +76,8 @@ func (f *follower) expectAfterRestart(terms ...uint64) {
 	}
 }
 
-// Installing a snapshot does not validate the follower's earlier log entries. These entries may never have been committed. If
-// the follower kept them, it would later send them to new nodes and archive them.
+// A follower that installs a snapshot beyond the end of its log drops its earlier entries. The snapshot does not validate these entries, and
+// they may never have been committed. If the follower kept them, it would later send them to new nodes and archive them.
 func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
 	t.Parallel()
 	f := newFollower(t, newTestStore(t))
@@ -143,11 +144,11 @@ func TestFollowerRefusesASnapshotOfAnotherHistory(t *testing.T) {
 	}
 }
 
-// emptyState is a snapshot of the follower's state machine without entries.
+// emptyState is the snapshot of a follower's state machine that has applied no entries.
 const emptyState = "\x90"
 
-// appendRequest returns a request that carries a leader's entries from index after+1 on. terms lists the term of each
-// entry in the leader's log.
+// appendRequest returns a request that carries the end of a leader's log. The parameter "terms" lists the term of each entry in the whole log.
+// The parameter "after" is the index of the last entry that the request omits.
 func appendRequest(after int, terms ...uint64) *raft.AppendEntriesRequest {
 	req := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader")},

@@ -62,7 +62,8 @@ func (c *contents) reaches(p position) bool {
 // end returns the last index that the log or the newest snapshot covers.
 func (c *contents) end() uint64 { return max(c.last.index, c.snapshot.index) }
 
-// readContents reads the term, the vote and the end of the log. The argument left holds the batches that a crash has left in the journal.
+// readContents reads the term, the vote and the end of the log. The parameter "left" holds the batches that remained in the journal after a
+// crash.
 func (s *Store) readContents(left []journal.Batch) (c contents, err error) {
 	if c.term, err = s.Term(); err != nil {
 		return c, err
@@ -87,7 +88,8 @@ func (s *Store) readContents(left []journal.Batch) (c contents, err error) {
 	return c, err
 }
 
-// lastPosition returns the position at which the log will end once the journal batches in left are appended.
+// lastPosition returns the position of the log's last entry. The parameter "left" holds the batches that remained in the journal after a
+// crash. These batches count as part of the log.
 func (s *Store) lastPosition(left []journal.Batch) (position, error) {
 	last, err := s.Log().LastIndex()
 	if err != nil {
@@ -143,12 +145,12 @@ func (s *Store) lostTerm(has, had uint64) error {
 	return lost(s.path(), "has term %d, but this node has had term %d", has, had)
 }
 
-// checkEnd returns an error if the log has lost entries, which means that it ends before a position in the given marks. The
-// argument files names the suspect files, for the error message.
+// checkEnd returns an error if the log has lost entries. The log has lost entries if it ends before a position that the given marks record.
+// The parameter files names the suspect files, for the error message.
 //
-// A log may legitimately get shorter when a leader of a later term replaces uncommitted entries. This binary lowers marks.last
-// before such a replacement, but an earlier release does not update the marks. So checkEnd enforces marks.last only if the term has
-// not advanced since the marks were written.
+// A log may legitimately get shorter when a leader of a later term replaces uncommitted entries. This binary lowers marks.last before such a
+// replacement, but an earlier release does not update the marks. So checkEnd enforces marks.last only if the term has not advanced since the
+// marks were written.
 func checkEnd(c contents, known marks, files string) error {
 	had := known.committed.index
 	if c.term <= max(known.term, known.last.term) && !c.reaches(known.last) {
@@ -159,9 +161,9 @@ func checkEnd(c contents, known marks, files string) error {
 	return lost(files, "lacks entries: this node has had entry %d, and log and snapshots now end at %d", had, c.end())
 }
 
-// checkUnknownJournal handles a journal for which the database stores no position. It returns an error if the log lacks the
-// journal's last entry. A missing position alone is harmless. The position is also missing if the node crashed just after creating
-// the journal, or just before removing the journal.
+// checkUnknownJournal checks a leftover journal file when the database stores no journal position. It returns an error if the log lacks the
+// journal's last entry. The missing position alone is no error, because it also has a harmless cause: a crash just after the journal was
+// created, or just before the journal was removed.
 func (s *Store) checkUnknownJournal(c contents) error {
 	batches, err := journal.ReadAll(s.journalPath())
 	if err != nil {

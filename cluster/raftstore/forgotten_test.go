@@ -36,8 +36,8 @@ func copyOf(t *testing.T, dir string) string {
 // history holds copies of one node's directory, taken at different times. The node is in term 3 and has voted in that
 // term.
 type history struct {
-	// earlier is a copy taken during an earlier run, as after a crash. stopped is a copy taken after that run's clean
-	// stop. Both have 10 entries.
+	// earlier and stopped are copies from the node's first run, and both have 10 entries. The first copy was taken while the store was open, so
+	// it looks like a directory after a crash. The second copy was taken after a clean stop.
 	earlier, stopped string
 	// running is a copy with 15 entries, and crashed is a copy with 20. Entries after index 10 are only in the journal.
 	running, crashed string
@@ -118,7 +118,7 @@ func TestForgottenData(t *testing.T) {
 		// file is the file that the error names.
 		file       string
 		needsMarks bool
-		// left is the index of the last entry that a recovery can read, given a state that has applied 10 entries.
+		// left is the index of the last entry that a recovery can read. The test assumes that the state machine has applied 10 entries.
 		left uint64
 	}{
 		"log missing":                 {removed(LogFile), LogFile, false, 20},
@@ -174,7 +174,8 @@ func TestForgottenData(t *testing.T) {
 	}
 }
 
-// After a clean stop there is no journal, and the state may be older than the log.
+// If the log's file is replaced by an older copy after a clean stop, the store refuses to open. Only acknowledgedFile can reveal this loss:
+// there is no journal after a clean stop, and the state may be older than the log.
 func TestOlderLogAfterACleanStop(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)
@@ -217,12 +218,13 @@ func TestEmptyLogBesideASnapshot(t *testing.T) {
 	}
 }
 
-// A badly timed crash or an earlier release can leave these directories. They have lost no data, so the node must accept them.
+// Each case prepares a directory that looks suspicious but has lost no data, so the node must accept it. A badly timed crash or an earlier
+// release can leave such a directory.
 func TestNoFalseAlarm(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)
-	// opened returns a function of the type loss, which opens the store and calls change. If oldMarks is set, the function
-	// simulates an earlier release, which does not update the marks.
+	// opened returns a function that opens the store, calls change, and closes the store. If oldMarks is set, that function then puts the old
+	// acknowledgedFile back. This simulates an earlier release, which does not update that file.
 	opened := func(oldMarks bool, change func(*Store) error) loss {
 		return func(dir string) error {
 			s, err := openIn(dir)

@@ -87,9 +87,9 @@ func loadPages(value, buffer []byte) []byte {
 	return slices.Grow(buffer[:0], len(value))
 }
 
-// Load fills in the omitted data of entries. It stops once the total size reaches loadBytes, so it may return only a prefix of
-// entries. The argument applied is the state machine's applied index. Entries up to that index stay without data, because the state
-// machine skips them.
+// Load fills in the data that was omitted when raft read the given entries. It stops once the total size reaches loadBytes, so the result may
+// hold only the first few entries. The parameter applied is the state machine's applied index. Entries up to that index stay without data,
+// because the state machine skips them.
 func (l *Log) Load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
 	var loaded []*raft.Log
 	for size := 0; len(loaded) < len(entries) && size < loadBytes; {

@@ -55,8 +55,8 @@ var storedFormat = func() *codec.MsgpackHandle {
 
 func (s *Store) journalPath() string { return filepath.Join(s.dir, journalFile) }
 
-// readJournal returns the entries that a crash has left in the journal. crashed is true if bolt still stores a journal
-// position, which a clean stop deletes.
+// readJournal returns the entries that remained in the journal after a crash. The result crashed is true if bolt still stores a journal
+// position. A clean stop would have deleted that position.
 func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	moved, err := s.get(keyJournal)
 	if errors.Is(err, errNoKey) {
@@ -81,15 +81,15 @@ func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	case errors.Is(err, journal.ErrOtherJournal):
 		err = lost(s.journalPath(), "and %s are from different starts of this node, so one is an older copy", s.path())
 	default:
-		// The journal may be intact, and the database an older copy. An older database expects batches that are gone: the journal
-		// is overwritten after its entries were moved, and is removed at a clean stop.
+		// The error need not mean that the journal is damaged: the database may be an older copy instead. An older database expects batches that
+		// the journal no longer has. The journal overwrites batches after they were moved, and a clean stop removes the whole journal.
 		err = s.damage.report(s.journalPath(), fmt.Errorf("%w (or %s is an older copy)", err, s.path()))
 	}
 	return left, true, err
 }
 
-// checkWritten returns an error if the journal file is an older copy, and so may lack the newest batches. A file is an older copy
-// if it lacks a batch that was already moved from this journal to bolt. The argument number identifies the journal.
+// checkWritten returns an error if the journal file is an older copy, and so may lack the newest batches. A file is an older copy if it ends
+// before the last batch that was moved from this journal to bolt. The parameter number is the random number that identifies the journal.
 func (s *Store) checkWritten(number []byte) error {
 	written, err := s.get(keyWritten)
 	if errors.Is(err, errNoKey) || err == nil && (len(written) != 16 || !bytes.HasPrefix(written, number)) {
@@ -105,7 +105,7 @@ func (s *Store) checkWritten(number []byte) error {
 	return err
 }
 
-// put writes batches of encoded entries to bolt. In the same transaction, it stores moved as the journal's position.
+// put writes batches of encoded entries to bolt. In the same transaction, it stores the given position as the journal's position.
 func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 	total, largest := 0, 0
 	err := s.update(func() error {
@@ -136,7 +136,8 @@ func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 	return err
 }
 
-// move moves all batches from the journal to bolt. It then writes the batches in the argument more, which bypass the journal.
+// move moves all batches from the journal to bolt. The arguments are new batches that bypass the journal. The same transaction writes these
+// new batches after the journal's batches.
 func (s *Store) move(more ...journal.Batch) error {
 	s.moving.Lock()
 	defer s.moving.Unlock()
@@ -145,7 +146,8 @@ func (s *Store) move(more ...journal.Batch) error {
 		return nil
 	}
 	if err := s.put(append(batches[:len(batches):len(batches)], more...), last); err != nil {
-		// Suspend the journal, so that the next append also fails unless bolt is writable again.
+		// Suspend the journal, so that it does not hide the failure. The next append must then write to bolt, and fails unless bolt is writable
+		// again.
 		s.journal.Suspend()
 		return err
 	}
@@ -187,7 +189,7 @@ func (s *Store) storeBatch(batch journal.Batch) error {
 	return s.move(batch)
 }
 
-// runJournal creates the journal and moves its entries until the store is closed.
+// runJournal creates the journal. It then keeps moving the journal's entries to bolt until the store is closed.
 func (s *Store) runJournal() {
 	created := false
 	for {

@@ -65,7 +65,8 @@ func (l *Log) read(index uint64, entry *raft.Log) error {
 	return l.readBelow(math.MaxInt, index, entry, nil)
 }
 
-// readBelow reads an entry. It omits the data of a command whose stored length is at least size. It reuses buffer for the data if the data fits.
+// readBelow reads an entry. If the entry is a command and its stored length reaches the given size, readBelow omits the entry's data. If the
+// data fits into the given buffer, readBelow reuses that buffer.
 func (l *Log) readBelow(size int, index uint64, entry *raft.Log, buffer []byte) error {
 	s := l.store
 	var found raft.Log
@@ -134,7 +135,7 @@ func (l *Log) Bounds() (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// Backwards reads the log from its end until visit returns done.
+// Backwards calls visit for each entry, from the newest to the oldest. It stops early if visit returns true or an error.
 func (l *Log) Backwards(visit func(entry *raft.Log) (done bool, err error)) error {
 	first, last, err := l.Bounds()
 	if err != nil {

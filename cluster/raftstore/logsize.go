@@ -14,7 +14,7 @@ const (
 	spareEntries = 20
 )
 
-// needsTrim reports whether obsolete entries should make room for new ones.
+// needsTrim reports whether obsolete entries should be deleted now, because the database is short of free pages for new entries.
 func (l *Log) needsTrim() bool {
 	return l.store.obsolete.Load() > 0 && int64(l.store.db.Stats().FreeAlloc) < l.store.spare.Load()
 }
@@ -51,9 +51,9 @@ func (l *Log) Trim() error {
 	return l.deleteNow(0, last)
 }
 
-// Cut removes old entries once the log reaches three quarters of the given size in bytes. It keeps the newest size/2 bytes for
-// nodes that are slightly behind. Before removing entries, Cut calls cover, which must confirm that a snapshot includes all these
-// entries.
+// Cut removes old entries once the log reaches three quarters of the given size in bytes. It keeps the newest size/2 bytes for nodes that are
+// slightly behind. Before the removal, Cut calls the callback with the index of the last entry to remove. The callback must confirm that a
+// snapshot includes all entries up to that index.
 func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
 	remove, limit := l.DeleteRange, size/4*3
 	if l.store.obsolete.Load() > 0 {
@@ -89,7 +89,7 @@ func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
 	return remove(0, last)
 }
 
-// BytesAfter estimates the size of the entries after an index, from the mean size of all entries.
+// BytesAfter estimates the total size of the entries that follow the given index. The estimate uses the mean size of all entries.
 func (l *Log) BytesAfter(index uint64) (size int64, _ error) {
 	first, last, err := l.Bounds()
 	if err != nil || index >= last {

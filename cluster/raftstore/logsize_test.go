@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// storeEntries appends entries to the log, in batches of 200 KB, or one at a time if they are larger.
+// storeEntries appends entries to the log in batches of 200 KB. An entry that is larger than 200 KB gets a batch of its own.
 func storeEntries(tb testing.TB, l *Log, from, to uint64, size int) {
 	tb.Helper()
 	for from <= to {
@@ -35,8 +35,7 @@ func TestCutLeavesFewFreePages(t *testing.T) {
 	t.Run("large entries", func(t *testing.T) { testCut(t, 200, 300<<10, 16<<20) })
 }
 
-// testCut fills a log, cuts nine tenths of it, and fills it again. There are never more than maxFree
-// bytes in free pages.
+// testCut fills a log, cuts nine tenths of it, and fills it again. It checks that the free pages never add up to more than maxFree bytes.
 func testCut(t *testing.T, entries uint64, size, maxFree int) {
 	s := newTestStore(t)
 	l := s.Log()
@@ -64,7 +63,7 @@ func testCut(t *testing.T, entries uint64, size, maxFree int) {
 	if now := fileSize(); now > full+20<<20 { // it grows in steps of 16 MB
 		t.Errorf("the file grew from %d to %d MB", full>>20, now>>20)
 	}
-	// The last entry before the cut stays, so that the end of a snapshot can be looked up.
+	// The log keeps the last entry of the range that was cut, because a snapshot may end with that entry and raft must be able to look it up.
 	if first, last, err := l.Bounds(); err != nil || first != entries/10*9 || last != 2*entries {
 		t.Errorf("the log has entries %d to %d, %v", first, last, err)
 	}

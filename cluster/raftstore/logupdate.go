@@ -35,9 +35,9 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// dropBeforeGap deletes the whole log if there is a gap between its last entry and the index next. Such a gap means that a snapshot
-// from the leader has replaced the log. Raft itself would keep the entries before the gap, although the last of these entries may
-// never have been committed.
+// dropBeforeGap deletes the whole log if new entries would leave a gap after the log's last entry. The parameter next is the index of the
+// first new entry. Such a gap means that a snapshot from the leader has replaced the log. Raft itself would keep the entries before the gap,
+// although some of them may never have been committed.
 func (l *Log) dropBeforeGap(next uint64) error {
 	last, err := l.LastIndex()
 	if err != nil || last == 0 || next <= last+1 {
@@ -89,9 +89,9 @@ func (l *Log) deleteNow(low, high uint64) error {
 	})
 }
 
-// update runs a bolt transaction. If the transaction returns an error but has taken effect anyway, the node stops. Another
-// transaction could then damage the file: bolt would reuse the pages of the previous state, which may still be the current
-// state on disk.
+// update runs a bolt transaction. If the transaction returns an error but has taken effect anyway, the node stops, because a further
+// transaction could damage the file. In that further transaction, bolt would reuse the pages of the previous state, which may still be the
+// current state on disk.
 func (s *Store) update(transaction func() error) error {
 	s.updating.Lock()
 	defer s.updating.Unlock()
@@ -126,7 +126,7 @@ func (u *unfinishedWrite) Error() string {
 	return fmt.Sprintf("cluster: raft log %s: a write failed in its last step: %v; check the disk and start the node again", u.path, u.err)
 }
 
-// Unwrap returns the classes of the error.
+// Unwrap returns ErrDamaged and the underlying error, so that errors.Is matches both.
 func (u *unfinishedWrite) Unwrap() []error { return []error{ErrDamaged, u.err} }
 
 const (

@@ -11,14 +11,14 @@ import (
 	"unsafe"
 )
 
-// failingDisk fails a transaction of bolt in its last step, the write of the meta page.
+// failingDisk makes a bolt transaction fail in its last step, which is the write of the meta page.
 type failingDisk struct {
 	failing atomic.Int32 // the transaction that fails; 1 is the next one
 	writes  atomic.Int32
 }
 
-// failTransactions puts a store on a failingDisk. If the argument written is true, the failing transaction takes effect anyway. A
-// real transaction behaves like this if only its last sync fails.
+// failTransactions makes a store write through a failingDisk. If the parameter "written" is true, the failing transaction takes effect anyway.
+// On a real disk, this happens when all writes of a transaction succeed but the last sync fails.
 func failTransactions(s *Store, written bool) *failingDisk {
 	d := &failingDisk{}
 	field := reflect.ValueOf(s.db).Elem().FieldByName("ops").FieldByName("writeAt")
@@ -37,8 +37,8 @@ func failTransactions(s *Store, written bool) *failingDisk {
 	return d
 }
 
-// A new leader replaces entries, and one of the two writes fails: the deletion or the new entries. The follower
-// accepts the entries, at the latest when the leader repeats them.
+// A new leader replaces entries of a follower. The follower needs two writes for this: one deletes the old entries, and one stores the new
+// entries. The test makes one of these writes fail. The follower must accept the new entries, at the latest when the leader sends them again.
 func TestFailedReplacementOfEntries(t *testing.T) {
 	t.Parallel()
 	for _, kept := range []int{0, 2} {

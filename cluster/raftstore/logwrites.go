@@ -15,7 +15,7 @@ const (
 	FailureGrace = time.Second
 	// slowWrite is the duration from which a write to the raft log is considered slow.
 	slowWrite = 250 * time.Millisecond
-	// slowWriteShown is how long the status warns of a slow write.
+	// slowWriteShown is how long the node's status shows a warning after a slow write.
 	slowWriteShown = time.Minute
 )
 

@@ -13,8 +13,8 @@ var ErrLostChanges = errors.New("the cluster has lost acknowledged changes")
 // LostChangesPage refers operators to the manual's instructions for ErrLostChanges.
 const LostChangesPage = `see "Acknowledged changes were lost" in the manual`
 
-// checkReplace is called before a leader overwrites the log, starting at the index from. If that entry is committed, it
-// calls Options.Lost and returns an error.
+// checkReplace is called before a leader overwrites entries of this node's log. The parameter from is the index of the first such entry. If
+// that entry is committed, checkReplace calls Options.Lost and returns an error.
 func (l *Log) checkReplace(from uint64) error {
 	s := l.store
 	applied := s.applied.Load()
@@ -41,8 +41,9 @@ func (l *Log) checkReplace(from uint64) error {
 	return err
 }
 
-// checkSnapshot is like checkReplace, but for a snapshot from the leader that ends after the last applied entry. Terms never
-// decrease within a log. So if the snapshot has a lower term than the last applied entry, the snapshot belongs to a diverged log.
+// checkSnapshot is like checkReplace, but it checks a snapshot that the leader has sent. The snapshot ends after this node's last applied
+// entry. Terms never decrease within a log. So if the snapshot has a lower term than the last applied entry, the snapshot belongs to a
+// diverged log.
 func (l *Log) checkSnapshot(applied, term uint64) error {
 	var entry raft.Log
 	// Accept the snapshot if the entry can't be read, because only a snapshot can repair such a log.

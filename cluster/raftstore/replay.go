@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Machine is a state to which entries and snapshots can be applied. It returns an error if it has halted.
+// Machine is a state machine to which entries and snapshots can be applied. After it has halted, ApplyBatch returns an error as the result of
+// an entry.
 type Machine interface {
 	State
 	raft.BatchingFSM

@@ -15,10 +15,10 @@ import (
 // salvagedFile is the name of the copy of LogFile that Salvage works on.
 const salvagedFile = LogFile + ".salvaged"
 
-// Salvage opens the Raft files that are left in a directory, even if Open or Check refuses the directory. A cluster can then be
-// recovered from these files. The resulting log starts with the entries in LogFile. Journal entries are added if they continue the
-// log, the snapshot or the state without a gap. Salvage works on a copy of LogFile, so a node still refuses the directory
-// afterwards. Raft must not be started with the returned store.
+// Salvage opens the Raft files that are left in a directory, even if Open or Check refuses the directory. A cluster can then be recovered from
+// these files. The resulting log starts with the entries in LogFile. Journal entries are added if they directly follow the last entry of the
+// log, of the snapshot or of the state machine. Salvage works on a copy of LogFile, so a node still refuses the directory afterwards. Raft
+// must not be started with the returned store.
 func Salvage(opts Options, machine State) (_ *Store, err error) {
 	s := newStore(opts)
 	s.file = salvagedFile
@@ -83,8 +83,8 @@ func (s *Store) salvage(machine State) error {
 	return nil
 }
 
-// salvageJournal appends the journal batches that continue without a gap from the log's end or from the position base. It
-// returns the new end of the log.
+// salvageJournal appends batches from the journal to the log, and returns the new end of the log. The parameter base is the last entry that
+// the state or a snapshot contains. A batch is appended only if it leaves no gap after the log's end, or no gap after base.
 func (s *Store) salvageJournal(base position) (end position, err error) {
 	if end, err = s.lastPosition(nil); err != nil {
 		return end, err

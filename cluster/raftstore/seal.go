@@ -29,7 +29,7 @@ var (
 	errBadSeal = errors.New("fails its checksum")
 )
 
-// sealEntry returns an entry with its seal.
+// sealEntry returns a copy of an entry, with the seal appended to the copy's Extensions.
 func sealEntry(entry *raft.Log) *raft.Log {
 	sealed := *entry
 	sealed.Extensions = make([]byte, 0, len(entry.Extensions)+sealBytes)
@@ -38,8 +38,8 @@ func sealEntry(entry *raft.Log) *raft.Log {
 	return &sealed
 }
 
-// unsealEntry checks the entry that is stored under index, and removes its seal. An entry
-// without a seal is valid unless required is set.
+// unsealEntry verifies an entry that was read at the given index, and removes the entry's seal. If the parameter "required" is true, a missing
+// seal is an error.
 func unsealEntry(entry *raft.Log, index uint64, required bool) error {
 	if entry.Index != index {
 		return fmt.Errorf("%w: it says that it is entry %d", errBadSeal, entry.Index)
@@ -74,7 +74,7 @@ func hashEntry(entry *raft.Log) uint64 {
 	return h.Sum64()
 }
 
-// sealValue returns the value of a key with its seal.
+// sealValue returns a copy of value with a seal appended. The seal covers both the key and the value.
 func sealValue(key, value []byte) []byte {
 	return appendSeal(bytes.Clone(value), hashValue(key, value))
 }

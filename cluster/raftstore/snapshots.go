@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// snapshotFolder is where raft writes snapshots. The names of unfinished snapshots end with partialSuffix.
+	// snapshotFolder is the directory in which raft writes snapshots. The names of unfinished snapshots end with partialSuffix.
 	snapshotFolder = "snapshots"
 	partialSuffix  = ".tmp"
 	// damagedFolder keeps damaged snapshots for inspection.
@@ -53,8 +53,8 @@ func openSnapshots(dir string, logger hclog.Logger) (*snapshotFiles, error) {
 	return f, f.sealOld()
 }
 
-// sealOld writes the snapshot checksums that are missing because of an older binary or a crash. It runs before raft
-// starts, so that it can't race with removeOld.
+// sealOld writes sumFile for each snapshot that lacks it. The file is missing if an older binary wrote the snapshot, or if the node crashed
+// before writing the file. sealOld runs before raft starts, so that it can't race with removeOld.
 func (f *snapshotFiles) sealOld() error {
 	ids, err := f.ids()
 	if err != nil {
@@ -119,7 +119,8 @@ func (f *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	return nil, nil, f.quarantine(id, stateFile, err)
 }
 
-// checkMeta checks the checksum of metaFile. A snapshot that has only just been finished has no checksum yet.
+// checkMeta verifies metaFile against the checksum in sumFile. A missing sumFile is no error, because a snapshot that raft has just finished
+// has no sumFile yet.
 func (f *snapshotFiles) checkMeta(id string) error {
 	want, err := f.sum(id)
 	if errors.Is(err, os.ErrNotExist) {
@@ -198,7 +199,8 @@ func (f *snapshotFiles) removePartial(id string) error {
 	return os.RemoveAll(f.path(id+partialSuffix, ""))
 }
 
-// sealingSink adds the checksum to a finished snapshot, and removes a failed one.
+// sealingSink wraps raft's sink for a snapshot. If the snapshot is completed, sealingSink writes its checksum. If the snapshot fails,
+// sealingSink removes its files.
 type sealingSink struct {
 	raft.SnapshotSink
 	files *snapshotFiles
@@ -215,8 +217,8 @@ func (s *sealingSink) Cancel() error {
 	return nil
 }
 
-// discard releases the space of a failed snapshot. After a failed write, raft leaves stateFile open until the garbage
-// collector closes it. An open file keeps its space even if it is removed, so discard empties it.
+// discard releases the disk space of a failed snapshot. After a failed write, raft leaves stateFile open until the garbage collector closes
+// the file. Removing an open file frees no space, so discard first truncates the file.
 func (s *sealingSink) discard() (err error) {
 	// Don't truncate a snapshot that already has its final name: it is complete, and only the last sync has failed.
 	if _, missing := os.Lstat(s.files.path(s.ID(), "")); errors.Is(missing, os.ErrNotExist) {
@@ -234,9 +236,9 @@ func (s *sealingSink) Close() error {
 	return errors.Join(s.files.removeOld(s.ID()), s.files.seal(s.ID()))
 }
 
-// removeOld removes old snapshots. It keeps the latest retainSnapshots snapshots, and the snapshot that was just written. The
-// snapshot that was just written is not always among the latest: the node may have received later snapshots and failed to restore
-// them.
+// removeOld removes old snapshots. It keeps the retainSnapshots snapshots with the highest log positions. It also keeps the snapshot with the
+// given id, which was just written. This new snapshot does not always have one of the highest positions, because the node may have received
+// later snapshots and failed to restore them.
 func (f *snapshotFiles) removeOld(written string) error {
 	snapshots, err := f.SnapshotStore.List()
 	for i, snapshot := range snapshots {

@@ -190,8 +190,8 @@ func TestDamagedSnapshots(t *testing.T) {
 	}
 }
 
-// If neither a snapshot nor the log is sufficient, the node does not start, and explains the next
-// step.
+// The test deletes the start of the log and damages the snapshot, so neither can rebuild the state. If the state is lost, Check returns
+// ErrLogLost. An intact state still passes Check.
 func TestNoUsableSnapshot(t *testing.T) {
 	t.Parallel()
 	dir := withSnapshots(t, 60, 50)
@@ -259,7 +259,7 @@ func TestSnapshotWithoutItsContent(t *testing.T) {
 	must(t, s.Close())
 }
 
-// If raft reports an error after it has moved a snapshot into its place, the snapshot keeps its content.
+// Raft may report an error after it has given a snapshot its final name. Such a snapshot is complete, and must not be truncated.
 func TestCompleteSnapshotIsNotDiscarded(t *testing.T) {
 	t.Parallel()
 	s := newTestStore(t)

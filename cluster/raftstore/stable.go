@@ -39,7 +39,8 @@ func (s *stable) Get(key []byte) ([]byte, error) { return s.store.get(key) }
 // GetUint64 implements raft.StableStore.
 func (s *stable) GetUint64(key []byte) (uint64, error) { return s.store.getUint64(key) }
 
-// markVote records in acknowledgedFile the term or vote that was just written under key; see the type marks.
+// markVote is called after raft has written its term or its vote under the given key. It records the new value in acknowledgedFile, so that a
+// restart can detect if the value was lost.
 func (s *Store) markVote(key []byte) (err error) {
 	var term uint64
 	switch {
@@ -100,8 +101,9 @@ var (
 // voteKeys are the keys of raft's term and vote.
 var voteKeys = [][]byte{keyTerm, keyVoteTerm, keyCandidate}
 
-// seal loads sealedFrom, the index of the first entry that must have a seal. A new directory, or one written by an
-// older binary, has no such index. In that case seal stores the next index, and adds seals to the term and the vote.
+// seal loads sealedFrom, the index of the first entry that must have a checksum (a seal). If the directory is new or was written by an older
+// binary, no such index is stored yet. The method then adds checksums to the term and the vote, and stores the index that the next entry will
+// get.
 func (s *Store) seal(known marks) error {
 	from, err := s.getUint64(keySealed)
 	if err == nil {

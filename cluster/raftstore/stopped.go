@@ -42,7 +42,8 @@ type storedReason string
 
 func (r storedReason) Error() string { return string(r) }
 
-// Is matches ErrLostChanges by its text. The file stores no error code, so that text is part of the on-disk format.
+// Is reports whether target is ErrLostChanges and the stored reason contains that error's text. StoppedFile stores no error code, so the text
+// of ErrLostChanges is part of the on-disk format.
 func (r storedReason) Is(target error) bool {
 	return target == ErrLostChanges && strings.Contains(string(r), ErrLostChanges.Error())
 }

@@ -52,13 +52,13 @@ type Options struct {
 	Dir string
 	// Watch carries out each write to the log; see disk.Watch.Do.
 	Watch func(a disk.Access, write func() error) error
-	// Logger receives the log.
+	// Logger receives the store's log messages.
 	Logger hclog.Logger
 	// Damaged is called once if damage is found while raft runs.
 	Damaged func(error)
 	// Lost is called with ErrLostChanges when a leader tries to replace a committed entry.
 	Lost func(error)
-	// Configured is called with the configuration of a snapshot, which is always committed.
+	// Configured is called with the Raft configuration that a snapshot contains. Such a configuration is always committed.
 	Configured func(index uint64, servers []raft.Server)
 	// Received is called for each part of a snapshot that the leader sends.
 	Received func(bytes int)
@@ -96,8 +96,8 @@ type Store struct {
 	file string // the name of bolt's file
 	bolt *raftboltdb.BoltStore
 	db   *bbolt.DB // the database that the field bolt wraps
-	// journal holds the newest entries until a background goroutine moves them to bolt. moving is locked during a move,
-	// and moveSoon wakes that goroutine.
+	// journal holds the newest entries until a background goroutine moves them to bolt. The mutex "moving" is held during a move, and the
+	// channel moveSoon wakes that goroutine.
 	journal   journal.Journal
 	moving    sync.Mutex
 	moveSoon  chan struct{}
@@ -106,8 +106,9 @@ type Store struct {
 	files     *snapshotFiles
 	opts      Options
 	logger    hclog.Logger
-	// acknowledged stores the marks, by which a restart detects lost data. uncertain is the last entry that may have
-	// been applied before a crash: the end of the log at startup. It is zero after a clean stop.
+	// acknowledged stores lower bounds for the term, the vote and the end of the log, so that a restart can detect lost data. The field
+	// uncertain is the last entry that may have been applied before a crash: the end of the log at startup. After a clean stop, uncertain is
+	// zero.
 	acknowledged acknowledged
 	uncertain    position
 	// sealedFrom is the first entry that must have a seal (a checksum; see seal.go); 0 until it is known.
@@ -178,16 +179,16 @@ func Open(opts Options) (_ *Store, err error) {
 	if err := s.restore(known); err != nil {
 		return nil, logError(err)
 	}
-	// A power loss can lose the directory entry of a synced file. So sync this directory, which lists the log and the
-	// snapshots, and its parent.
+	// A power loss can lose the directory entry of a file, even if the file was synced. So sync two directories: the one that contains the log
+	// and the snapshots, and its parent.
 	if err := errors.Join(disk.SyncParent(filepath.Join(opts.Dir, LogFile)), disk.SyncParent(opts.Dir)); err != nil {
 		return nil, fmt.Errorf("cluster: data directory: %w", err)
 	}
 	return s, nil
 }
 
-// openSnapshots opens the snapshot store. It must run after openLog, whose lock ensures that no other process writes
-// snapshots.
+// openSnapshots opens the snapshot store. It must run after openLog, because openLog locks the log's file. The lock ensures that no other
+// process writes snapshots.
 func (s *Store) openSnapshots() (err error) {
 	if err = removePartialSnapshots(s.dir); err == nil {
 		s.files, err = openSnapshots(s.dir, s.logger)

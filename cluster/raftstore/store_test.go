@@ -92,7 +92,8 @@ func TestFailedLogWrites(t *testing.T) {
 	}
 }
 
-// A node that is killed while it writes a snapshot leaves a partial one, which Raft never removes.
+// If a node is killed while it writes a snapshot, it leaves a partial snapshot behind. Raft never removes such a snapshot, so Open must remove
+// it.
 func TestPartialSnapshotsAreRemoved(t *testing.T) {
 	t.Parallel()
 	opts := Options{Dir: t.TempDir()}

@@ -46,7 +46,8 @@ func (a *acks) lastContact(peer raft.ServerID, term uint64) time.Time {
 	return time.Time{}
 }
 
-// since reports whether a peer has accepted a request that was sent in the given term, and after the logical time mark.
+// since reports whether a peer has accepted a request that was sent in the given term and after the given mark. A mark is a value of the
+// logical clock.
 func (a *acks) since(peer raft.ServerID, term, mark uint64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

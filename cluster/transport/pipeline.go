@@ -40,7 +40,8 @@ type pipeline struct {
 
 	mu       sync.Mutex
 	underWay []flight
-	// last is the end of the last request, as endOf returns it; nil if there is none, or after an error.
+	// last is an empty request at the log position where the last sent request ended; see endOf. It is nil if there was no such request, and
+	// after an error.
 	last *raft.AppendEntriesRequest
 	// confirmed is when the follower last accepted a request; zero after a refusal or an error.
 	confirmed time.Time
@@ -68,7 +69,8 @@ const outRoom = 64
 // repeatInterval is how often an idle pipeline repeats its last request, to find a broken stream.
 const repeatInterval = time.Second / 2
 
-// newPipeline returns a pipeline that continues after last, which may be nil.
+// newPipeline returns a pipeline to a peer. The parameter last marks the log position at which the previous request to the peer ended, and may
+// be nil.
 func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, last *raft.AppendEntriesRequest, t *Transport) *pipeline {
 	p := &pipeline{
 		inner: inner, peer: peer, last: last, transport: t,
@@ -157,7 +159,7 @@ func (p *pipeline) Close() error {
 	return p.inner.Close()
 }
 
-// relay passes responses on to raft, except those to announcements.
+// relay passes the follower's responses on to raft. It drops the responses to announcements, and to all but the last part of a split request.
 func (p *pipeline) relay() {
 	for {
 		var future raft.AppendFuture

@@ -126,7 +126,7 @@ func entries(term uint64, indexes ...uint64) []*raft.Log {
 
 func (s *stage) quiet(t *testing.T, what string) {
 	t.Helper()
-	// If raft's next request is the first to arrive, nothing else was sent before it.
+	// Send a marker request, as raft would. If the marker is the first request to arrive, the pipeline has sent nothing before it.
 	r := s.send(t, &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 99, PrevLogTerm: 3, LeaderCommitIndex: 99})
 	if r.req.PrevLogEntry != 99 {
 		t.Errorf("%s: sent %+v", what, r.req)
@@ -197,7 +197,7 @@ func TestAnnouncedCommits(t *testing.T) {
 	}
 	s.accept(said)
 
-	// The next response that raft gets belongs to raft's own next request.
+	// Raft must not get the response to the announcement. So the next response that raft gets must belong to the request below.
 	own = s.send(t, &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 6, PrevLogTerm: 3, Entries: entries(3, 7), LeaderCommitIndex: 6})
 	s.accept(own)
 	if got := s.received(t); got.Request() != own.req {

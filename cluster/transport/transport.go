@@ -1,5 +1,5 @@
-// Package transport carries Raft's messages between nodes. The section "Replication" of ../DESIGN.md has the reasons
-// for its additions to the library's transport.
+// Package transport carries Raft's messages between nodes. It extends the transport of the raft library. The section "Replication" of
+// ../DESIGN.md has the reasons for the extensions.
 package transport
 
 import (
@@ -35,7 +35,7 @@ type Transport struct {
 	acks     *acks
 	opts     Options
 	mainLoop chan<- raft.RPC
-	// handingOver is set during a leadership transfer, when awaitReturn must not wait.
+	// handingOver is set during a leadership transfer. While it is set, awaitReturn does not wait for a peer that is down.
 	handingOver atomic.Bool
 	withdrawal  withdrawal
 
@@ -52,8 +52,7 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// Options configure a transport. All fields are required. Raft is queried through callbacks, because it is created
-// after the transport.
+// Options configure a transport. All fields are required. The transport is created before raft, so it queries raft through callbacks.
 type Options struct {
 	// Streams provides the connections. Its Dial method receives addresses of the form id@address; see SplitAddress.
 	Streams raft.StreamLayer

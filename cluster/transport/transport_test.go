@@ -72,7 +72,8 @@ func openStore(t *testing.T, dir string) *raftstore.Store {
 	return store
 }
 
-// This test fails if the library's private field changes. After such a change, a node would refuse to start.
+// sendingEnd reads a private field of the raft library. If a new version of the library changes that field, a node refuses to start. This test
+// detects such a change.
 func TestSendingEnd(t *testing.T) {
 	t.Parallel()
 	tr := connected(t, Options{})
@@ -92,7 +93,8 @@ func TestSendingEnd(t *testing.T) {
 	}
 }
 
-// appendRequest returns a request that carries a leader's entries from index after+1 on. terms lists the term of each entry in the leader's log.
+// appendRequest returns a request that carries the end of a leader's log. The parameter "terms" lists the term of each entry in the whole log.
+// The parameter "after" is the index of the last entry that the request omits.
 func appendRequest(after int, terms ...uint64) *raft.AppendEntriesRequest {
 	req := &raft.AppendEntriesRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader")},
@@ -126,8 +128,8 @@ func callInPipeline(tr *Transport, req *raft.AppendEntriesRequest) (accepted boo
 	return (<-p.Consumer()).Response().Success, nil
 }
 
-// After many refusals, a leader sends entries from long before the index at which the logs differ. The follower must not
-// commit its own entries that come after those in the request.
+// After many refusals, a leader goes far back in its log. Its next request may then end before the index at which the two logs differ. The
+// follower must not commit any entry beyond the end of that request.
 func TestFollowerCommitsOnlyComparedEntries(t *testing.T) {
 	t.Parallel()
 	for name, send := range map[string]func(*Transport, *raft.AppendEntriesRequest) (bool, error){"call": call, "pipeline": callInPipeline} {
@@ -184,7 +186,7 @@ func TestTransportInterfaces(t *testing.T) {
 	}
 }
 
-// A heartbeat that changes this node's term or role must not overtake raft's main loop.
+// If a heartbeat changes this node's term or role, the heartbeat must go through raft's main loop.
 func TestHeartbeatsThatChangeTheTerm(t *testing.T) {
 	t.Parallel()
 	tr := connected(t, Options{Follows: func(term uint64) bool { return term == 3 }})

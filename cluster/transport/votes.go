@@ -30,8 +30,8 @@ func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 		return errWithdrawn
 	}
 	if t.opts.CandidateFollows() {
-		// When a candidate receives a snapshot, raft records the sender as the leader, but the node stays a candidate. A candidate
-		// never forgets its leader, so the node would refuse all other candidates until the sender is back.
+		// When a candidate receives a snapshot, raft records the sender as the leader, but the node stays a candidate. In that state, raft never
+		// forgets the leader. So without this call, the node would refuse to vote for other candidates until the sender is back.
 		t.ForgetLeader(args.Term - 1)
 	}
 	request := *args

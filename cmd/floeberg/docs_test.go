@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// foreign lists the flags of other tools that the documentation names, each with its tool.
+// foreign lists the flags that appear in the documentation but belong to other tools. It maps each flag to its tool.
 var foreign = map[string]string{
 	"detach": "docker compose", "wait": "docker compose",
 	"clusterrole": "kubectl", "from-env-file": "kubectl", "from-file": "kubectl", "service-account-issuer": "the API server of Kubernetes",
@@ -124,8 +124,8 @@ func TestLinksOfPackages(t *testing.T) {
 	checkLinks(t, dir)
 }
 
-// checkLinks checks the links in the Markdown files below root. The argument "others" lists more files to check, which refer to
-// the Markdown files by their installed paths.
+// checkLinks checks the links in the Markdown files below root. The parameter "others" lists more files to check. Links in these other files
+// use the paths that the Markdown files have after installation.
 func checkLinks(t *testing.T, root string, others ...string) {
 	t.Helper()
 	var pages []string

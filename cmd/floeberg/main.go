@@ -1,5 +1,5 @@
-// Command floeberg is a highly available Apache Iceberg REST catalog: its nodes, and
-// the commands that operate them.
+// Command floeberg is a highly available Apache Iceberg REST catalog. The same binary runs the catalog's nodes, and provides the commands that
+// operate them.
 package main
 
 import (

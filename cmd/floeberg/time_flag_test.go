@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// The test recognizes time flags not only by their type, but also by their name and help text. So it catches a new flag that has
-// its own parser.
+// Each flag for a duration must accept days, and each flag for a time must accept dates. The test recognizes these flags by their type, and
+// also by their name and help text. So the test also catches a new flag that has its own parser.
 func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 	t.Parallel()
 	aboutTime := regexp.MustCompile(`^(since|until|expires|(.*-)?(time|age|after|before|duration|interval|timeout|delay)) |\d{4}-\d\d-\d\d|such as \d+[dhms]\b`)

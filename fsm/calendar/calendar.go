@@ -10,7 +10,8 @@ const (
 	// MaxStepMs is the threshold for a leap: only a larger jump of the clocks counts as one. Iceberg's Java client tolerates
 	// metadata timestamps that are up to twice MaxStepMs in the future.
 	MaxStepMs = 30_000
-	// TrustDelayMs is how long the cluster must run after a leap or a start until it trusts the clocks.
+	// TrustDelayMs is how long the cluster must run before it trusts the clocks again. The delay begins at a leap of the clocks, or at a start
+	// of the cluster.
 	TrustDelayMs = 24 * 60 * 60 * 1000
 	// maxGaps limits the number of gaps in a calendar.
 	maxGaps = 32

@@ -5,9 +5,8 @@ import (
 	"slices"
 )
 
-// Gap is an interval of replicated time that was skipped by a clock jump or while the cluster was down. The clocks may have been
-// wrong before or after a gap, so that time may never have passed. A gap therefore does not count toward the delays that protect
-// data from deletion.
+// Gap is an interval of replicated time that was skipped by a clock jump or while the cluster was down. The clocks may have been wrong before
+// or after a gap, so the skipped time may never have passed. A gap therefore does not count toward the delays that protect data from deletion.
 type Gap struct {
 	FromMs uint64 `json:"FromMs"`
 	ToMs   uint64 `json:"ToMs"`

@@ -45,7 +45,8 @@ func raise(version uint32) *command.Entry {
 	}}
 }
 
-// Decode refuses a whole entry if it has an unknown version, or raises the version to an unknown one. The error names the required version.
+// Decode refuses an entry of an unknown version. It also refuses the whole entry if one command switches the cluster to an unknown version.
+// The error names the required version.
 func TestDecodeRefusesNewerVersions(t *testing.T) {
 	t.Parallel()
 	const inUse, newest = 3, 4
@@ -128,7 +129,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-// TestDecodeRefusesUnknownFieldsEverywhere gives each message of an entry a field of a later version.
+// Encode and Decode refuse an entry if any nested message has an unknown field.
 func TestDecodeRefusesUnknownFieldsEverywhere(t *testing.T) {
 	t.Parallel()
 	unknown := protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1)

@@ -21,8 +21,8 @@ import (
 
 var update = flag.Bool("update", false, "write missing golden files; existing ones are never changed")
 
-// TestGoldenEntries decodes entries as they are stored in existing logs. The folder of a file is the command version
-// that introduced its content. Never change or remove a file; a new kind or field gets a new one.
+// TestGoldenEntries decodes entries as they are stored in existing logs. The name of a golden file's directory is the command version that
+// introduced the file's content. Never change or remove a file. Add a new file for each new kind or field.
 func TestGoldenEntries(t *testing.T) {
 	t.Parallel()
 	if *update {

@@ -10,21 +10,23 @@ import "fmt"
 const (
 	// FirstVersion is the version in use in a new cluster.
 	FirstVersion uint32 = 1
-	// SmallHeadsVersion is the first version that stores table metadata with small heads; see "Head and parts" in
+	// SmallHeadsVersion is the first version that stores table metadata with small heads. The head is the piece of the metadata that every
+	// commit stores again. A small head omits schemas, properties and other data that rarely changes. See "Head and parts" in
 	// internal/iceberg/DESIGN.md.
 	SmallHeadsVersion uint32 = 2
 	// ScanPlanningVersion is the first version in which all members plan scans for clients.
 	ScanPlanningVersion = SmallHeadsVersion
 	// LabelsVersion is the first version in which tables and views can have labels.
 	LabelsVersion = SmallHeadsVersion
-	// AppendsVersion is the first version in which all members recognize rebased appends.
+	// AppendsVersion is the first version in which the catalog may rebase an append onto a table's current snapshot.
 	AppendsVersion = SmallHeadsVersion
-	// TermStreamsVersion is the first version in which all members serve term streams.
+	// TermStreamsVersion is the first version in which all members serve term streams. A term stream is a connection on which one node asks
+	// another node for the current Raft term.
 	TermStreamsVersion = SmallHeadsVersion
 	// FoldersVersion is the first version in which the state records all directories of each table.
 	FoldersVersion uint32 = 3
-	// AppendReceiptsVersion is the first version in which every leader accepts forwarded appends with a ledger.Receipt,
-	// and does not rebase a repeated append.
+	// AppendReceiptsVersion is the first version in which a node may attach a ledger.Receipt to an append that it forwards to the leader. From
+	// this version on, the leader does not rebase an append that it receives a second time.
 	AppendReceiptsVersion = FoldersVersion
 	// HostStyleVersion is the first version in which all members honor a warehouse's setting to put the bucket into the
 	// host name.
@@ -46,8 +48,8 @@ const (
 	// GrantsVersion is the first version in which all members enforce grants, and delete a warehouse's grants with the
 	// warehouse.
 	GrantsVersion = PatchesVersion
-	// AddedFoldersVersion is the first version in which no member deletes files in directories that were added to a
-	// table.
+	// AddedFoldersVersion is the first version in which directories can be added to a table. Older releases would delete files in such
+	// directories.
 	AddedFoldersVersion = PatchesVersion
 	// HoldsVersion is the first version in which all members honor a suspension (hold) of file deletion, and the restrictions
 	// of a restore drill.

@@ -28,8 +28,8 @@ func KeyID(key []byte) (string, error) {
 	return id, nil
 }
 
-// KeysChangedKey returns a key whose revision changes with each change of any API key. A transaction that depends on
-// all API keys uses it as a precondition.
+// KeysChangedKey returns a state key that is rewritten whenever any API key changes. If a transaction depends on all API keys, it requires
+// that this state key is unchanged.
 func KeysChangedKey() []byte { return []byte{byte(SpaceKeyID)} }
 
 // KeyUseKey returns the state key that stores when an API key was last used.

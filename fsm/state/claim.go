@@ -1,6 +1,7 @@
 package state
 
-// ClaimKey returns the key of a table's Claim on a directory.
+// ClaimKey returns the key of a table's Claim on a directory. A claim records that the table has files in a directory that the table does not
+// own.
 func ClaimKey(directory string, tableID []byte) []byte {
 	return inSpace(SpaceClaim, PurgeKey(directory, tableID))
 }
@@ -11,8 +12,8 @@ func ClaimsAt(directory string) KeyRange { return rangeInSpace(SpaceClaim, Purge
 // ClaimsBelow returns the range of the claims on a directory and on all below it.
 func ClaimsBelow(directory string) KeyRange { return rangeInSpace(SpaceClaim, PurgesBelow(directory)) }
 
-// WaitingPurgeKey returns the key that marks a directory whose purge has not begun. Only clusters below command version 7 write
-// such keys.
+// WaitingPurgeKey returns the key that marks a directory as waiting for its purge to begin. Only clusters below command version 7 write such
+// keys.
 func WaitingPurgeKey(directory string, tableID []byte) []byte {
 	return inSpace(SpaceWaitingPurge, PurgeKey(directory, tableID))
 }
@@ -52,11 +53,12 @@ func (v *View) Tombstone(warehouse string, tableID []byte) (*Tombstone, uint64, 
 // ClaimSearchKey returns the key of a warehouse's ClaimSearch.
 func ClaimSearchKey(warehouse string) []byte { return KeyIn(SpaceRange(SpaceClaimSearch), warehouse) }
 
-// ClaimSearchOf returns the range of ClaimSearchKey and of each UnsearchedKey of a warehouse.
+// ClaimSearchOf returns the key range that contains a warehouse's ClaimSearchKey and all UnsearchedKey keys of that warehouse.
 func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKey(warehouse)) }
 
-// UnsearchedKey returns the key that marks a table as not searched yet: the search for claims (see ClaimSearch) must read all
-// snapshots of that table. A nonempty value means that reading the snapshots has failed.
+// UnsearchedKey returns the key that marks a table as not yet searched for claims. The search for claims finds files that a table uses outside
+// its own directories. It must read all snapshots of a marked table. A nonempty value under the key means that reading the snapshots has
+// failed.
 func UnsearchedKey(warehouse string, tableID []byte) []byte {
 	return append(ClaimSearchKey(warehouse), tableID...)
 }

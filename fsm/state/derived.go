@@ -42,7 +42,7 @@ type Derived struct {
 type derivedValue struct {
 	derive func(*View) (any, error)
 	usedMs uint64
-	// value is the cached result. Unless it is stale, it is valid for log indexes in [from, Derived.through].
+	// The field value is the cached result. Unless the result is stale, it is valid for the log indexes in [derivedValue.from, Derived.through].
 	value any
 	from  uint64
 	stale bool
@@ -101,8 +101,8 @@ func (d *Derived) remove(name string) {
 	}
 }
 
-// advance processes the changes up to the given log index, and marks the cached values that they may affect as stale.
-// The caller holds d.mu.
+// advance processes the key changes up to the given log index. If a change may affect a cached value, advance marks that value as stale. The
+// caller holds d.mu.
 func (d *Derived) advance(index uint64) {
 	if index <= d.through {
 		return
@@ -148,8 +148,8 @@ func (d *Derived) Refresh(ctx context.Context, v *View) {
 // never waits while Derived checks its cached values.
 type changedKeys struct {
 	mu sync.Mutex
-	// last maps each key to the log index of its last change. The map is nil until the method take is first called. It is reset
-	// to nil when its size reaches maxChangedKeys.
+	// The field last maps each key to the log index of the key's last change. The map is nil until the method take is first called. When the map
+	// reaches maxChangedKeys entries, it is reset to nil.
 	last map[string]uint64
 	// missed is the highest log index of a change that is not recorded in the map.
 	missed uint64
@@ -165,7 +165,7 @@ func (c *changedKeys) add(key []byte, index uint64) {
 	c.last[string(key)] = index
 }
 
-// take returns all changed keys. It then forgets the keys whose last change is at or before index.
+// take returns all changed keys. If a key last changed at or before the given log index, take then forgets that key.
 func (c *changedKeys) take(index uint64) (keys []string, missed uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -44,7 +44,7 @@ func (n GrantName) Tree() KeyRange { return prefixRange(n.Key()) }
 // Below is like Tree, but excludes the record for n itself.
 func (n GrantName) Below() KeyRange { return n.Tree().withoutStart() }
 
-// Entries returns the range of the holder's records on the tables and views directly in a namespace.
+// Entries returns the key range of the holder's grant records for the tables and views that are directly in the namespace n.
 func (n GrantName) Entries() KeyRange { return prefixRange(append(n.Key(), escape, entryMark)) }
 
 // Children returns the key range of the holder's grant records for the child namespaces of n and everything inside them.

@@ -11,7 +11,8 @@ const (
 	ProblemStuck ProblemKind = 2
 	// ProblemRetrying is unfinished maintenance that is being retried, and is not reported to operators yet.
 	ProblemRetrying ProblemKind = 3
-	// ProblemErasure is a missed deadline of floeberg.erase-within.
+	// ProblemErasure means that a table has missed its deadline for erasing deleted rows. The table property floeberg.erase-within sets that
+	// deadline.
 	ProblemErasure ProblemKind = 4
 )
 
@@ -26,7 +27,8 @@ func TableProblems(kind ProblemKind) KeyRange { return prefixRange(TableProblemK
 // TableIDInProblem returns the id in a TableProblemKey.
 func TableIDInProblem(key []byte) []byte { return TableIDIn(key[1:]) }
 
-// TableProblem returns a problem of a table and its revision, which is 0 if there is none.
+// TableProblem returns a table's problem of the given kind, and the revision of that record. If the table has no such problem, the revision is
+// 0.
 func (v *View) TableProblem(kind ProblemKind, tableID []byte) (*TableProblem, uint64, error) {
 	rec := &TableProblem{}
 	revision, _, err := load(v, TableProblemKey(kind, tableID), rec)

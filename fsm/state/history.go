@@ -15,13 +15,12 @@ func (v *View) HistorySettings() (*HistorySettings, uint64, error) {
 	return rec, revision, err
 }
 
-// HistoryCutKey returns a key that is present while the size limit deletes history that the age limit would still keep. The key's
-// suffix is not a valid encoded name, so it can't collide with a WarehouseCreatedKey.
+// HistoryCutKey returns a key that marks the history as cut short. The key is present while the size limit makes the history shorter than the
+// age limit would allow. The key's suffix is not a valid encoded name, so it can't collide with a WarehouseCreatedKey.
 func HistoryCutKey() []byte { return append(HistorySettingsKey(), escape, escape) }
 
-// WarehouseCreatedKey returns a key whose revision is the revision at which a warehouse was created. Older history
-// belongs to a previous warehouse of the same name. The default warehouse, and warehouses created by older binaries,
-// have no such key.
+// WarehouseCreatedKey returns a key that is written when a warehouse is created. Any history before this key's revision belongs to a previous
+// warehouse of the same name. The default warehouse, and warehouses created by older binaries, have no such key.
 func WarehouseCreatedKey(name string) []byte { return appendName(HistorySettingsKey(), name) }
 
 // LastNameKey returns the key of the LastName record of a table or view.
@@ -35,7 +34,7 @@ func (v *View) LastName(id []byte) (*LastName, bool, error) {
 	return rec, ok, err
 }
 
-// EndedKey returns the key that schedules the deletion of the LastName record of a table or view that no longer exists.
+// EndedKey returns a key that schedules the deletion of a LastName record, after the record's table or view has ceased to exist.
 func EndedKey(timeMs uint64, id []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{byte(SpaceEnded)}, timeMs), id...)
 }
@@ -57,7 +56,7 @@ func droppedAt(warehouse string, kind Space, path []string) []byte {
 	return append(droppedBelow(warehouse, kind, path), escape, escape)
 }
 
-// DroppedKey returns the key of a Dropped. Kind is SpaceNamespace, SpaceTable or SpaceView.
+// DroppedKey returns the key of a dropped object's record. The object's kind must be SpaceNamespace, SpaceTable or SpaceView.
 func DroppedKey(warehouse string, kind Space, path []string, id []byte) []byte {
 	return append(droppedAt(warehouse, kind, path), id...)
 }
@@ -80,7 +79,7 @@ func DroppedAt(warehouse string, kind Space, path []string) KeyRange {
 	return prefixRange(droppedAt(warehouse, kind, path))
 }
 
-// DroppedBelow returns the range of the dropped objects of one kind whose paths begin with a path.
+// DroppedBelow returns the key range of the dropped objects of one kind, at or below the given path.
 func DroppedBelow(warehouse string, kind Space, path []string) KeyRange {
 	return prefixRange(droppedBelow(warehouse, kind, path))
 }

@@ -21,13 +21,15 @@ func (v *View) UsesMaintenance() (bool, error) {
 	return false, nil
 }
 
-// HoldsPurges reports whether purges are paused. A restore, a recovery or a revert pauses them until an operator releases them.
+// HoldsPurges reports whether purges are paused. Purges are paused after a restore, after a recovery, and after a revert of the machines to
+// older disk images. They stay paused until an operator releases them.
 func (v *View) HoldsPurges() (bool, error) {
 	settings, _, err := v.HistorySettings()
 	return settings.GetPurgesReleased() < v.History.Continued, err
 }
 
-// IsDrill reports whether the cluster is a copy that must not change any warehouse or the backup store.
+// IsDrill reports whether this cluster is a restore drill, which is a trial restore of another cluster's backup. A drill must not change any
+// warehouse or the backup store.
 func (v *View) IsDrill() (bool, error) {
 	own, _, err := v.Cluster()
 	return own.GetDrill(), err

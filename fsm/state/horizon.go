@@ -43,7 +43,8 @@ func (v *View) In(warehouse string) (*View, error) {
 	return &in, err
 }
 
-// Horizons returns the history of each warehouse that has a horizon, sorted by name. The result may include deleted warehouses.
+// Horizons returns a History for each warehouse that has a horizon. The result is sorted by warehouse name, and may include deleted
+// warehouses.
 func (v *View) Horizons() (all []History, failed error) {
 	horizons := SpaceRange(SpaceHorizon)
 	err := v.Scan(horizons, func(key []byte, horizon Value) bool {

@@ -168,7 +168,8 @@ func KeysIn(entries KeyRange, names NameRange) KeyRange {
 	return out
 }
 
-// TimeRepairKey returns the key of SpaceTimeRepair. Writing it makes the leader repair the times of all records.
+// TimeRepairKey returns the only key in SpaceTimeRepair. After the cluster's time has stepped back, records may have times in the future.
+// Writing this key makes the leader correct those times.
 func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
 
 // ClusterKey returns the key of the cluster's identity.
@@ -274,7 +275,8 @@ func ViewName(key []byte) (warehouse string, namespace []string, name string, er
 	return entryName(key, SpaceView)
 }
 
-// HeadKey returns the key of a table's metadata head; see "Head and parts" in internal/iceberg/DESIGN.md.
+// HeadKey returns the key of a table's metadata head. The head is the piece of the metadata that every commit stores again. See "Head and
+// parts" in internal/iceberg/DESIGN.md.
 func HeadKey(tableID []byte) []byte {
 	return append([]byte{byte(SpaceHead)}, tableID...)
 }
@@ -302,10 +304,10 @@ func PartOf(key []byte) (list uint8, ordinal uint64, err error) {
 	return tail[0], binary.BigEndian.Uint64(tail[1:]), nil
 }
 
-// PartOwner returns the id of the table in a key that PartOf accepts.
+// PartOwner returns the table id in a PartKey. The key must be well-formed, which PartOf checks.
 func PartOwner(key []byte) []byte { return key[1 : len(key)-9] }
 
-// APIKeyKey returns the key of the API key whose secret has this hash.
+// APIKeyKey returns the state key of an API key's record. The parameter hash is the hash of the API key's secret.
 func APIKeyKey(hash []byte) []byte {
 	return append([]byte{byte(SpaceAPIKey)}, hash...)
 }

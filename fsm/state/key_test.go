@@ -78,7 +78,7 @@ func TestSiblingsSortByName(t *testing.T) {
 	})
 }
 
-// A range of names holds the keys of those names and of no others.
+// The key range for a NameRange contains the keys of the names in that NameRange, and no other keys.
 func TestRangesOfNames(t *testing.T) {
 	t.Parallel()
 	names, paths := anyNames(), anyPaths()
@@ -119,7 +119,7 @@ func TestRangesOfNames(t *testing.T) {
 	}
 }
 
-// For any names, a range contains its own keys and none of a neighboring range.
+// The key range of a namespace's tables, views or child namespaces contains exactly those objects. This holds for any names.
 func TestRangesHoldTheirOwn(t *testing.T) {
 	t.Parallel()
 	names, paths := anyNames(), anyPaths()

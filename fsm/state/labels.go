@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// LabelsKey returns the key of the labels that are attached to a table or view name. The key has no kind, because a table and a
-// view can't have the same name.
+// LabelsKey returns the key of the labels that are attached to a table or view name. The key does not distinguish tables from views, because a
+// table and a view can't have the same name.
 func LabelsKey(warehouse string, namespace []string, name string) []byte {
 	return entryKey(SpaceLabels, warehouse, namespace, name)
 }
@@ -40,7 +40,7 @@ func HasLabel(labels map[string]string, name string) bool {
 	return ok && (!withValue || got == value)
 }
 
-// IsEmpty reports whether neither the name nor a column has a label.
+// IsEmpty reports whether the record has no labels, neither on the table or view nor on any column.
 func (l *Labels) IsEmpty() bool { return len(l.GetObject()) == 0 && !l.HasColumns() }
 
 // HasColumns reports whether a column has a label.

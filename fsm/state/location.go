@@ -14,7 +14,8 @@ func LocationsBelow(location string) KeyRange {
 	return prefixRange(LocationKey(location))
 }
 
-// LocationsAt returns the range of the owners of exactly this location: LocationKey and each FolderKey.
+// LocationsAt returns the range of the keys that name the owners of exactly this location. The range contains the location's LocationKey and
+// every FolderKey of the location.
 func LocationsAt(location string) KeyRange {
 	return KeyRange{Start: LocationKey(location), End: append(LocationKey(location), escape+1)}
 }
@@ -25,8 +26,8 @@ func FolderKey(folder string, tableID []byte) []byte {
 	return append(append(LocationKey(folder), escape), tableID...)
 }
 
-// SharedFolderKey returns the key that marks a table's folder as possibly shared. With these keys, the shared folders can be
-// found without a scan of all locations.
+// SharedFolderKey returns the key that marks a table's directory as possibly shared. With these keys, the shared directories can be found
+// without a scan of all locations.
 func SharedFolderKey(folder string, tableID []byte) []byte {
 	key := FolderKey(folder, tableID)
 	key[0] = byte(SpaceSharedFolder)
@@ -39,13 +40,14 @@ func LocationIn(key []byte) (location string, tableID []byte) {
 	return string(bytes.TrimSuffix(path, []byte("/"))), bytes.Clone(tableID)
 }
 
-// FolderUpgradeKey returns the key of the FolderUpgrade. It is not in the range of any location.
+// FolderUpgradeKey returns the key of the FolderUpgrade record. Older binaries did not record all directories of their tables, and this record
+// tracks the search for those directories. The key lies outside the range of every location.
 func FolderUpgradeKey() []byte { return []byte{byte(SpaceLocation)} }
 
 // AddedFoldersKey returns the key of the AddedFolders of a table.
 func AddedFoldersKey(uuid string) []byte { return append([]byte{byte(SpaceAddedFolders)}, uuid...) }
 
-// AllFolders returns the location and the other folders whose files a purge deletes.
+// AllFolders returns all directories in which the purge deletes files. The purge's location comes first.
 func (p *Purge) AllFolders() []string {
 	return append([]string{p.GetLocation()}, p.GetFolders()...)
 }

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 )
 
-// TaskKindMaintain is the kind of task that runs the maintenance parts of a table.
+// TaskKindMaintain is the kind of task that runs the maintenance of one table, such as compaction and snapshot expiry.
 const TaskKindMaintain = "maintain"
 
 // TaskKindMeasure is the kind of task that measures the storage of the tables in a warehouse or below a namespace.
@@ -29,14 +29,14 @@ func MaintainedTables() KeyRange {
 	return KeyRange{Start: MaintenanceKey([]byte{0}), End: SpaceRange(SpaceMaintenance).End}
 }
 
-// TableMaintenance returns the record of a table and its revision, which is 0 if there is none.
+// TableMaintenance returns a table's maintenance record and the record's revision. If the table has no such record, the revision is 0.
 func (v *View) TableMaintenance(tableID []byte) (*TableMaintenance, uint64, error) {
 	rec := &TableMaintenance{}
 	revision, _, err := load(v, MaintenanceKey(tableID), rec)
 	return rec, revision, err
 }
 
-// TableChangedKey returns the key of the KnownName that marks a table as changed.
+// TableChangedKey returns the key that marks a table as changed. The value under the key is a KnownName record, which holds the table's name.
 func TableChangedKey(tableID []byte) []byte {
 	return append([]byte{byte(SpaceTableChanged)}, tableID...)
 }
@@ -62,7 +62,8 @@ func MaintenanceDue(key []byte) (dueMs uint64, tableID []byte, err error) {
 	return binary.BigEndian.Uint64(key[1:]), bytes.Clone(key[1+8:]), nil
 }
 
-// MaintenanceSweepKey returns the key of a warehouse's MaintenanceSweep. Writing an empty value to this key starts a sweep.
+// MaintenanceSweepKey returns the key of a warehouse's MaintenanceSweep. A sweep rechecks which maintenance each table of the warehouse needs.
+// Writing an empty value to this key starts a sweep.
 func MaintenanceSweepKey(warehouse string) []byte {
 	return KeyIn(MaintenanceSweeps(), warehouse)
 }
@@ -89,7 +90,8 @@ func unusedFiles(tableID []byte) []byte { return append([]byte{byte(SpaceUnusedF
 // OrphanFilesKey returns the key of a table's OrphanFiles.
 func OrphanFilesKey(tableID []byte) []byte { return append(unusedFiles(tableID), unusedOrphans) }
 
-// OrphanFiles returns the record of a table, which is empty if there is none.
+// OrphanFiles returns the record of the unused files that a maintenance run found for a table. If there is no such record, it returns an empty
+// one.
 func (v *View) OrphanFiles(tableID []byte) (*OrphanFiles, error) {
 	rec := &OrphanFiles{}
 	_, _, err := load(v, OrphanFilesKey(tableID), rec)
@@ -107,7 +109,8 @@ func ExpiredFilesOf(tableID []byte) KeyRange {
 	return prefixRange(append(unusedFiles(tableID), unusedExpired))
 }
 
-// ExpiredFiles returns the records of a table, the oldest first.
+// ExpiredFiles returns a table's ExpiredFiles records, the oldest first. Each record references the files that one snapshot expiry or undo
+// removed from the table.
 func (v *View) ExpiredFiles(tableID []byte) (all []*ExpiredFiles, err error) {
 	for e, err := range All[ExpiredFiles](v, ExpiredFilesOf(tableID)) {
 		if err != nil {

@@ -18,8 +18,8 @@ func HasHistory(key []byte) bool {
 	return false
 }
 
-// AppendOldValueKey appends a history key to dst. The history key stores the value that key had until revision
-// replacedBy.
+// AppendOldValueKey appends the key of a history row to dst. The row stores an old value of the given key. The parameter replacedBy is the
+// revision that replaced or deleted that value.
 func AppendOldValueKey(dst, key []byte, replacedBy uint64) []byte {
 	return binary.BigEndian.AppendUint64(appendName(append(dst, byte(SpaceOldValue)), string(key)), replacedBy)
 }
@@ -122,8 +122,8 @@ func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
 	defer stop()
 	oldKey, old, hasOld := next()
 	more := true
-	// passOld calls fn for each remaining old value whose key sorts before the given key, or for all of them if that
-	// key is nil.
+	// passOld calls fn for the remaining old values with keys that sort before the given key. If the given key is nil, passOld calls fn for all
+	// remaining old values.
 	passOld := func(before []byte) {
 		for ; more && hasOld && (before == nil || bytes.Compare(oldKey, before) < 0); oldKey, old, hasOld = next() {
 			more = fn(oldKey, old)

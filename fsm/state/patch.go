@@ -13,8 +13,8 @@ import (
 // patchBlock is the minimum length of a byte range that a patch copies from its base.
 const patchBlock = 32
 
-// MakePatch encodes value as a delta against base. The result is part of the replicated format and must never change, so no
-// library can be used. The layout is:
+// MakePatch encodes value as a delta against base. The result is part of the replicated format and must never change. MakePatch therefore
+// can't use a delta library, because a library's output may change between releases. The layout is:
 //
 //	xxh3 of the value 8 | steps
 //	step: length of a text, offset in the base, length in the base (each a uvarint) | the text

@@ -9,8 +9,8 @@ type RuleScope struct {
 	Entry     string
 }
 
-// RulesMarkKey returns a key whose presence shows that a warehouse has, or once had, rules. Each transaction that writes
-// rules must also write this key, with any value. If the key is missing, authorization ignores the warehouse's rules.
+// RulesMarkKey returns a key that marks a warehouse as having rules, now or in the past. A rule is a column mask or a row filter. Each
+// transaction that writes rules must also write this key, with any value. If the key is missing, authorization ignores the warehouse's rules.
 func RulesMarkKey(warehouse string) []byte {
 	return appendName([]byte{byte(SpaceRule)}, warehouse)
 }
@@ -22,7 +22,7 @@ func (s RuleScope) Key() []byte {
 	return key
 }
 
-// Tree returns the range of the records on the scope and on all below it.
+// Tree returns the key range of the rule records for this scope and for all scopes below it.
 func (s RuleScope) Tree() KeyRange { return prefixRange(s.Key()) }
 
 // Path returns the scopes from the warehouse down to s. For a temporary dbt table, the path also includes the model's table,

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// RenamedColumns lists renames of columns with a mask or filter, oldest first. The renames happened in earlier tables that had
-// the same name as the current table.
+// RenamedColumns lists column renames, oldest first. It covers only columns that have a mask or filter. The renames happened in earlier tables
+// that had the same name as the current table.
 type RenamedColumns []*RenamedColumn
 
 // RenamedColumns returns the column renames that are recorded for a table's name. For a temporary dbt name, it returns the model's renames.

@@ -8,7 +8,7 @@ type Space byte
 const (
 	// SpaceMeta is the machine's own bookkeeping. The checksum does not cover it, and snapshots don't contain it.
 	SpaceMeta Space = 0x01
-	// SpaceSystem is replicated bookkeeping: revision, replicated time, event counter.
+	// SpaceSystem is replicated bookkeeping, such as the revision, the time, the event counter and the command version.
 	SpaceSystem Space = 0x02
 	// SpaceExpiry has the keys that expire, in the order of their expiry.
 	SpaceExpiry Space = 0x03
@@ -21,7 +21,8 @@ const (
 	SpaceOldValue Space = 0x06
 	// SpaceTimeline has an entry for each revision with events or old values.
 	SpaceTimeline Space = 0x07
-	// SpaceHorizon has the oldest readable revisions of the warehouses whose history was shortened, by name.
+	// SpaceHorizon has the horizons of warehouses, by warehouse name. A horizon is a warehouse's oldest readable revision. Only a warehouse with
+	// a shortened history has a horizon.
 	SpaceHorizon Space = 0x08
 
 	// SpaceCluster has the identity of the cluster.
@@ -47,9 +48,9 @@ const (
 	SpaceIdempotency Space = 0x19
 	// SpaceTask has background tasks by id.
 	SpaceTask Space = 0x1A
-	// SpacePurge has locations whose files are being deleted, with the task that deletes them.
+	// SpacePurge has the locations that are being purged. Each key also names the task that deletes the location's files.
 	SpacePurge Space = 0x1B
-	// SpaceUpload has uploaded parts that no table owns yet, by the id of their upload.
+	// SpaceUpload has the keys that track uploads of table metadata, by upload id. Such a key marks metadata parts that no table owns yet.
 	SpaceUpload Space = 0x20
 	// SpaceMember has the records of nodes by id. They supplement Raft's configuration.
 	SpaceMember Space = 0x21
@@ -69,7 +70,7 @@ const (
 	SpaceKeyUse Space = 0x39
 	// SpaceSigningKey has the public keys that verify the nodes' signatures, by id.
 	SpaceSigningKey Space = 0x3A
-	// SpaceDataKey has the data keys that encrypt secrets of the state, and which of them is active.
+	// SpaceDataKey has the data keys, which encrypt the secrets in the state. The keyspace also records which data key is active.
 	SpaceDataKey Space = 0x3C
 	// SpaceLabels has the labels of tables and views by warehouse, namespace and name.
 	SpaceLabels Space = 0x3D
@@ -86,27 +87,28 @@ const (
 	SpaceDroppedDue Space = 0x42
 	// SpaceLastName has the most recent names of tables and views that were renamed or no longer exist, by id.
 	SpaceLastName Space = 0x43
-	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun. Only clusters below command version 7 write it.
+	// SpaceWaitingPurge has the locations of dropped tables that still wait for their purge. Only clusters below command version 7 write this
+	// keyspace.
 	SpaceWaitingPurge Space = 0x44
 	// SpaceEnded has the ids of tables and views that no longer exist but still appear in history, by time.
 	SpaceEnded Space = 0x45
-	// SpaceMaintenance has the settings of maintenance, and the schedule and last results of tables by id.
+	// SpaceMaintenance has the maintenance settings. It also has each table's maintenance schedule and last results, by table id.
 	SpaceMaintenance Space = 0x46
 	// SpaceMaintenanceDue has table ids, sorted by the time of each table's next maintenance run.
 	SpaceMaintenanceDue Space = 0x47
-	// SpaceTableChanged has the ids of tables that have changed, and whose maintenance has not been rescheduled since.
+	// SpaceTableChanged has the ids of the tables that have changed since their maintenance was last scheduled.
 	SpaceTableChanged Space = 0x48
-	// SpaceMaintenanceSweep has the warehouses whose tables must be rechecked for maintenance, because settings or
-	// inherited properties have changed.
+	// SpaceMaintenanceSweep has the warehouses in which settings or inherited properties have changed. The tables of these warehouses must be
+	// rechecked for maintenance.
 	SpaceMaintenanceSweep Space = 0x49
 	// SpaceUnusedFiles has the files that wait for their deletion, by table id.
 	SpaceUnusedFiles Space = 0x4A
 	// SpaceTimeRepair has one key, which is present while records may have times in the future.
 	SpaceTimeRepair Space = 0x50
-	// SpaceGrant has grants by warehouse, holder and name, and their number in each warehouse.
+	// SpaceGrant has grants by warehouse, holder and object name. It also has a count of the grant records in each warehouse.
 	SpaceGrant Space = 0x51
-	// SpaceAddedFolders has the folders that were added to tables that have since left the catalog, by table UUID. Only
-	// clusters below command version 7 write it.
+	// SpaceAddedFolders has the added directories of tables that have left the catalog, by table UUID. Only clusters below command version 7
+	// write this keyspace.
 	SpaceAddedFolders Space = 0x52
 	// SpaceTableProblem has the damaged tables, and those with unfinished maintenance, by kind and id.
 	SpaceTableProblem Space = 0x58

@@ -15,7 +15,8 @@ type History struct {
 	Bytes uint64
 	// Continued is the revision at which the history continued after the last restore or recovery, or 0 if there was none.
 	Continued uint64
-	// Warehouse names the warehouse if its history is shorter than the cluster's. Oldest is then its horizon; see View.In.
+	// Warehouse is set if this History describes a warehouse that has a shorter history than the cluster. Oldest is then the oldest readable
+	// revision of that warehouse. See View.In.
 	Warehouse string
 }
 
@@ -26,7 +27,8 @@ type History struct {
 // A list is encoded as its number of elements, followed by each element's length and bytes. Counts and lengths have four bytes.
 type TimelineEntry struct {
 	Revision, TimeMs uint64
-	// ID is a part of the transaction's id. It distinguishes this entry from entries of other histories.
+	// ID is a part of the transaction's id. Two clusters that continue from the same state could use the same revision number for different
+	// changes. ID distinguishes their entries.
 	ID uint64
 	// LostFrom is nonzero if the entry records a restore or a recovery. The restore or recovery skipped the revisions from
 	// LostFrom up to this entry, so they don't belong to this history.
@@ -41,7 +43,7 @@ type TimelineEntry struct {
 const (
 	timelineLayout = 1
 	timelineFixed  = 1 + 4*8
-	// timelineRow is the size of a row's key and of the header of its value.
+	// timelineRow is the overhead of a stored entry in bytes: the row's key plus the header of the row's value.
 	timelineRow = 9 + 10
 )
 
@@ -111,8 +113,8 @@ func ParseTimelineEntry(v Value) (*TimelineEntry, error) {
 	return e, nil
 }
 
-// Timeline calls fn for the entries after a revision, in order, until it returns false. The lists of an entry are valid only
-// during the call.
+// Timeline calls fn for the entries after a revision, in order, until fn returns false. An entry's Events and Replaced slices are valid only
+// until fn returns.
 func (v *View) Timeline(after uint64, fn func(*TimelineEntry) bool) error {
 	if after >= v.Present().Revision {
 		return nil

@@ -56,7 +56,8 @@ func TestGeneratedAdminKey(t *testing.T) {
 	}
 }
 
-// The test does not start the nodes, so nothing listens on these addresses.
+// A node logs a warning if it is configured to serve plain HTTP on an address other than loopback. The test does not start the nodes, so
+// nothing listens on these addresses.
 func TestWarnsOfPlainHTTP(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -180,8 +181,8 @@ func TestSameBootstrapKeyOnAllNodes(t *testing.T) {
 	}
 }
 
-// A node crashes after it has generated an admin key, but before it learns whether the cluster accepted the key. The node still
-// has the key in a file.
+// A node crashes after it has generated an admin key, but before it learns whether the cluster accepted the key. The key is still in the file
+// admin.key.pending. After a restart, the node uses that key, unless the file is incomplete or the cluster has accepted another key.
 func TestAdminKeyAfterACrash(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -83,13 +83,13 @@ type App struct {
 	setup   atomic.Pointer[bootstrap.Setup]
 	current atomic.Pointer[services]
 
-	// closing is set when the node stops its services for good. retiring tracks the replaced services that are still
+	// The field closing is set when the node stops its services permanently. The field retiring tracks services that were replaced but are still
 	// finishing their requests.
 	closing  atomic.Bool
 	retiring sync.WaitGroup
 }
 
-// logTailBytes is how much of the log a node keeps in memory for support.
+// logTailBytes is how much recent log output a node keeps in memory for troubleshooting.
 const logTailBytes = 1 << 20
 
 // New returns a node that is not started.
@@ -142,7 +142,7 @@ func (a *App) Start(ctx context.Context) (err error) {
 	// Parts stop in the reverse order.
 	steps := []func(context.Context) error{
 		a.startTracing,
-		// Lock the data directory first, because a second process would corrupt it.
+		// Lock the data directory first, because a second process would corrupt the directory's files.
 		a.openDataDir,
 		// This must precede all parts that write audit records.
 		a.openAudit,

@@ -204,7 +204,7 @@ func TestWarehouseSettings(t *testing.T) {
 	}
 	n.stop(t)
 
-	// The warehouse location in the state takes precedence over the setting of a restarted node.
+	// If the node restarts with another --warehouse, the location that is stored in the replicated state still applies.
 	set["warehouse"] = "file://" + t.TempDir()
 	moved := startReady(t, dir, set)
 	if got := moved.must(t, 200, "GET", "/v1/north/namespaces/a/tables/floes", ""); !strings.Contains(got, extra) {

@@ -71,8 +71,8 @@ func TestAuditOfACluster(t *testing.T) {
 	})
 }
 
-// After a clean stop the cluster knows the end of the log, and detects records that are changed,
-// removed or truncated later.
+// After a node has stopped cleanly, the cluster knows where the node's audit log ends. Verification then detects any later change, removal or
+// truncation of records.
 func TestAlteredAuditLog(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(lines []string) []string{
@@ -120,8 +120,8 @@ func TestAlteredAuditLog(t *testing.T) {
 	}
 }
 
-// After a node's data directory was emptied, the verification reports that a new audit log has begun. But if the audit log
-// alone was deleted, the verification fails.
+// If a node's whole data directory was emptied, the verification succeeds and notes that a new audit log has begun. If only the audit log was
+// deleted, the verification fails.
 func TestEmptiedDataFolder(t *testing.T) {
 	t.Parallel()
 	gossip, root := port.Address(t), t.TempDir()

@@ -95,8 +95,8 @@ func (a *services) logins() login.Logins {
 	return login.Logins{Ledger: a.ledger, Lifetime: a.config.LoginLifetime, SingleSignOn: a.config.OIDC.ClientID != ""}
 }
 
-// acceptTokens extends an authenticator to accept tokens of identity providers. A provider is first called when a token
-// arrives, so the node starts even if the provider is down.
+// acceptTokens extends an authenticator to accept tokens of identity providers. The node does not contact a provider until a token arrives, so
+// the node starts even if the provider is down.
 func (a *services) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.Authenticator, error) {
 	c := a.config.OIDC
 	caPool, err := issuerCAs(c.CAFile)

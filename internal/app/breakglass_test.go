@@ -31,8 +31,8 @@ func (n *node) requestToken(t *testing.T) string {
 	return body.Token
 }
 
-// If the policies permit nothing, the first admin key or a token for that key can still repair them, but can't read data. No
-// other key, certificate or token can repair the policies, even if it has the same name or id.
+// If the policies permit nothing, the first admin key can still repair the policies, but can't read data. The same holds for a token that was
+// issued for that key. No other key, certificate or token can repair the policies, even with the name or id of the first admin key.
 func TestBreakGlass(t *testing.T) {
 	t.Parallel()
 	ca, files := newTestCA(t), t.TempDir()

@@ -82,7 +82,8 @@ func (a *services) startCollector(keys *identity.Keys) {
 	a.serveOlderNodes()
 }
 
-// serveOlderNodes registers the services that only releases before 0.7 call, to build their status.
+// serveOlderNodes registers the services that only releases before 0.7 call. Nodes of those releases use the services to build the cluster
+// status.
 func (a *services) serveOlderNodes() {
 	a.node.HandleService(proxy.Service, func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(a.probeProxy(ctx)) })
 	a.node.HandleService("purges", func(ctx context.Context, _ []byte) ([]byte, error) {

@@ -17,11 +17,11 @@ type cleanup struct {
 	steps   []step
 }
 
-// step stops one part. Its name is the prefix of its error.
+// A step stops one part of a node. If stopping fails, the error begins with the step's name.
 type step struct {
 	name string
 	stop func(context.Context) error
-	// forRequests is true if requests need the part, and it does no work of its own.
+	// forRequests is true for a part that only serves requests and does no work of its own.
 	forRequests bool
 }
 
@@ -29,7 +29,7 @@ func (c *cleanup) add(name string, stop func(context.Context) error) {
 	c.steps = append(c.steps, step{name: name, stop: stop})
 }
 
-// addForRequests adds a step that stopWork leaves out.
+// addForRequests adds a step for a part that requests need. The method stopWork skips such steps.
 func (c *cleanup) addForRequests(name string, stop func(context.Context) error) {
 	c.steps = append(c.steps, step{name, stop, true})
 }

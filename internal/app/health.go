@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// providerService is the name of the service by which nodes before release 0.7 ask for the unreachable identity providers.
+	// providerService is the name of a service that lists the identity providers that this node can't reach. Nodes older than release 0.7 call
+	// this service.
 	providerService = "providers"
 	// providerInterval is the time between two tests of an identity provider.
 	providerInterval = 15 * time.Second

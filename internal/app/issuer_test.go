@@ -16,7 +16,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// issuer is an identity provider with TLS, whose tokens the test determines.
+// issuer is a fake identity provider that serves HTTPS. The test chooses the claims of the tokens.
 type issuer struct {
 	*httptest.Server
 	secret ed25519.PrivateKey

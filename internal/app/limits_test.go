@@ -283,7 +283,8 @@ func TestLimitSettings(t *testing.T) {
 	if res := get(adminKey, "Origin", "https://console.example.com"); res.Header.Get("Access-Control-Allow-Origin") == "" {
 		t.Errorf("%v", res.Header)
 	}
-	// The rate limiters refill while requests are sent, so on a slow machine more than ten seconds' worth of requests pass.
+	// passed returns how many requests pass before the rate limiter refuses one. A limiter allows a burst of ten seconds' worth of requests. The
+	// limiter also refills during the loop, so the count is higher on a slow machine.
 	passed := func(status int, request func(i int) *http.Response) int {
 		t.Helper()
 		for i := range 1000 {

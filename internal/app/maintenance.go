@@ -44,7 +44,8 @@ func (a *services) startMaintenance(context.Context) error {
 	return nil
 }
 
-// refreshDerived keeps the statistics for usage and the overview current, using at most half a percent of a core.
+// refreshDerived periodically recomputes the cached statistics that the usage report and the overview show. It uses at most half a percent of
+// a core.
 func (a *services) refreshDerived(ctx context.Context) {
 	for pause := time.Minute; backoff.Sleep(ctx, pause); {
 		began := time.Now()
@@ -56,8 +57,9 @@ func (a *services) refreshDerived(ctx context.Context) {
 	}
 }
 
-// afterComparison wraps work of the leader that starts deletions. The wrapped work first waits until the Raft log has been compared with
-// the backup store. The comparison detects whether the cluster was reverted to an earlier state, in which case deletions are paused.
+// afterComparison wraps a background job that can start deletions on the leader. The returned function waits until the Raft log has been
+// compared with the backup store, and then calls work. If the comparison shows that the cluster was reverted to an earlier state, deletions
+// are paused.
 func (a *services) afterComparison(work func(context.Context)) func(context.Context) {
 	if a.backups == nil {
 		return work
@@ -111,8 +113,8 @@ func (a *services) storeAccess(ctx context.Context, warehouse string) (*maintena
 	return &maintenance.Access{Store: store, Root: store.Root, Config: store.Config, OwnCredentials: store.OwnCredentials}, nil
 }
 
-// auditMaintenance implements maintenance.Maintain.Announce. Maintenance is not authorized by a policy, so the records
-// have no action.
+// auditMaintenance writes an audit record before a maintenance run, and returns a function that records each job's result. It implements
+// maintenance.Maintain.Announce. No policy is checked for maintenance, so the records have no action.
 func (a *services) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.JobResult), error) {
 	r := audit.Record{
 		Event: audit.Decision, Decision: audit.Allow, RequestID: tasks.IDOf(task), Principal: task.Principal, PrincipalName: task.PrincipalName,

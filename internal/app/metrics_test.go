@@ -29,7 +29,7 @@ func (n *node) scrape(t *testing.T) map[string]float64 {
 	return out
 }
 
-// sum returns the sum of the metrics whose name with labels starts with a prefix.
+// sum adds up the values of all series that start with prefix. The prefix may include labels.
 func sum(series map[string]float64, prefix string) float64 {
 	total := 0.0
 	for name, v := range series {

@@ -31,8 +31,8 @@ type node struct {
 
 type flags map[string]string
 
-// settings returns the settings of a single node on free ports, overridden by more. Names that begin with OTEL_ are
-// environment variables.
+// settings returns the settings of a single node on free ports. The entries in "more" override these settings. If an entry's name begins with
+// OTEL_, the entry becomes an environment variable.
 func settings(t *testing.T, dir string, more flags) *config.Config {
 	t.Helper()
 	all := map[string]string{
@@ -145,8 +145,8 @@ func (n *node) must(t *testing.T, want int, method, path, body string) string {
 func (n *node) sendHalf(t *testing.T, path, body string) net.Conn {
 	t.Helper()
 	n.client.CloseIdleConnections()
-	// The probe reuses one connection. Otherwise a probe connection that is still closing could be mistaken for the request's
-	// connection.
+	// probe is a client that polls the node's count of open connections. It reuses one connection. Otherwise an earlier probe connection that is
+	// still closing could be mistaken for the request's connection.
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
 	probe := &node{App: n.App, client: &http.Client{Transport: transport}}

@@ -46,7 +46,7 @@ func TestReloadOfIdentityProviderCA(t *testing.T) {
 	}
 }
 
-// Policies see the principal type from a claim, with the mapped name.
+// Policies see the principal type that a token's claim specifies. --oidc-type-map translates the claim's value to a type.
 func TestPrincipalTypeFromToken(t *testing.T) {
 	t.Parallel()
 	ca := newTestCA(t)

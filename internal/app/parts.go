@@ -185,8 +185,8 @@ func (a *App) clusterOptions() cluster.Options {
 // secretService is the name of the service by which nodes ask each other which keys they have.
 const secretService = "secret"
 
-// openSecrets starts the encryption of secrets in the state. It does not wait for the cluster
-// key, which may be in a cloud's key service: a node also runs without it.
+// openSecrets sets up the encryption of the secrets that the state holds. It does not wait for the cluster key, which may have to come from a
+// cloud's key service. A node can run without that key.
 func (a *App) openSecrets(context.Context) error {
 	identity, err := provider.NewIdentity(a.config.Storage())
 	if err != nil {
@@ -229,8 +229,8 @@ func (a *services) storageConfig() storage.Config {
 // storeService is the name of the service by which nodes ask each other which stores they can't use.
 const storeService = "stores"
 
-// openStores opens the warehouses' stores, and creates the default warehouse and the first admin
-// key of a new cluster in the background.
+// openStores opens the warehouses' stores. If the cluster is new, it also creates the default warehouse and the first admin key in the
+// background.
 func (a *services) openStores(ctx context.Context) (err error) {
 	a.stores, err = warehouse.NewStores(warehouse.StoresOptions{
 		Latest: a.machine.View, MonotonicView: a.node.MonotonicView, Config: a.storageConfig(), Secrets: a.secrets,
@@ -312,7 +312,7 @@ func (a *services) startRestorer(context.Context) (err error) {
 	return err
 }
 
-// openBackups opens the backup store at a URL, or this cluster's own for "".
+// openBackups opens the backup store at url. If url is empty, it returns this cluster's own backup store.
 func (a *services) openBackups(_ context.Context, url string) (*restore.Place, error) {
 	if url == "" {
 		if a.backups == nil {

@@ -97,7 +97,8 @@ func TestGrantByVerifiedEmail(t *testing.T) {
 	kim.must(t, 200, "GET", namespaces+"/a", "")
 	kim.must(t, 404, "GET", namespaces+"/b", "")
 	wantTexts(t, kim.must(t, 200, "GET", "/management/v1/whoami", ""), `"holder":"user:kim@example.com"`)
-	// The tokens are otherwise equal, so this checks that no cached decision is reused.
+	// An unverified email address does not match the grant. These tokens differ from kim's token only in email_verified, so this also checks
+	// that no cached decision is reused.
 	for _, verified := range []any{false, "false", nil, 1} {
 		s.user(t, 0, "s1", map[string]any{"email": "KIM@example.com", "email_verified": verified}, "crew").must(t, 404, "GET", namespaces+"/a", "")
 	}

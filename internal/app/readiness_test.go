@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// awaitResponse waits for a response with a status and a text, and returns it. It polls because a busy machine can cause
-// an election.
+// awaitResponse waits until a GET of path returns the given status and a body that contains text. It returns that body. It polls because a
+// busy machine can cause an election.
 func (n *node) awaitResponse(t *testing.T, path string, status int, text string) (body string) {
 	t.Helper()
 	await.Success(t, fmt.Sprintf("%d with %q from %s", status, text, path), func() error {

@@ -16,7 +16,7 @@ import (
 
 var nowhere = slog.New(slog.DiscardHandler)
 
-// recovered recovers a data directory, and returns the directory with the old data.
+// recovered runs a recovery on a data directory. It returns the path at which the recovery has kept the old data.
 func recovered(t *testing.T, opts recovery.Options) string {
 	t.Helper()
 	opts.Logger, opts.Version = nowhere, "test"
@@ -174,7 +174,7 @@ func TestRefusedRecovery(t *testing.T) {
 	if _, _, err := recovery.Inspect([]string{dir, other}, "test", nowhere); !errors.Is(err, recovery.ErrOtherCluster) || !strings.Contains(err.Error(), other) {
 		t.Errorf("folders of two clusters: %v", err)
 	}
-	// Old versions did not write the owner of a directory.
+	// Old versions did not write the file node-id, which names the node that owns the data directory.
 	if err := os.Remove(filepath.Join(dir, "node-id")); err != nil {
 		t.Fatal(err)
 	}

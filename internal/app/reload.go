@@ -4,8 +4,8 @@ import (
 	"errors"
 )
 
-// reload applies the settings that can change while the node runs: the log level and the TLS files. It also reopens the
-// audit log, for log rotation tools. Invalid files leave the old ones in force.
+// reload applies the settings that can change while the node runs: the log level and the TLS files. It also reopens the audit log, for log
+// rotation tools. If a new file is invalid, the previous settings or certificates stay in force.
 func (a *App) reload() {
 	a.audit.Reopen()
 	if a.opts.Reload == nil {

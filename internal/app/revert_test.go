@@ -41,7 +41,7 @@ func (n *node) warnsOfRevert(t *testing.T) bool {
 	return strings.Contains(n.must(t, http.StatusOK, "GET", "/management/v1/cluster", ""), `"code":"cluster-reverted"`)
 }
 
-// restoredNamespaces restores into a new node, and returns its list of namespaces.
+// restoredNamespaces restores a backup into a new node, and returns that node's list of namespaces.
 func restoredNamespaces(t *testing.T, request string) string {
 	t.Helper()
 	n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey, "warehouse": "file://" + t.TempDir()})
@@ -55,7 +55,8 @@ func restoredNamespaces(t *testing.T, request string) string {
 	return n.must(t, http.StatusOK, "GET", namespaces, "")
 }
 
-// The machine is reverted to an older disk image. The archived log is newer than the image, but no backup is.
+// A node that is reverted to an older disk image detects the revert, pauses deletions and begins a new series of backups. In this test, the
+// archived log is newer than the image, but no backup is.
 func TestRevertedNodeBeginsALineOfBackups(t *testing.T) {
 	t.Parallel()
 	for name, passes := range map[string]bool{"the store is ahead": false, "the node has passed the store": true} {

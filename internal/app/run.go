@@ -65,8 +65,9 @@ func (a *App) Run(ctx context.Context, signals <-chan os.Signal) error {
 	}
 }
 
-// begin starts the node. done is true if the node has already ended. A signal or a fatal error cancels the start; begin then
-// waits for Start to return, because a half-started node can't be stopped. After a second signal, begin returns at once.
+// begin starts the node. If the node has already stopped again, begin returns true. A signal or a fatal error cancels the start. In that case
+// begin waits for Start to return, because a half-started node can't be stopped. The wait ends early if a second signal arrives, or if
+// haltGrace has passed since the fatal error.
 func (a *App) begin(ctx context.Context, signals <-chan os.Signal) (done bool, err error) {
 	startCtx, cancel := context.WithCancel(ctx)
 	defer cancel()

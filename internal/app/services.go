@@ -99,7 +99,7 @@ func (a *App) runServices(ctx context.Context, c *config.Config) error {
 	return nil
 }
 
-// replaceServices makes the node run with another configuration. After an error, it runs with the old one.
+// replaceServices makes the node run with a new configuration. If the switch fails, the node returns to the old configuration.
 func (a *App) replaceServices(ctx context.Context, next *config.Config) error {
 	old := a.current.Load()
 	err := a.restartServices(ctx, next)
@@ -134,8 +134,8 @@ func (a *App) restartServices(ctx context.Context, c *config.Config) error {
 	return nil
 }
 
-// awaitBackupStore checks the backup store after its settings have changed, and returns an error if it is unreachable.
-// It skips the check if the old services never reached their backup store either.
+// awaitBackupStore checks the backup store if the store's settings have changed. It returns an error if the store is unreachable. If the old
+// services never reached their own backup store, it skips the check.
 func (a *services) awaitBackupStore(ctx context.Context, old *services) error {
 	if a.backups == nil || a.config.SnapshotStore == old.config.SnapshotStore && reflect.DeepEqual(a.config.Storage(), old.config.Storage()) {
 		return nil
@@ -182,7 +182,7 @@ func (a *services) handle(h http.Handler) {
 	})
 }
 
-// effectiveConfig returns the configuration with the cluster settings that the node runs with.
+// effectiveConfig returns the configuration that the node currently runs with, including the cluster settings.
 func (a *App) effectiveConfig() *config.Config {
 	if current := a.current.Load(); current != nil {
 		return current.config

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// Other nodes learn the advertised addresses, or by default the listeners'.
+// Other nodes learn the addresses that a node advertises. By default, a node advertises the addresses that it listens on.
 func TestAddressesOfANode(t *testing.T) {
 	t.Parallel()
 	listen := management.Member{HTTP: port.Address(t), Cluster: port.Address(t), Gossip: port.Address(t)}

@@ -139,7 +139,8 @@ func TestSignInTakesClaimsFromUserInfo(t *testing.T) {
 	}
 }
 
-// AD FS and Entra ID send no email_verified, and their UserInfo endpoints are often out of reach.
+// If the UserInfo endpoint fails, a sign-in still succeeds, provided that the ID token has the user's groups. This matters for AD FS and Entra
+// ID: they send no email_verified claim, and their UserInfo endpoints are often unreachable.
 func TestSignInSurvivesFailingUserInfo(t *testing.T) {
 	t.Parallel()
 	s := newPeopleSite(t, 1, nil)

@@ -13,15 +13,16 @@ import (
 )
 
 const (
-	// successorInterval is the longest time between two checks for a successor, and successorTimeout limits the requests to one store.
+	// successorInterval is the longest time between two checks for a successor, which is a cluster that has replaced this one. successorTimeout
+	// limits the requests to one backup store.
 	successorInterval, successorTimeout = time.Minute, 10 * time.Second
 	// successorStartWait is how long the first check can delay a node's start.
 	successorStartWait = 2 * time.Second
 	clusterIDPoll      = 100 * time.Millisecond
 )
 
-// watchSuccessors stops this cluster if the backup store names a successor. A successor is a restored or recovered cluster that
-// has replaced this one. Clients wait briefly for the first check. Tasks delete files, so they wait until a check has succeeded.
+// watchSuccessors stops this cluster if the backup store names a successor. A successor is a restored or recovered cluster that has replaced
+// this one. The node's start waits briefly for the first check. Background tasks wait until a check has succeeded, because tasks delete files.
 func (a *services) watchSuccessors(ctx context.Context) error {
 	if a.backups == nil {
 		return nil

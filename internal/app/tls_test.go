@@ -60,7 +60,7 @@ func (a *testCA) pool() *x509.CertPool {
 	return pool
 }
 
-// issue writes a certificate for loopback addresses with a common name.
+// issue writes a certificate for 127.0.0.1, and its key. The parameter name becomes the certificate's common name.
 func (a *testCA) issue(t *testing.T, certFile, keyFile, name string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

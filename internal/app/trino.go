@@ -32,7 +32,7 @@ func (a *services) trinoRoutes() []serve.Route {
 	return trino.Routes(trino.Options{Enabled: c.AccessControl, Users: users, Certificates: &a.trinoCert, Ledger: a.ledger, NowIn: a.ledger.NowIn, Catalog: a.catalog})
 }
 
-// openViews returns the health check that finds views that bypass masks and filters.
+// openViews returns a health check. The check finds views through which users can bypass masks and row filters.
 func (a *services) openViews() health.Check {
 	return (&rule.OpenViews{Ledger: a.ledger, TableSchemaHistory: func(ctx context.Context, on authz.Resource) (*types.SchemaHistory, error) {
 		id := catalog.Identifier{Namespace: on.Namespace, Name: on.Name}

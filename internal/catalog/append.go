@@ -18,7 +18,7 @@ type Rebase uint8
 
 // The rebase modes that a client can choose.
 const (
-	// RebaseByTable leaves the decision to the table's property.
+	// RebaseByTable rebases an append only if the table's property floeberg.rebase-appends allows that.
 	RebaseByTable Rebase = iota
 	// RebaseAlways is for a client whose appends depend on nothing that it has read.
 	RebaseAlways
@@ -32,9 +32,9 @@ func (r Rebase) allows(t *iceberg.Table) bool {
 	return t.FormatVersion() > 1 && (r == RebaseAlways || r == RebaseByTable && t.RebasesAppends())
 }
 
-// Appends combines the appends that wait for the same table into one change. Each append gets its own snapshot, but all share one
-// metadata file and one log entry. Any node can combine appends. Normally the other nodes forward their appends to the leader, so that
-// they don't write files for changes that conflict with each other.
+// Appends combines the appends that wait for the same table into one change. Each append gets its own snapshot, but all share one metadata
+// file and one log entry. Any node can combine appends, but normally the other nodes forward their appends to the leader. Otherwise several
+// nodes would write files for changes that conflict with each other.
 type Appends struct {
 	*core
 	lists *newest.Cache[*manifest.List] // manifest lists of the last appended snapshots, by table and sequence number
@@ -62,7 +62,7 @@ type pendingAppend struct {
 	ctx   context.Context // the request's context, for the goroutine that commits the batch
 	added *manifest.Appended
 	done  chan *cluster.ProposalResult
-	// version is the table's format version when added was read.
+	// version is the format version that the table had when this node read the append's manifests.
 	version int
 }
 
@@ -107,7 +107,8 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 	if !ok {
 		return 0, nil
 	}
-	// During an upgrade, the leader may run an older version that rebases appends that must not be rebased.
+	// If every node supports AppendReceiptsVersion, forward the append to the leader. An older leader could rebase an append that must not be
+	// rebased.
 	if !q.opts.Leads() && t.commandVersion >= command.AppendReceiptsVersion {
 		index, err = q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.ProposalResult {
 			return q.askLeader(ctx, ch, warehouse, req)
@@ -128,8 +129,7 @@ func declined() *cluster.ProposalResult {
 	return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_DECIDED, Outcome: uint32(command.Rejected)}
 }
 
-// combine queues an append for a batch commit on this node, and waits for the result. It reads the append's manifests
-// before it enters the queue.
+// combine reads an append's manifests, then queues the append for a batch commit on this node, and waits for the result.
 func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.ProposalResult {
 	t, ok := q.findRebasable(ctx, one.warehouse, one.table, one.rebase)
 	if !ok {

@@ -19,8 +19,8 @@ func (s *site) follower(ask func(ctx context.Context, request []byte) ([]byte, e
 	return s.node(func(o *Options) { o.Leads, o.AskLeader = never, ask })
 }
 
-// If the leader is lost, the client learns the true outcome of a late append, with and without an Idempotency-Key.
-// The old leader may still have a copy of the append, but that copy changes nothing afterwards.
+// A node forwards an append that needs a rebase, and loses contact with the leader. The client still learns the true outcome, with and without
+// an Idempotency-Key. If the old leader processes its copy of the append later, nothing changes.
 func TestLeaderOfAppendsIsLost(t *testing.T) {
 	t.Parallel()
 	for _, ch := range []ledger.Change{{}, keyed("k", "r")} {
@@ -79,7 +79,8 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 	}
 }
 
-// A late append is rebased although the leader can't reach the store. If the leader knows that its store is unusable, it does not call the store.
+// An append that is based on an outdated snapshot is rebased, although the leader can't reach the store. If the leader knows that its store is
+// unusable, it does not call the store.
 func TestLeaderOfAppendsLacksItsStore(t *testing.T) {
 	t.Parallel()
 	for _, known := range []bool{false, true} {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxListBytes limits a manifest list or a manifest that is read.
+	// maxListBytes is the size of the largest manifest list or manifest that a rebase reads.
 	maxListBytes = 64 << 20
 	// maxReplayed limits the snapshots that are read from the store to rebase one append, because the table's other appends wait
 	// meanwhile. replayedAtOnce limits the concurrent reads.
@@ -71,8 +71,9 @@ func (f snapshotFiles) appended(ctx context.Context, s iceberg.Snapshot) (*manif
 // because that determines the format of the list.
 func (f snapshotFiles) listName() string { return string(f.tableID) + strconv.Itoa(f.version) }
 
-// listOf returns the manifest list of the snapshot with the id head. The list includes its history since the snapshot with the id
-// parent. listOf reads the snapshots between these two from the store, unless this node has appended them itself.
+// listOf returns the manifest list of a snapshot. The parameter "head" is the id of that snapshot, and "parent" is the id of an ancestor. The
+// list also records the changes since the ancestor. listOf reads the snapshots between these two from the store, unless this node has appended
+// them itself.
 func (a *appendPlan) listOf(ctx context.Context, head, parent int64) (*manifest.List, error) {
 	if list := a.lists[head]; list != nil && list.Follows(parent) {
 		return list, nil
@@ -96,9 +97,10 @@ func (a *appendPlan) listOf(ctx context.Context, head, parent int64) (*manifest.
 	return nil, errNotCombined
 }
 
-// knownList returns the manifest list of the snapshot with the given id in two cases: if id equals parent, or if the cache has the
-// list with its history since parent. Otherwise it returns only the snapshot, which the caller must replay. Only an append or a commit
-// of row retention can be replayed; any other snapshot causes errNotCombined.
+// knownList returns the manifest list of the snapshot with the given id in two cases: if id equals parent, or if the cache has the list
+// together with the changes since parent. Otherwise it returns only the snapshot. The caller must then replay that snapshot, that is, apply
+// its changes to the preceding list. Only appends and commits that remove expired rows can be replayed. For any other snapshot, knownList
+// returns errNotCombined.
 func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *manifest.List, s iceberg.Snapshot, err error) {
 	s, ok := a.table.Snapshot(id)
 	switch {

@@ -136,8 +136,7 @@ func (a *lateAppend) storeList(ctx context.Context, h manifest.ListHeader, list 
 	return a.write(ctx, a.location, body)
 }
 
-// withFiles filters out the manifests that list only removed files. Such a manifest matters only to the snapshot that
-// wrote it.
+// withFiles drops the manifests that list only removed files. Such a manifest matters only to the snapshot that wrote it.
 func withFiles(list []manifest.Listed) []manifest.Listed {
 	return slices.DeleteFunc(list, func(l manifest.Listed) bool { return l.Files() == 0 })
 }
@@ -160,7 +159,9 @@ func (a *lateAppend) replaceIn(ctx context.Context, lists lateLists, parent iceb
 	}
 	for _, l := range lists.current {
 		old, seen := missing[l.Path]
-		// After an upgrade to format version 3, an append gives row ids to the old manifests.
+		// Don't rebase if a manifest of the parent snapshot has received row ids since. This happens at the first append after an upgrade to
+		// format version 3. Also don't rebase if a manifest was added since the parent snapshot, but lists files that are not newer than that
+		// snapshot.
 		if seen && (old.FirstRowID == nil) != (l.FirstRowID == nil) || !seen && l.MinSequenceNumber <= parent.SequenceNumber {
 			return nil, errNotRebased
 		}

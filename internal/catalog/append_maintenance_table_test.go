@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// maintainedTable does not allow rebasing. It has five appends, each with a manifest that can be merged.
+// maintainedTable is a test table with the rebasing of appends turned off. It has five appends, each with a manifest that can be merged.
 type maintainedTable struct {
 	*site
 	c  *Catalog
@@ -71,12 +71,13 @@ func (m *maintainedTable) records(t *iceberg.Table, snapshot int64) (list []mani
 	return list, records
 }
 
-// prepare writes an append of one file, for a branch that points to the same snapshot as main. If merge is set, it puts all files into one manifest.
+// prepare writes the manifests for an append of one file, and returns the commit. The given branch must point to the same snapshot as main. If
+// the parameter merge is true, all files go into one manifest.
 func (m *maintainedTable) prepare(id int64, branch string, merge bool) CommitTable {
 	return m.prepareOn(m.load(), id, branch, merge)
 }
 
-// prepareSeveral writes appends to main that follow each other, and returns them as one commit.
+// prepareSeveral writes a chain of consecutive appends to the branch main, and returns them as one commit.
 func (m *maintainedTable) prepareSeveral(merge bool, ids ...int64) CommitTable {
 	var all struct {
 		Requirements json.RawMessage   `json:"requirements"`

@@ -131,7 +131,8 @@ func TestAppendToBranchFollowsMaintenance(t *testing.T) {
 	m.checkFiles(main, 1, 2, 3, 4, 5)
 }
 
-// Maintenance hides no conflict that a writer would have had without it.
+// A commit may be rebased over maintenance that ran meanwhile. If the commit would conflict even without that maintenance, it still gets a
+// conflict.
 func TestMaintenanceHidesNoConflict(t *testing.T) {
 	t.Parallel()
 	edit := func(m *maintainedTable, req CommitTable, old, with string) CommitTable {
@@ -179,8 +180,8 @@ func TestMaintenanceHidesNoConflict(t *testing.T) {
 	}
 }
 
-// A maintenance commit is rebased over the appends that arrived while maintenance wrote its manifests. A late
-// append is then rebased over the maintenance commit.
+// A maintenance commit is rebased over the appends that arrived while maintenance wrote its manifests. An append that was prepared before the
+// maintenance commit is then rebased over that commit.
 func TestMaintenanceFollowsAppends(t *testing.T) {
 	t.Parallel()
 	for _, version := range []int{2, 3} {
@@ -204,7 +205,8 @@ func TestMaintenanceFollowsAppends(t *testing.T) {
 	}
 }
 
-// Maintenance must validate again after any other change of the manifests.
+// A maintenance commit gets a conflict if it can't be rebased safely, for example because another commit has removed or merged manifests
+// meanwhile.
 func TestMaintenanceFollowsOnlyAppends(t *testing.T) {
 	t.Parallel()
 	appendEdited := func(edit func(list []manifest.Listed) []manifest.Listed) func(*maintainedTable) {

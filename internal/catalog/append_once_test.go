@@ -15,8 +15,8 @@ func marked(t testing.TB, req CommitTable, members string) CommitTable {
 	return rewritten(t, req, `"engine":"x"`, `"engine":"x",`+members)
 }
 
-// A mark is a summary entry by which a writer recognizes its own commits. A late append gets a conflict if it has
-// the same mark as a snapshot that its writer has not seen.
+// A mark is an entry in a snapshot's summary by which a writer recognizes its own commits. An append is late if other commits came after the
+// snapshot on which it is based. If one of those commits has the same mark, the late append gets a conflict.
 func TestMarkedAppendsHappenOnce(t *testing.T) {
 	t.Parallel()
 	flink := func(job, operator string, checkpoint int) string {

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// errNotCombined is returned for an append that needs a change of its own. The error counts as a conflict, so that the ledger retries
-// if the node's state may be stale.
+// errNotCombined is returned for an append that can't be part of a batch, and must be committed separately. The error counts as a conflict, so
+// that the ledger retries if the node's state may be stale.
 var errNotCombined = ledger.Refuse(ledger.KindCommitFailed, "The append can't be combined with others")
 
 // appendPlan is a change that combines appends.
@@ -103,7 +103,8 @@ func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch ite
 // append appends a snapshot to the table. If other snapshots were committed since the client loaded the table, it
 // rebases the snapshot onto the branch's current one, with a new manifest list.
 func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAppend) (none iceberg.Changes, err error) {
-	// Snapshot expiry removes unused partition specs. No client could read a manifest whose spec was removed.
+	// Refuse an append that uses a partition spec that the table no longer has. Snapshot expiry removes unused specs, and no client could read a
+	// manifest without its spec.
 	for _, id := range one.added.SpecIDs() {
 		if !slices.ContainsFunc(a.table.PartitionSpecs(), func(s *types.PartitionSpec) bool { return s.ID == id }) {
 			return none, errNotCombined

@@ -59,8 +59,8 @@ func (q *Appends) retire(key string) bool {
 	return true
 }
 
-// appendBatch has the appends of one change. It waits for the clients of the previous batch to append again, because
-// one batch with all writers costs less than two batches with half of them each.
+// appendBatch holds the appends that are committed together. The batch waits until the clients of the previous batch have sent their next
+// appends. One batch with all writers costs less than two batches with half of the writers each.
 type appendBatch struct {
 	queue <-chan *pendingAppend
 	taken []*pendingAppend

@@ -25,8 +25,8 @@ type streamFiles struct {
 	deletedFrom []string
 }
 
-// checkStream reads the given manifests, and returns errNotRebased unless their new files come from stream commits. The callback isNew
-// decides which files are new. It gets the stored entry of each live file, and may return an error to refuse the file.
+// checkStream reads the given manifests, and returns errNotRebased unless their new files come from stream commits. The callback isNew decides
+// which files are new. The callback receives the manifest entry of each live file, and may return an error to refuse the file.
 func (a *lateAppend) checkStream(ctx context.Context, list []manifest.Listed, isNew func(*manifest.Record) (bool, error)) error {
 	if len(list) > maxStreamManifests {
 		return errNotRebased
@@ -87,7 +87,8 @@ func (a *lateAppend) readStreamFiles(ctx context.Context, l *manifest.Listed, is
 	return files, nil
 }
 
-// isDropped reports whether the current schema lacks a column. Compacted files lack such a column too, so deletes must not depend on it.
+// isDropped reports whether the current schema lacks the column with the given id. Compaction omits dropped columns from the files that it
+// writes. So a delete file that depends on such a column prevents a rebase.
 func (a *lateAppend) isDropped(id int64) bool {
 	found, _ := a.table.Schema(nil).HasField(int(id)) // a damaged schema has no columns
 	return !found

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The contents of files.
+// The content types of files, as manifests encode them.
 const dataFile, positionDeletes, equalityDeletes = 0, 1, 2
 
 // filePathID is the id of the column file_path of position deletes.
@@ -27,7 +27,8 @@ type streamRow struct {
 	position   int
 }
 
-// streamedTable gets upserts as Flink writes them. Its manifests are real, and the rows of its files are in memory.
+// streamedTable is a test table that receives upserts in the form in which Flink writes them. Its manifests are real files, but the rows of
+// its data files and delete files exist only in memory.
 type streamedTable struct {
 	*maintainedTable
 	rows   map[string][]streamRow // by file

@@ -85,7 +85,8 @@ var otherCommits = map[string]func(*streamedTable) *streamChange{
 	},
 }
 
-// overwriteAll returns a commit that replaces all rows. Its manifests may list the removed files.
+// overwriteAll returns a commit that replaces all rows. If the parameter listed is true, the commit's manifests list the removed files as
+// deleted. Otherwise they omit those files.
 func (s *streamedTable) overwriteAll(listed bool) *streamChange {
 	c := s.upsert(0)
 	c.merge, c.status = true, func(*manifest.Record) (manifest.Status, bool) { return manifest.FileDeleted, listed }
@@ -141,8 +142,8 @@ func TestLateStreamCommitIsRefused(t *testing.T) {
 	}
 }
 
-// After a rebase, the compacted files would inherit a sequence number above that of the stream's equality deletes, so those deletes
-// would not apply.
+// If compacted files inherit their sequence number, the compaction gets a conflict with a stream commit. After a rebase, the files would be
+// newer than the stream's equality deletes, so those deletes would not apply to them.
 func TestCompactionWithNewSequenceNumberConflictsWithStream(t *testing.T) {
 	t.Parallel()
 	s := newStreamedTable(t, 2)

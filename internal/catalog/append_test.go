@@ -56,7 +56,7 @@ type appender struct {
 	file    string // the data file that it adds; by default a new one
 }
 
-// appendable creates a table that allows the rebase of appends with an outdated parent.
+// appendable creates a table with the property floeberg.rebase-appends set to true, and returns an appender for the table.
 func (s *site) appendable(c *Catalog, version int, name string) *appender {
 	s.t.Helper()
 	_, err := c.CreateTable(s.t.Context(), ledger.Change{}, "", CreateTable{
@@ -129,7 +129,7 @@ func (a *appender) write(seen tableDocument, snapshot int64, list []byte) {
 
 func never() bool { return false }
 
-// commitBody returns the commit of a request.
+// commitBody parses the JSON body of a commit request into a CommitTable.
 func commitBody(t testing.TB, id Identifier, body string) CommitTable {
 	t.Helper()
 	var parts struct{ Requirements, Updates json.RawMessage }
@@ -370,7 +370,7 @@ func TestRebasedAppendRemovesSnapshots(t *testing.T) {
 	}
 }
 
-// plain makes a table without the property that allows rebases.
+// plain creates a table with the property floeberg.rebase-appends set to false, and returns an appender for the table.
 func (s *site) plain(c *Catalog, version int) *appender {
 	s.t.Helper()
 	mustNamespace(s.t, c, "ns")

@@ -48,7 +48,8 @@ type Options struct {
 	MaxMetadataBytes int64
 	// VerifyMetadata makes each load check that the table's metadata file exists.
 	VerifyMetadata bool
-	// InContainer makes commits check local manifest lists, because clients rarely share a container's files.
+	// InContainer is true if the node runs in a container. A commit then checks that each file:// manifest list exists, because a client may
+	// have written the list to a disk that the container can't see.
 	InContainer bool
 	// Leads reports whether this node is the leader. By default it always returns true.
 	Leads func() bool
@@ -125,7 +126,7 @@ func New(opts Options) (*Catalog, error) {
 // they abandon afterwards are not deleted.
 func (c *Catalog) Close() { c.files.Close() }
 
-// FolderUpgrade returns the migration that records the folders of the tables that older versions have created.
+// FolderUpgrade returns a migration for the tables that older versions have created. The migration records the directories of those tables.
 func (c *Catalog) FolderUpgrade() *folders.Upgrade {
 	return &folders.Upgrade{Ledger: c.ledger, Files: c.files, Leads: c.opts.Leads, Logger: c.opts.Logger}
 }

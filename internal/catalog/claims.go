@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxClaimColumns bounds the columns in a claim. The claim of a wider table lists no columns, so every mask and filter
-// on the table's name is assumed to apply.
+// maxClaimColumns limits the columns that a claim lists. A claim records that a table has files in a directory that the table does not own. If
+// a table has more columns, its claim lists none. Every mask and filter on the table's name is then assumed to apply.
 const maxClaimColumns = 2000
 
 // keepsTombstones reports whether all members of the cluster keep tombstones for tables that have left the catalog.
@@ -34,8 +34,8 @@ func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	return c
 }
 
-// claim plans a table's claims (see package claims) on the directories that the table no longer owns. It skips directories with the
-// Common flag, because they contain whole namespaces.
+// claim adds a claim to the plan for each directory that a table no longer owns. The claim records that the table may still have files there.
+// Directories with the Common flag get no claim, because they contain whole namespaces.
 func (p *plan) claim(o *object, left []*state.Folder) error {
 	c := p.describe(p.wh.Name, o)
 	if len(c.Columns) > maxClaimColumns {
@@ -92,9 +92,9 @@ func (p *plan) mayTake(table *state.Claim) (bool, error) {
 	return p.may.MayTake(&state.Claim{Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name, Columns: table.Columns, Labels: labels})
 }
 
-// successor returns the table that now has the name recorded in a USES claim. It returns nil unless that table was registered rather
-// than created. A registered table has no claims of its own until the next background search of its manifests, so the old claim must
-// count for it.
+// successor returns the table that now has the name in a claim. It does so only if the claim is for files that a table has added from another
+// directory, and if the new table was registered rather than created. Otherwise it returns nil. A registered table has no claims of its own
+// until the next background search of its manifests. Until then, the old claim must protect its files.
 func successor(v *state.View, c claims.Claim) (*object, error) {
 	o, err := findObject(v, c.Warehouse, TableObject, Identifier{c.Namespace, c.Name}.Path())
 	if o == nil || c.Kind == state.ClaimKind_CLAIM_KIND_LEFT || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_REGISTERED {
@@ -123,7 +123,7 @@ func claimOf(v *state.View, left *state.Dropped) (*state.Claim, error) {
 type Claimant struct {
 	Warehouse string
 	Record    *state.Table
-	// Revision changes with the table.
+	// Revision changes whenever the table changes.
 	Revision uint64
 	// Tombstone is nil for a table that is in the catalog.
 	Tombstone *state.Tombstone
@@ -131,9 +131,9 @@ type Claimant struct {
 	Uses bool
 }
 
-// Claimants returns the tables that may have files in the given canonical directories. These files must not be deleted. The result
-// omits the table whose id is the argument own, and tables that are being purged. The result alone is true if no other table or view
-// owns a directory there, now or in the past.
+// Claimants returns the tables that may have files in the given canonical directories. Those tables' files must not be deleted. The parameter
+// "own" is the id of a table to omit. Tables that are being purged are omitted too. If no other table or view owns or has owned a directory
+// there, the result "alone" is true.
 func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, alone bool, _ error) {
 	byID, alone := map[string]*Claimant{string(own): nil}, true
 	for _, directory := range directories {

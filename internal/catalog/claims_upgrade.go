@@ -122,7 +122,7 @@ func (p *plan) converted(o *object) (*state.Tombstone, error) {
 // flight when the upgrade became final.
 const convertEvery = time.Minute
 
-// conversion is the leader's last search for drops to convert.
+// conversion records when the leader last ran the search in convertDrops, and which restore was the latest at that time.
 type conversion struct {
 	mu              sync.Mutex
 	timeMs, restore uint64

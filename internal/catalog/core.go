@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxHelpers bounds the parallel store calls that all transactions on a node make together. Each transaction may always make one call,
-// which is not counted. The value leaves a quarter of a store's concurrent calls to other requests.
+// maxHelpers limits the extra concurrent store calls of all transactions on a node together. Each transaction may always make one call, which
+// does not count towards this limit. The value leaves a quarter of a store's concurrent calls to other requests.
 const maxHelpers = 48
 
 // core gives access to the state and the stores. Catalog, History and Appends share one core.
@@ -92,7 +92,8 @@ func (c *core) warehouse(v *state.View, name string) (*WarehouseInfo, error) {
 	return &WarehouseInfo{
 		Warehouse: folders.Warehouse{Name: rec.Name, Root: rec.Root, AllowedRoots: rec.AllowedRoots},
 		Defaults:  rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
-		// During an upgrade, a client's next request may reach a node that can't plan scans.
+		// Offer server-side planning only if all nodes support it. During an upgrade, a client's next request may reach a node that can't plan
+		// scans.
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
 		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(), Properties: rec.GetProperties(),
 		Maintenance: cmp.Or(rec.GetMaintenance(), "off"), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,

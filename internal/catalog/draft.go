@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// draft is a table's next version before its metadata file is written. Its plan already has the preconditions.
+// draft is a table's next version before its metadata file is written. The preconditions for storing the draft are already in the plan.
 type draft struct {
 	id      Identifier
 	event   string // kind of the event to record
@@ -91,8 +91,8 @@ func checkFormatVersion(wh *WarehouseInfo, d *draft) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid format version %d: warehouse %s allows tables up to version %d", version, wh.Name, allowed)
 }
 
-// checkMetadataFolder refuses a draft whose metadata path lies in the location of another table or view. Such a table can exist
-// because older releases allowed its registration.
+// checkMetadataFolder refuses a draft if its metadata path lies in the location of another table or view. A table can already have such a
+// path, because older releases allowed it at registration.
 func (p *plan) checkMetadataFolder(d *draft) error {
 	path, _ := d.table.Property(metadata.PropPath)
 	if path == "" {
@@ -108,8 +108,8 @@ func (p *plan) checkMetadataFolder(d *draft) error {
 	return nil
 }
 
-// storeOne checks a draft, writes its metadata file, and adds it to the plan as the table's next generation. The
-// returned Table is complete only once the plan is applied.
+// storeOne checks a draft, writes its metadata file, and adds the draft to the plan as the table's next version. The returned Table is
+// complete only once the plan is applied.
 func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 	if err := p.check(d); err != nil {
 		return nil, err

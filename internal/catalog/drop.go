@@ -12,8 +12,8 @@ import (
 // keepsHistory reports whether all members of the cluster keep history and the records of dropped objects.
 func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.HistoryVersion }
 
-// drop plans the drop of a table or view for which the client has not requested a purge. unregisters is true if the
-// table moves to another catalog.
+// drop plans the drop of a table or view for which the client has not requested a purge. The parameter unregisters is true if the table moves
+// to another catalog.
 func (p *plan) drop(o *object, unregisters bool) error {
 	if err := p.dropName(o, false); err != nil {
 		return err

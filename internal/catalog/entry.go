@@ -134,7 +134,8 @@ func (k *kind[R]) findExpected(p *plan, ch ledger.Change, id Identifier) (*entry
 	return e, err
 }
 
-// exists returns the log index of the state that it read, or a refusal if the entry does not exist. It decodes no record.
+// exists checks that an entry exists, without decoding its record. It returns the log index of the state that it read, or a refusal if the
+// entry is missing.
 func (k *kind[R]) exists(ctx context.Context, c *core, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return 0, err
@@ -170,8 +171,8 @@ func (k *kind[R]) lookup(ctx context.Context, c *core, read ledger.Read, warehou
 	return wh, e, v.Index, nil
 }
 
-// change applies a change to the named entry. Changes are serialized if they have the same entry name and the same value of queue.
-// Commits are slow because they wait for the object store, so drops and renames use a different queue.
+// change applies a change to the named entry. Changes to one name run one at a time if they also have the same value of the parameter queue.
+// Commits are slow because they wait for the object store, so drops and renames use a different queue than commits.
 func (k *kind[R]) change(
 	ctx context.Context, c *core, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *plan) error,
 ) (ledger.Result, error) {
@@ -247,7 +248,7 @@ func (p *plan) rename(o *object, to Identifier) error {
 	return p.settle(o, to)
 }
 
-// settle plans the writes that store a table or view, and its labels, under a name that must be free.
+// settle plans the writes that store a table or view, with its labels, under the given name. The name must be free.
 func (p *plan) settle(o *object, name Identifier) error {
 	if err := p.checkStoredOwner(o, name); err != nil {
 		return err
@@ -279,7 +280,7 @@ func eventOf(kind string, wh *WarehouseInfo, id Identifier, rec record) *state.E
 }
 
 // requireFree refuses a name if a table or view already has it, or if its namespace is missing. It adds both checks to the plan's
-// preconditions. The function taken returns the error message for a name that is in use.
+// preconditions. If the name is in use, the callback builds the error message.
 func (p *plan) requireFree(id Identifier, taken func(holder) string) (*state.Namespace, error) {
 	ns, err := p.requireNamespace(id.Namespace)
 	if err != nil {

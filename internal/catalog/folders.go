@@ -63,7 +63,7 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 	return all, err
 }
 
-// SharedFolders is a health.Check for directories that tables share.
+// SharedFolders is a health.Check that reports the directories that several tables share.
 func (c *Catalog) SharedFolders(ctx context.Context) ([]health.Problem, error) {
 	v, err := c.ledger.Local()
 	if err != nil {
@@ -98,8 +98,8 @@ func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse st
 	return res.Index, WithoutConflict(id, err)
 }
 
-// ReleaseFolder removes an earlier or added folder from a table and returns the log index of the change. The files
-// there are not deleted, and any table may claim the folder.
+// ReleaseFolder removes a directory from a table, and returns the log index of the change. The directory is either one that the table used
+// earlier, or one that was added to the table. The files there are not deleted, and any table may then claim the directory.
 func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, folder string) (uint64, error) {
 	location, err := storepath.CanonicalFile(folder)
 	if err != nil {
@@ -150,8 +150,8 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	return err
 }
 
-// recordOutside records a directory that maintenance no longer searches for the table's files. The record blocks
-// the verification of erasure, because deleted rows may remain there.
+// recordOutside records a directory that maintenance no longer searches for the table's files. Deleted rows may remain in that directory. So
+// the record keeps maintenance from confirming that the table's deleted rows are erased.
 func (p *plan) recordOutside(tableID []byte, directory string) error {
 	rec, revision, err := p.View.TableMaintenance(tableID)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// searchTime limits the search for the outside files of one table, so that a request gets its response in time.
+// searchTime limits the search for the files that lie outside a table's directories, so that a request gets its response in time.
 const searchTime = 20 * time.Second
 
 // WalkOutside calls visit for each file of the snapshots that lies outside the given directories. If a manifest list or manifest is
@@ -32,8 +32,8 @@ type OutsideFiles struct {
 	Warning string
 }
 
-// FindOutsideFiles searches the snapshots of a table for files outside of its folders. The caller is authorized only to
-// read the table, so the search opens no manifest outside of those folders.
+// FindOutsideFiles searches the snapshots of a table for files outside of the table's directories. The search opens no manifest outside of
+// those directories, because the caller is authorized only to read the table.
 func (c *Catalog) FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id Identifier, may Permissions, walk WalkOutside) (*OutsideFiles, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, err

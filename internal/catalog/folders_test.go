@@ -117,7 +117,8 @@ func (f *foldersTest) wantOwnOf(table *Table, want ...string) {
 	}
 }
 
-// wantWarnings checks that there is one warning for each list of words.
+// wantWarnings checks the warnings about shared directories. Each argument stands for one warning, and lists words that the warning must
+// contain.
 func (f *foldersTest) wantWarnings(want ...[]string) {
 	f.t.Helper()
 	got := healthtest.Lines(f.t, f.c.SharedFolders)
@@ -239,8 +240,8 @@ func TestStagedTableHasItsFolders(t *testing.T) {
 	f.wantOwn("a", "a", "data")
 }
 
-// A repeated request gets the response that is stored for its Idempotency-Key. The location in that response may belong to another
-// table by now.
+// A repeated request gets the response that is stored for its Idempotency-Key. If the location in that response belongs to another table by
+// now, the client gets no access to the location.
 func TestRepeatedCreateGetsNoAccessToItsSuccessor(t *testing.T) {
 	f := newFoldersTest(t)
 	_, err := f.c.CreateTable(t.Context(), keyed("k", "a"), "", f.request("a", "place", ""))
@@ -306,7 +307,7 @@ func TestRegisterFindsEarlierFolders(t *testing.T) {
 	f.must(f.register("a", first, true))
 	f.wantOwn("a", "one", "data1", "two", "meta", "data2")
 
-	// While the table is unregistered, another table is created in a directory that has its files.
+	// While table a is unregistered, table b is created in a directory that still has files of table a.
 	f.unregister("a")
 	f.mayWrite = nil
 	f.must(f.create("b", "one", ""))
@@ -321,7 +322,8 @@ func TestRegisterFindsEarlierFolders(t *testing.T) {
 	f.wantWarnings([]string{`"ns.a"`, `"ns.c"`})
 }
 
-// Other catalogs allow a data folder that contains the tables of a namespace.
+// A table can be registered although its data directory contains the tables of a namespace, because other catalogs allow that layout. The
+// table's clients get no access to that directory.
 func TestRegisterWithAFolderAroundANamespace(t *testing.T) {
 	f := newFoldersTest(t)
 	f.must(f.create("a", "a", "all"))
@@ -394,7 +396,7 @@ func TestOldMetadataIsDeletedInOwnFoldersOnly(t *testing.T) {
 	}
 }
 
-// Older releases stored only the current location of a table.
+// Older releases stored only the current location of a table. The upgrade finds and records the table's other directories.
 func TestUpgradeFolders(t *testing.T) {
 	f := newFoldersTestAt(t, command.FoldersVersion-1)
 	f.must(f.create("moved", "one", "data1"), f.move("moved", "two"), f.set("moved", "write.data.path", "data2"),

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A permission may depend on the absence of a record. If that record is created between the authorization and the log
-// entry, the permission is lost.
+// A permission may depend on the absence of a record. If that record is created after a change is authorized but before the change is applied,
+// the change is refused.
 func TestAGuardThatThereIsNone(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

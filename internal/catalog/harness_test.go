@@ -98,7 +98,7 @@ func (l *sharedLog) View(_ context.Context, c cluster.Consistency, _ time.Durati
 	return v, err
 }
 
-// ahead runs hook once, just before the next proposal.
+// ahead makes the log run the function hook once, just before the next proposal.
 func (l *sharedLog) ahead(hook func(*command.Transaction)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -124,7 +124,7 @@ func (l *sharedLog) fallBehind() {
 	l.past = func() (*state.View, error) { return fsmtest.Borrow(old), nil }
 }
 
-// key rewrites an API key's record, and returns a guard on the record's new revision.
+// key rewrites an API key's record. It returns a guard, which holds as long as the record does not change again.
 func (l *sharedLog) key(hash string) ledger.Guard {
 	l.t.Helper()
 	key := state.APIKeyKey([]byte(hash))

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// History lists past changes, undoes them, and restores dropped objects. It also trims the records to their limits.
-// It is safe for concurrent use.
+// History lists past changes, undoes them, and restores dropped objects. It also removes old history to stay within the retention limits. It
+// is safe for concurrent use.
 type History struct {
 	*core
 	index   *historyIndex

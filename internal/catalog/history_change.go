@@ -36,8 +36,8 @@ type Change struct {
 	Principal, PrincipalName string
 	Purge                    bool
 
-	// UUID identifies a table or a view. Today is the object's current name, or nil if the object is not in the catalog. The method
-	// visible sets both fields, and only if the caller may see the change.
+	// UUID identifies a table or a view. The field Today is the object's current name, or nil if the object is not in the catalog.
+	// Change.visible sets both fields, but only if the caller may see the change.
 	UUID  string
 	Today Path
 	// Visibility is set together with UUID and Today, and determines how much detail the fields below reveal.
@@ -45,8 +45,8 @@ type Change struct {
 	// Rows is the row count of the main branch after this change. It is nil unless the change affects that branch's rows and the
 	// snapshot's summary has a count. Only History.Changes sets it.
 	Rows *rowcount.Estimate
-	// The fields below are set by describe. Properties are a namespace's properties after the change. Set names the
-	// properties that the change has set, and Removed those that it has removed.
+	// Change.describe sets the fields below. Properties holds a namespace's properties after the change. The field Set lists the properties that
+	// the change has set. The field Removed lists the properties that the change has removed.
 	iceberg.Delta
 	Properties   map[string]string
 	Set, Removed []string
@@ -55,7 +55,8 @@ type Change struct {
 	Maintenance bool
 
 	event *state.Event
-	// expired are the keys of the snapshots that the change has removed, or whose parent it has removed.
+	// expired holds the keys of the snapshots that the change has removed. It also holds the keys of the snapshots that have lost their parent
+	// through the change.
 	expired [][]byte
 }
 
@@ -130,7 +131,7 @@ func (c *Change) setEvent(event *state.Event, warehouse string) bool {
 	return event.Warehouse == warehouse && slices.Contains(ObjectKinds, c.Kind)
 }
 
-// snapshotKeys returns copies of the keys of snapshots, by the ids of their tables.
+// snapshotKeys picks the keys that belong to table snapshots, and returns copies of them, grouped by table id.
 func snapshotKeys(keys [][]byte) map[string][][]byte {
 	byTable := map[string][][]byte{}
 	for _, key := range keys {
@@ -142,8 +143,8 @@ func snapshotKeys(keys [][]byte) map[string][][]byte {
 	return byTable
 }
 
-// Fingerprint distinguishes the changes of one revision. Unlike Number, which has a gap for each hidden change, it does not reveal
-// that hidden changes exist.
+// Fingerprint returns a value that distinguishes this change from the other changes of its revision. The field Number does that too, but gaps
+// in the numbers would reveal changes that are hidden from the caller.
 func (c *Change) Fingerprint() string {
 	return strconv.FormatUint(xxh3.HashString(fmt.Sprint(c.Verb, c.subject(), c.event.SnapshotId)), 36)
 }

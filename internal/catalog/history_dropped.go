@@ -29,7 +29,7 @@ type Dropped struct {
 	// blocked.
 	Purge bool
 	Hold  string
-	// HoldCode is the code of that hold.
+	// HoldCode identifies the kind of reason in the field Hold.
 	HoldCode deletion.Code
 	// WaitsForBackups is true if the purge also waits until all backups from before the drop have expired.
 	WaitsForBackups bool
@@ -97,8 +97,8 @@ func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer)
 	return d, err
 }
 
-// ListDropped returns one page of the dropped objects of the given kind, sorted by name. The parameter named below is a path prefix:
-// only objects under that prefix are listed.
+// ListDropped returns one page of the dropped objects of the given kind, sorted by name. It lists only the objects under the path in the
+// parameter "below".
 func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {

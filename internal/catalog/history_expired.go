@@ -42,7 +42,8 @@ func readWaitingFiles(v *state.View, tableID []byte) (waitingFiles, error) {
 	return waiting, nil
 }
 
-// of returns the preconditions that ensure that a snapshot's files still exist. ok is false if the files may already have been deleted.
+// The method "of" returns preconditions that hold only while a snapshot's files still exist. The result ok is false if the files may already
+// have been deleted.
 func (w waitingFiles) of(s iceberg.Snapshot) (unchanged []*command.Precondition, ok bool) {
 	locations := s.Manifests
 	if s.ManifestList != "" {

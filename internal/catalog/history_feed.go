@@ -222,7 +222,7 @@ func (p Position) check(v *state.View) error {
 	return nil
 }
 
-// AwaitChange returns when this node has applied a log entry after an index, or with an error.
+// AwaitChange waits until this node has applied a log entry that is newer than the given index. It returns an error if the wait fails.
 func (h *History) AwaitChange(ctx context.Context, index uint64) error {
 	return h.ledger.WaitApplied(ctx, index+1)
 }

@@ -38,8 +38,8 @@ func arrivalsBelow(warehouse string, path Path) indexKey {
 // changesOf returns the index key for all changes of one object, under any of its names.
 func changesOf(subject string) indexKey { return everyRevision.with("object", subject) }
 
-// minIndexEntries is the minimum size for a rebuild of the index. A smaller index keeps its entries for revisions that were trimmed
-// from history.
+// minIndexEntries is the size that the index must exceed before it is rebuilt to save memory. A smaller index keeps even the entries for
+// revisions that were trimmed from history.
 const minIndexEntries = 10_000
 
 // historyIndex maps names and objects to the timeline revisions that changed them. Each node keeps its own index in
@@ -49,9 +49,11 @@ type historyIndex struct {
 	lock chan struct{}
 	// revisions are ascending. The lists are append-only, so readers may use them after releasing the lock.
 	revisions map[indexKey][]uint64
-	// through is the last indexed revision. continued is the value of state.History.Continued in the indexed state.
+	// through is the last indexed revision. The field "continued" is the revision at which history resumed after the last restore or recovery.
+	// If state.History.Continued differs from that field, the index must be rebuilt.
 	through, continued uint64
-	// builtAt is the log index of the oldest state whose entries are all in the index.
+	// builtAt is the log index of the oldest state that this index can serve. An older state may still have timeline entries that this index
+	// lacks.
 	builtAt uint64
 	// bytes is the size of the history that was read.
 	bytes uint64
@@ -130,7 +132,8 @@ func (x *historyIndex) update(ctx context.Context, v *state.View) error {
 	return failed
 }
 
-// isMostlyForgotten reports whether a new index would be less than half as large. Entries are never removed one by one.
+// isMostlyForgotten reports whether more than half of the indexed history has been trimmed. The index is then rebuilt, because entries are
+// never removed from it one by one.
 func (x *historyIndex) isMostlyForgotten(v *state.View) bool {
 	return len(x.revisions[everyRevision]) > minIndexEntries && x.bytes > 2*v.History.Bytes
 }

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// protectedAge protects recent changes: a younger change is deleted only if the history of its own warehouse is too large.
+	// protectedAge is the age below which a change is protected from the size limit. Such a change is deleted only if the history of its own
+	// warehouse is too large.
 	protectedAge = timetext.Day
 	// Shortening the history of individual warehouses needs a scan of the whole timeline. To make such scans rare, each one frees more
 	// than necessary: it leaves 1/spareShare of the size limit unused.
@@ -54,7 +55,8 @@ func (h *History) beyondLimits(ctx context.Context) ([]*command.Transaction, err
 	return t.largest(ctx)
 }
 
-// oldest deletes a page of the oldest changes of all warehouses.
+// oldest returns a transaction that deletes up to trimPage of the oldest timeline entries, across all warehouses. It returns nil if the limits
+// require no such deletion.
 func (t *trimming) oldest() ([]*command.Transaction, error) {
 	warehouses := 0
 	if err := t.v.Scan(state.SpaceRange(state.SpaceWarehouse), func([]byte, state.Value) bool { warehouses++; return warehouses < 2 }); err != nil {
@@ -91,8 +93,8 @@ func (t *trimming) markCut(tx *command.Transaction, changeMs uint64) error {
 	return err
 }
 
-// largest deletes the oldest changes of the warehouses (see historyOwner) with the most history, until these warehouses all have the
-// same amount.
+// largest returns transactions that delete the oldest changes of the warehouses with the most history. The transactions cut these warehouses
+// down to one common size, at which the total fits the size limit.
 func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) {
 	sizes := map[historyOwner]uint64{}
 	if err := t.eachEntry(ctx, func(owner historyOwner, e *state.TimelineEntry) bool { sizes[owner] += e.Bytes(); return true }); err != nil {
@@ -134,7 +136,8 @@ func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) 
 	return deletions, t.markCut(deletions[0], lastMs)
 }
 
-// largestShare returns the largest cap such that the sizes, each reduced to that cap, add up to at most total.
+// largestShare returns the highest limit per warehouse at which the whole history fits into total. Each of the sizes counts only up to that
+// limit.
 func largestShare(sizes []uint64, total uint64) uint64 {
 	return uint64(sort.Search(int(total), func(share int) bool {
 		sum := uint64(0)
@@ -145,7 +148,7 @@ func largestShare(sizes []uint64, total uint64) uint64 {
 	}))
 }
 
-// eachEntry calls fn for the timeline entries until it returns false.
+// eachEntry calls fn for each timeline entry, until fn returns false.
 func (t *trimming) eachEntry(ctx context.Context, fn func(historyOwner, *state.TimelineEntry) bool) error {
 	var failed error
 	err := t.v.Timeline(0, func(e *state.TimelineEntry) bool {

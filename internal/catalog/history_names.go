@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A page ends early after reading maxPageEntries timeline entries. It also ends after maxPageHidden changes that passed the Prefilter,
-// but that the caller may not see.
+// A page ends early after reading maxPageEntries timeline entries. It also ends after maxPageHidden changes that the caller may not see. If
+// the quick check by name (Prefilter) rules out a change, the change does not count towards maxPageHidden.
 const maxPageEntries, maxPageHidden = 30_000, 1000
 
 // ListChanges is a request for the changes at and below Path. If an object has ever had a name there, the result includes the changes
@@ -26,8 +26,8 @@ type ListChanges struct {
 	Permissions Permissions
 }
 
-// Changes returns a page of changes, the newest first. Pass the result next as q.Before to get the next page; next is 0 after the last
-// page. Any page may have fewer than q.Size changes. If q.Path is empty, a page may even have none.
+// Changes returns a page of changes, the newest first. To get the following page, set q.Before to the returned number. The number is 0 after
+// the last page. Any page may have fewer than q.Size changes. If q.Path is empty, a page may even have none.
 func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse string, q ListChanges) (changes []*Change, next uint64, err error) {
 	if q.OnlyTables {
 		if err := CheckPath(TableObject, q.Path); err != nil {
@@ -55,12 +55,14 @@ type nameWalk struct {
 	warehouse string
 	// unread has ascending lists of the revisions that are left. None is empty.
 	unread [][]uint64
-	// arrived has the subjects of the objects that had other names before.
+	// arrived is the set of objects that were moved to the requested path from another name. The keys come from Change.subject, and stay the
+	// same across renames.
 	arrived map[string]bool
 
 	changes []*Change
 	next    uint64
-	// entries and hidden count the page's work.
+	// entries is the number of timeline entries that were read for this page. The field "hidden" is the number of changes that the caller may
+	// not see.
 	entries, hidden int
 }
 

@@ -8,9 +8,11 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// NoteRebuild checks whether dbt has replaced the table or view by a successor that has the same name and all the old columns. If so,
-// it sets Rebuilt and returns the successor; otherwise it returns nil. A successor that lacks a column does not count. The purpose of
-// such a build may have been to remove a sensitive column, and the column's mask may have been dropped since.
+// NoteRebuild checks whether dbt has replaced the table or view by a successor that has the same name and all the old columns. If so, it sets
+// Rebuilt and returns the successor. Otherwise it returns nil.
+//
+// A successor that lacks a column does not count. The user may have rebuilt the object to remove a sensitive column, and may have dropped the
+// column's mask since.
 func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*types.SchemaHistory]) (*ObjectVersion, error) {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil, nil

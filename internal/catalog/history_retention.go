@@ -124,8 +124,8 @@ func (h *History) endable(due state.KeyRange, test func(*state.View, *object) (b
 	return keys, rest, cmp.Or(failed, err)
 }
 
-// isOver reports whether the record of a dropped object expires now. If isOver returns true together with a hold, the record expires
-// and its purge is canceled.
+// isOver reports whether the record of a dropped object expires now. It also returns the hold that blocks the object's purge, if there is one.
+// If the record expires despite a hold, the purge is canceled.
 func (h *History) isOver(v *state.View, o *object) (*deletion.Hold, bool, error) {
 	hold, untilMs, err := purgeHold(v, o)
 	switch {

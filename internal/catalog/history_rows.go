@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// recentSnapshots is how many of the newest snapshots are searched first for the current snapshot.
+// recentSnapshots is how many of a table's newest snapshots countRows reads first. If the current snapshot is not among them, countRows reads
+// all snapshots.
 const recentSnapshots = 8
 
 // arrives reports whether the change gives a name to a table or view that previously had a different name, or no name.
@@ -27,7 +28,7 @@ func (c *Change) describeArrival(after *state.View) error {
 	return err
 }
 
-// countRows sets Rows of a described change.
+// countRows sets c.Rows. Call Change.describe first.
 func (c *Change) countRows(v *state.View) error {
 	if c.Kind != TableObject || c.Visibility < WithoutFiles || !c.arrives() && !slices.Contains(c.RowsChanged, iceberg.MainBranch) {
 		return nil

@@ -17,7 +17,7 @@ const (
 	defaultHistoryBytes = 256 << 20
 )
 
-// HistoryLimits returns the settings with their defaults, and their revision.
+// HistoryLimits returns the history settings, with defaults for the unset limits. It also returns the revision of the stored settings.
 func HistoryLimits(v *state.View) (*state.HistorySettings, uint64, error) {
 	rec, revision, err := v.HistorySettings()
 	if err != nil {
@@ -34,7 +34,7 @@ type HistoryStatus struct {
 	OldestAt        time.Time
 	Bytes, MaxBytes uint64
 	MaxAge          time.Duration
-	// Shortened has the warehouses whose history begins after Oldest, by name.
+	// Shortened lists each warehouse with a history that begins later than Oldest. The list is sorted by warehouse name.
 	Shortened []state.History
 	// Reach is how far back the history of all warehouses can be read. Cut is true if Reach is below MaxAge because of the size limit.
 	Reach time.Duration
@@ -126,16 +126,16 @@ func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistor
 	return res.Index, err
 }
 
-// Forget erases the history before a point in time, and the objects that were dropped before that time. It keeps the tables that wait
-// for their purge. If the point in time is empty, Forget erases everything. It uses several transactions, and is safe to retry.
+// Forget erases the history before a point in time, and the objects that were dropped before that time. Dropped tables that wait for their
+// purge are kept. If the point in time is empty, Forget erases everything. Forget uses several transactions, and is safe to retry.
 func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTime) error {
 	ch.Key = ""
 	through, err := h.forgetThrough(ctx, before)
 	if err != nil {
 		return err
 	}
-	// Also compare by time, because a dropped object may be older than the history. If before is a revision, until is
-	// zero.
+	// Also compare by time, because an object may have been dropped before the retained history begins. If the point in time is given as a
+	// revision, the variable until is the zero time.
 	until, _ := before.time(state.Time(h.ledger.NowMs()))
 	older := func(_ *state.View, o *object) (bool, error) {
 		return o.revision <= through || state.Time(o.dropped.DroppedMs).Before(until), nil

@@ -69,8 +69,8 @@ func LookupAt(then *state.View, warehouse string, kind ObjectKind, path Path) (*
 	return s, s.addLaterLabels(then.Present())
 }
 
-// addLaterLabels adds the labels that were set on the last name of a table or view after the object was dropped. These labels then
-// also restrict access to the dropped object.
+// addLaterLabels handles labels that were set after a table or view was dropped. It adds the labels that the object's last name has today, so
+// that these labels also restrict access to the dropped object.
 func (s *ObjectVersion) addLaterLabels(today *state.View) error {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil

@@ -243,8 +243,8 @@ func TestReplayNeedsTheRight(t *testing.T) {
 	}
 }
 
-// In an idle cluster, a restarted node knows only the time at which it went down. A response stamped with that time
-// would already have expired.
+// A response that a restarted node stores for an Idempotency-Key can still be replayed. In an idle cluster, such a node knows only the time at
+// which it went down. If the node stamped the response with that time, the response would already have expired.
 func TestResponseOfANodeThatWasDown(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -27,7 +27,7 @@ type Labels struct {
 	Absent map[string]map[string]string
 	// Vacant is true if no table or view has the name.
 	Vacant bool
-	// Revision changes with the labels. It is 0 if there are none.
+	// Revision changes whenever the labels change. It is 0 if there are no labels.
 	Revision uint64
 	Index    uint64
 }
@@ -36,7 +36,8 @@ type Labels struct {
 type LabelsChange struct {
 	Object map[string]*string
 	Fields map[int32]map[string]*string
-	// RemoveAbsent has the keys to remove from the columns of Labels.Absent.
+	// RemoveAbsent lists label keys to remove from columns that the table or view currently lacks. The map's key is the column's path, as in
+	// Labels.Absent.
 	RemoveAbsent map[string][]string
 	// Clear removes all labels first.
 	Clear bool
@@ -100,7 +101,7 @@ func (k *kind[R]) labels(ctx context.Context, c *core, read ledger.Read, warehou
 	return &labels, err
 }
 
-// noSchemas stands for the schemas of a vacant name.
+// noSchemas returns an empty schema history. It is used for a name that no table or view has.
 func noSchemas() (*types.SchemaHistory, error) { return types.SchemaHistoryOfNames(nil), nil }
 
 // vacantLabels returns the labels of a name, or nil if a table or view has that name.
@@ -213,8 +214,8 @@ func (p *plan) changeColumnLabels(rec *state.Labels, change LabelsChange, schema
 	return nil
 }
 
-// changeField changes the labels of a field under its current name and under its former names. It refuses to change the labels under a
-// former name that another column has now.
+// changeField changes the labels of a field under its current name and under its former names. If another column now has one of the former
+// names, changeField refuses to change the labels under that name.
 func changeField(rec *state.Labels, schemas *types.SchemaHistory, id int, change map[string]*string) error {
 	current := types.FoldName(schemas.CurrentPathOf(id))
 	for path, column := range rec.Columns {

@@ -67,8 +67,8 @@ func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error
 	return rec, nil
 }
 
-// recordColumnNames stores the labels and masks of a table or view by column name. A later table or view with the same name lacks the
-// old field ids and schemas, so only column names let these labels and masks apply to it.
+// recordColumnNames stores the labels and masks of a table or view by column name. The labels and masks must also apply to a later table or
+// view with the same name. The later object lacks the old field ids and schemas, so only column names can identify its columns.
 func (p *plan) recordColumnNames(o *object) error {
 	if !p.labelsStayWithNames() {
 		return nil
@@ -87,8 +87,8 @@ func (p *plan) recordColumnNames(o *object) error {
 	return p.recordRenamedColumns(o)
 }
 
-// followColumns copies the labels of renamed columns to their new names, so that the old schemas can be removed. Both
-// versions must have the same field ids.
+// followColumns copies the labels of renamed columns to the columns' new names, so that the old schemas can be removed. The parameters base
+// and next are the table or view before and after a change. Both must use the same field ids.
 func (p *plan) followColumns(id Identifier, base, next hasSchemaHistory) error {
 	if !p.labelsStayWithNames() {
 		return nil

@@ -12,7 +12,7 @@ func set(key, value string) LabelsChange {
 	return LabelsChange{Object: map[string]*string{key: &value}}
 }
 
-// A node of the previous release would lose the labels of a table that it renames.
+// Labels can't be set until the upgrade is final, because a node of the previous release would lose the labels when it renames a table.
 func TestLabelsWaitForTheUpgrade(t *testing.T) {
 	t.Parallel()
 	s := newSiteAt(t, command.LabelsVersion-1)
@@ -26,7 +26,7 @@ func TestLabelsWaitForTheUpgrade(t *testing.T) {
 	}
 }
 
-// Labels are set through several nodes while the table is changed and renamed.
+// No label is lost if several nodes set labels while the table is changed and renamed.
 func TestLabelsAmongOtherChanges(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ListNamespaces returns the direct children of a namespace, or the top level
-// where parent is empty, in byte order.
+// ListNamespaces returns the direct children of a namespace, in byte order. If the parameter "parent" is empty, it returns the top-level
+// namespaces.
 func (c *Catalog) ListNamespaces(ctx context.Context, read ledger.Read, warehouse string, parent Namespace, page ledger.Page) (*ledger.List[Namespace], error) {
 	if len(parent) > 0 {
 		if err := checkNamespace(parent); err != nil {
@@ -48,7 +48,7 @@ func identifiedBy(read entryName) func(*state.View, []byte) (Identifier, error) 
 	}
 }
 
-// list lists the entries of a namespace, or of the warehouse if inside is empty.
+// list lists the entries of the namespace in the parameter "inside". If that parameter is empty, it lists the entries of the warehouse.
 func list[T any](
 	ctx context.Context, c *core, read ledger.Read, warehouse string, inside Namespace, page ledger.Page,
 	all func(warehouse string, path []string) state.KeyRange, entry func(v *state.View, key []byte) (T, error),

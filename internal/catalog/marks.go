@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// This file has the writes that a change makes for package maintenance: markChanged, markStored, sweepIfChanged and forgetMaintenance.
+// This file writes and deletes the maintenance records that a catalog change affects. For example, a commit marks its table as due for
+// maintenance.
 
 // PropMaintenance is the property that lists the kinds of maintenance to schedule for a table, or for the tables below a namespace.
 const PropMaintenance = inherit.Maintenance
@@ -38,7 +39,8 @@ func (p *plan) markChanged(name Identifier, tableID []byte, t *iceberg.Table) er
 	return p.Put(state.TableChangedKey(tableID), &state.KnownName{Warehouse: p.wh.Name, Path: name.Path()})
 }
 
-// markStored is markChanged for a table that the plan does not change.
+// markStored schedules maintenance like markChanged, but reads the table from the state. Use it if the plan does not change the table's
+// metadata.
 func (p *plan) markStored(name Identifier, tableID []byte, revision uint64) error {
 	t, err := p.core.cache.Outline(p.View, tableID, revision)
 	if err != nil {
@@ -76,8 +78,8 @@ func (p *plan) forgetMaintenance(tableID []byte, keepsUnused bool) error {
 	if erasure.GetWithinMs() == 0 {
 		return nil
 	}
-	// Keep the erasure deadline as long as the files exist. The deadline does not apply to deletes from before SinceMs, so advance
-	// ThroughMs to SinceMs.
+	// Keep the erasure deadline as long as the files exist. ThroughMs is the time up to which deleted rows count as erased. The deadline does
+	// not apply to rows that were deleted before SinceMs, so ThroughMs must be at least SinceMs.
 	deadline := &state.Erasure{WithinMs: erasure.WithinMs, ThroughMs: max(erasure.SinceMs, erasure.ThroughMs)}
 	return p.Put(state.MaintenanceKey(tableID), &state.TableMaintenance{Erasure: deadline})
 }

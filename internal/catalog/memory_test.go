@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// limited returns the context of a request that may need the given memory.
+// limited returns the context of a request with a memory limit of about the given number of bytes.
 func limited(t *testing.T, bytes int64) context.Context {
 	t.Helper()
 	account := budget.NewMemory(budget.Limits{Total: bytes / 2 * 3}).Open(budget.Owner{})
@@ -67,7 +67,7 @@ func TestOldSchemasOnlyLimitChangesOfTheSchema(t *testing.T) {
 	}
 }
 
-// The manual promises that files of these sizes fit with --memory-mb 256.
+// The manual promises that metadata files of these sizes can be read with --memory-mb 256. The test checks that each file needs at most 64 MB.
 func TestFilesThatFitInto64MB(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -163,8 +163,8 @@ func (p *plan) requireNamespace(path Namespace) (*state.Namespace, error) {
 	return rec, err
 }
 
-// requireFreeNamespace refuses the name of a namespace that exists, or whose parent is missing, and adds both checks to
-// the plan's preconditions.
+// requireFreeNamespace returns an error if the namespace exists or if its parent is missing. It also adds both checks to the plan's
+// preconditions.
 func (p *plan) requireFreeNamespace(path Namespace) error {
 	if parent := path[:len(path)-1]; len(parent) > 0 {
 		if _, err := p.requireNamespace(parent); err != nil {
@@ -361,8 +361,8 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	return nil
 }
 
-// protectedNames returns the names in a namespace that have their own rules or labels. Those rules and labels also
-// apply to a rebuilt table, which gets a new directory.
+// protectedNames returns the table and view names in a namespace that have their own rules or labels. If a table is dropped and created again,
+// the new table gets a new directory, but the rules and labels of its name still apply.
 func (p *plan) protectedNames(namespace Namespace) (map[string]*state.Labels, error) {
 	names := map[string]*state.Labels{}
 	for e, err := range state.All[state.Rules](p.View, state.RuleScope{Warehouse: p.wh.Name, Namespace: namespace}.Tree()) {

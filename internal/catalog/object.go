@@ -58,8 +58,8 @@ func (n Namespace) Within(top Path) bool {
 // Path returns the levels of the namespace, followed by the name of the table or view.
 func (i Identifier) Path() Path { return append(slices.Clip(i.Namespace), i.Name) }
 
-// object is a namespace, table or view in one state, for code that treats them alike. For a dropped object, key and
-// revision belong to the record of its drop.
+// object is a namespace, table or view as read from one state.View. It lets code treat all three kinds alike. For a dropped object, the fields
+// key and revision belong to the record of the drop.
 type object struct {
 	entry[record] // entry.record is nil for a namespace
 	kind          ObjectKind
@@ -101,7 +101,7 @@ func droppedObject(key []byte, revision uint64, rec *state.Dropped) *object {
 	return o
 }
 
-// findObject returns the object with a name, or nil.
+// findObject looks up an object by its kind and path. It returns nil if there is no such object.
 func findObject(v *state.View, warehouse string, kind ObjectKind, path Path) (*object, error) {
 	switch kind {
 	case TableObject:
@@ -130,8 +130,8 @@ func (k *kind[R]) findObject(v *state.View, warehouse string, id Identifier) (*o
 	}
 }
 
-// locate returns the table or view with the given id, even if it is dropped. It returns nil if the object was
-// permanently removed. The argument once is a name that the object has had.
+// locate returns the table or view with the given id, even if it is dropped. It returns nil if the object was permanently removed. The given
+// path may be any current or former path of the object.
 func locate(v *state.View, warehouse string, kind ObjectKind, id []byte, once Path) (*object, error) {
 	last, moved, err := v.LastName(id)
 	if err != nil {

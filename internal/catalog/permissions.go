@@ -44,7 +44,7 @@ const (
 	Whole
 )
 
-// Outline returns the outline that a restricted table has at this level.
+// Outline returns the iceberg.Outline for this level. The outline reduces a table's metadata to the parts that the caller may see.
 func (v Visibility) Outline() iceberg.Outline { return iceberg.Outline{Counts: v >= WithoutFiles} }
 
 // Prefilter is a fast check by name. It returns false if the caller can't see any object with the given path, regardless of the

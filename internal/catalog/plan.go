@@ -19,7 +19,7 @@ type plan struct {
 	// namespace exists.
 	vacated  map[string]bool
 	restored map[string]*state.Namespace
-	// namespaces caches the records that chain has read, by key.
+	// namespaces caches the namespace records that plan.chain has read, by key.
 	namespaces map[string]*state.Namespace
 	// labels has the labels that the plan has read or changed, by key.
 	labels map[string]*plannedLabels
@@ -45,7 +45,7 @@ func (c *core) newPlan(p *ledger.Plan, wh *WarehouseInfo) *plan {
 	return &plan{Plan: p, wh: wh, folders: folders.NewIndex(p, &wh.Warehouse), may: denied{}, core: c}
 }
 
-// trial returns a plan that is never proposed, to check locations in a state.
+// trial returns a plan that is never proposed. Use it to check locations against the state in v.
 func (c *core) trial(v *state.View, wh *WarehouseInfo) *plan {
 	return c.newPlan(&ledger.Plan{View: v}, wh)
 }
@@ -75,9 +75,9 @@ func (wh *WarehouseInfo) requireWritable(v *state.View) error {
 	return nil
 }
 
-// WithoutConflict converts KindCommitFailed into KindUnavailable. Use it for a request without requirements. Such a request gets a
-// conflict only if it has lost the race against other changes too often. Clients would misread the conflict as "the name is taken",
-// unless the request is a commit.
+// WithoutConflict converts KindCommitFailed into KindUnavailable. Use it for a request without Iceberg requirements. Such a request gets a
+// conflict only if it has lost the race against other changes too often. For any request other than a commit, clients would misread the
+// conflict as "the name is taken".
 func WithoutConflict(id Identifier, err error) error {
 	if ledger.KindOf(err) != ledger.KindCommitFailed {
 		return err

@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// chain returns the levels from which a table in a namespace gets its properties. t may be nil.
+// chain returns the levels from which a table gets its properties: the warehouse, the enclosing namespaces, and the table t itself. t may be
+// nil.
 func (p *plan) chain(namespace Namespace, t *iceberg.Table) (inherit.Chain, error) {
 	c := inherit.Chain{Warehouse: p.wh.Properties, Table: t, Mixed: p.View.CommandVersion < command.HoldsVersion}
 	if p.namespaces == nil {
@@ -22,7 +23,7 @@ func (p *plan) chain(namespace Namespace, t *iceberg.Table) (inherit.Chain, erro
 	for depth := range namespace {
 		path := namespace[:depth+1]
 		key := state.NamespaceKey(p.wh.Name, path)
-		// An undo restores a namespace and its tables in one plan.
+		// An undo can restore a namespace and its tables in one plan, so look in p.restored first.
 		rec := cmp.Or(p.restored[string(key)], p.namespaces[string(key)])
 		if rec == nil {
 			var err error
@@ -36,7 +37,8 @@ func (p *plan) chain(namespace Namespace, t *iceberg.Table) (inherit.Chain, erro
 	return c, nil
 }
 
-// nearestProperty returns a property of a table, or else of the nearest namespace that has it, or else of the warehouse.
+// nearestProperty returns the value of a property. It looks in the table first, then in the namespaces from the innermost outward, and then in
+// the warehouse. If none of them sets the property, it returns byDefault.
 func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
 	c, err := p.chain(namespace, t)
 	if s := c.Get(name); s.Origin != inherit.FromDefault {
@@ -52,7 +54,8 @@ func (p *plan) commitEnv(id Identifier, rec *state.Table) (env iceberg.Env, err 
 	return env, err
 }
 
-// resolveProperties sets the inherit.Chain of a draft, and refuses invalid property values from a client. An undo may bring back any value.
+// resolveProperties sets d.properties to the levels from which the draft's table gets its properties. It also refuses invalid property values
+// from a client. An undo may bring back any value.
 func (p *plan) resolveProperties(d *draft) (err error) {
 	if err := p.checkRetention(d); err != nil {
 		return err
@@ -88,7 +91,7 @@ func (p *plan) passDown(rec *state.Namespace, updates map[string]string) error {
 	return c.Check(p.View, set)
 }
 
-// storedChain is chain for a table that the plan does not change.
+// storedChain is like plan.chain, for a stored table that the plan does not change.
 func (p *plan) storedChain(o *object) (inherit.Chain, error) {
 	t, err := p.core.cache.Outline(p.View, o.record.GetId(), o.revision)
 	c, errChain := p.chain(o.path.Identifier().Namespace, t)

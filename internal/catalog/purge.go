@@ -21,7 +21,8 @@ import (
 // that a hanging store does not block the trimming of history.
 const dropSearchTimeout, searchTimeout = 5 * time.Second, 2 * time.Minute
 
-// dropWithPurge plans the drop of a table whose files are deleted after a delay. A purge that can begin at once needs no record of the drop.
+// dropWithPurge plans the drop of a table, and the purge of its files after delayMs. If the purge can begin at once, the plan stores no record
+// of the drop.
 func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, force bool) error {
 	if err := p.dropName(o, true); err != nil {
 		return err
@@ -102,8 +103,8 @@ func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse strin
 	}
 }
 
-// purgeDropped begins the purge of a dropped table, even if only its tombstone remains. If a hold blocks the purge, it
-// returns that hold instead.
+// purgeDropped begins the purge of a dropped table, even if only the table's tombstone remains. If a hold blocks the purge, purgeDropped does
+// not begin the purge, and returns the hold.
 func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, force bool) (*deletion.Hold, error) {
 	if err := ledger.RequireRelease(p.View, command.ClaimsVersion, "The purge of a dropped table"); err != nil {
 		return nil, err
@@ -173,7 +174,7 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {
 		return err
 	}
-	// ReleasePurge removes these records when the task ends.
+	// These records keep tables from being registered in the directories. ReleasePurge removes the records when the task ends.
 	for _, directory := range directories {
 		p.Write(command.PutValue(state.PurgeKey(directory, task.Id), nil))
 	}

@@ -68,7 +68,7 @@ func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, e
 	return hold, v.Calendar.Gaps.End(untilMs, limits.GetMaxAgeMs()), err
 }
 
-// refuseHeld returns the refusal for a purge that is on hold and can't wait. It returns nil if hold is nil.
+// refuseHeld returns the error for a purge that is on hold and can't be postponed. It returns nil if hold is nil.
 func refuseHeld(o *object, hold *deletion.Hold) error {
 	if hold == nil {
 		return nil

@@ -82,8 +82,8 @@ func waitsForBackups(v *state.View, rec *state.Dropped) (bool, error) {
 	return waits && settings.DeleteDelayMs == nil, err
 }
 
-// backupsNeed reports whether an implied purge must wait, because a backup from before the drop may still refer to the
-// table's files.
+// backupsNeed reports whether a purge must wait, because a backup from before the drop may still refer to the table's files. Only an implied
+// purge waits, that is, a purge that the client has not requested.
 func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
 	if waits, err := waitsForBackups(v, rec); err != nil || !waits || h.opts.OldestBackup == nil {
 		return false, err

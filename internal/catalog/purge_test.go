@@ -126,8 +126,8 @@ func TestCancelTask(t *testing.T) {
 	}
 }
 
-// A table must not come back while its files are being deleted. This applies at, below and above the purged
-// location, and also to a plan that was made before the purge began.
+// A table must not be registered in a directory while a purge deletes files there. The rule covers locations at, below and above the purged
+// location. It also covers a plan that was made before the purge began.
 func TestClearOfPurges(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

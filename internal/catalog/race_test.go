@@ -114,7 +114,7 @@ func TestNameOfAView(t *testing.T) {
 	c := s.node()
 	mustNamespace(t, c, "ns")
 	view := &command.Transaction{Writes: []*command.Write{command.PutValue(state.ViewKey("default", Namespace{"ns"}, "v"), nil)}}
-	// The view either exists already or is created concurrently.
+	// In the first round of the loop, the view is created concurrently with the table. In the second round, the view exists already.
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := s.log.Propose(t.Context(), view); err != nil {
 			t.Error(err)

@@ -94,8 +94,8 @@ func isReclaimableBelow(v *state.View, tombstone *state.Tombstone, below Path, w
 	return IsReclaimable(v, tombstone)
 }
 
-// IsTrinoDrop reports whether a dropped table is treated as unregistered because Trino may have dropped it, that is, a principal with
-// "trino" in its name. Trino sends the same request for a drop and for unregister_table, so the table may now be in another catalog.
+// IsTrinoDrop reports whether a dropped table is treated as unregistered because Trino may have dropped it. Any principal with "trino" in its
+// name counts as Trino. Trino sends the same request for a drop and for unregister_table, so the table may now be in another catalog.
 func IsTrinoDrop(tombstone *state.Tombstone) bool {
 	left := tombstone.Dropped
 	wasDropped := left.UntilMs > left.DroppedMs // An unregistered table has no undrop period.

@@ -17,7 +17,8 @@ var kindUnreclaimed = health.Register(health.Kind{
 	Runbook: "history.md#free-the-storage-of-dropped-tables",
 })
 
-// ForgottenTables is a health.Check that names the warehouse in which reclaim would free the most. It reads all dropped tables.
+// ForgottenTables is a health.Check for tables that were dropped long ago and still occupy much storage. It names the warehouse in which the
+// reclaim command would free the most. It reads all dropped tables.
 func (h *History) ForgottenTables(context.Context) (problems []health.Problem, _ error) {
 	v, err := h.ledger.Local()
 	if err != nil {

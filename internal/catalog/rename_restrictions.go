@@ -119,8 +119,8 @@ func (p *plan) rulesThatMustFollow(o *object, mode liftMode) ([]*state.Rule, err
 	return renamed.Extend(rules...), nil
 }
 
-// commandHint returns the end of an error message that names the command that can lift a restriction. It returns ""
-// unless the mode is liftNone.
+// commandHint returns a suffix for an error message. The suffix names the command that can lift a restriction. If the mode is not liftNone,
+// commandHint returns "".
 func (m liftMode) commandHint(kind ObjectKind) string {
 	if m == liftNone {
 		return ", with floeberg " + string(kind) + " rename"

@@ -13,8 +13,8 @@ import (
 // them.
 const maxRenamedColumns = 500
 
-// recordRenamedColumns records the renamed columns whose masks or filters still refer to the old column name. With this record, those
-// rules also cover the next table or view of the same name.
+// recordRenamedColumns finds an object's renamed columns that a mask or filter still refers to by the old name. It stores these renames with
+// the rules, so that the rules also cover the next table or view of the same name.
 func (p *plan) recordRenamedColumns(o *object) error {
 	id := o.path.Identifier()
 	if state.DbtModel(id.Name) != "" {
@@ -45,7 +45,7 @@ func (p *plan) recordRenamedColumns(o *object) error {
 	return p.Put(scope.Key(), rec)
 }
 
-// renamedColumns returns the current columns that a rule covers only because it refers to their former name in an old schema.
+// renamedColumns returns the columns that a rule covers only through a former column name. The old schemas record the former names.
 func renamedColumns(rules []*state.Rule, schemas *types.SchemaHistory) (renamed []*state.RenamedColumn) {
 	for _, rule := range rules {
 		for _, field := range fieldsOf(rule, schemas) {

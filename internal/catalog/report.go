@@ -44,7 +44,7 @@ type Report struct {
 	ReceivedMs uint64
 }
 
-// Timer has the number and the total duration of an operation.
+// Timer records how often an operation ran, and how long it took in total.
 type Timer struct {
 	Count int64
 	Total time.Duration
@@ -99,8 +99,8 @@ func (c *Catalog) ReportMetrics(ctx context.Context, read ledger.Read, warehouse
 	return index, nil
 }
 
-// TableReports returns the latest reports that this node has received about a table, newest first. It includes
-// reports sent under the table's former names. The caller must not modify them.
+// TableReports returns the latest reports that this node has received about a table, newest first. It includes reports sent under the table's
+// former names. The caller must not modify the reports.
 func (c *Catalog) TableReports(ctx context.Context, read ledger.Read, warehouse string, id Identifier) ([]*Report, error) {
 	_, e, _, err := tables.lookup(ctx, c.core, read, warehouse, id)
 	if err != nil {

@@ -159,7 +159,7 @@ func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) 
 	if err != nil || o.dropped == nil {
 		return sets, err
 	}
-	// Check again with the labels that are now set on the object's old name. Their values may have changed since the
+	// The object is dropped. Check again with the labels that are now set on its old name, because the label values may have changed since the
 	// drop.
 	ofName, err := p.labelsAt(o.path.Identifier())
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
-// weather is a store that calls a method's hook, if that hook is set.
+// weather wraps a store, so that a test can intercept calls. If the hook for a method is set, the method calls that hook.
 type weather struct {
 	metadata.Store
 	once         sync.Once
@@ -187,7 +187,7 @@ func TestCloseDoesNotWaitForADeadStore(t *testing.T) {
 	}
 	c.files.Discard("default", want...)
 	soon(t, "close", func() error { c.Close(); return nil })
-	// A request that is still running after the node has stopped discards a file.
+	// Simulate a request that outlives the node and then discards a file.
 	c.files.Discard("default", "late")
 	slices.Sort(kept)
 	if want = append(want, "late"); !slices.Equal(kept, want) {

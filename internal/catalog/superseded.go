@@ -41,7 +41,7 @@ func listingDelay(d *draft) time.Duration {
 	return 0
 }
 
-// deletable is a metadata.Filter. It leaves out the files that are not in the table's own folders.
+// deletable implements metadata.Filter for a table's old metadata files. It leaves out the files that are not in the table's own directories.
 func (c *core) deletable(ctx context.Context, warehouse string, id []byte, name Identifier, files []string) (_ []string, decided bool) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {

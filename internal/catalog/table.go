@@ -72,7 +72,7 @@ func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse s
 	}
 	t := &Table{Warehouse: wh.Name, Index: v.Index}
 	for _, path := range paths {
-		// Folders leaves out a path that is not in the warehouse.
+		// A path outside the warehouse needs no check, because Catalog.Folders leaves such a path out.
 		if folder, outside := wh.ConfineFile(path); outside == nil {
 			if err := p.folders.RequireInArea(folder); err != nil {
 				return nil, err
@@ -238,7 +238,8 @@ func tableIdempotencyRecord(rec *state.Table) *state.IdempotencyRecord {
 	}}}
 }
 
-// repeatTable handles a repeated request. It returns the version of the table from the first response, or else the current version.
+// repeatTable builds the response to a repeated request. If the table still exists under the same name, repeatTable returns its current
+// version. Otherwise it returns the version from the first response.
 func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifier, response *state.TableResponse) (*Table, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {

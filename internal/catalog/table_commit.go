@@ -35,8 +35,8 @@ func (p *plan) commitTable(ctx context.Context, req CommitTable) (*Table, error)
 	return p.storeOne(ctx, d)
 }
 
-// errAlreadyCommitted is returned if the table already contains a commit: its client lost the response and repeats the
-// request.
+// errAlreadyCommitted means that the table already contains the requested commit. This happens if a client has lost the response and repeats
+// the request.
 var errAlreadyCommitted = errors.New("the table already contains the commit")
 
 // draft evaluates a commit. It returns a nil draft if there is nothing to change. With or without a draft, the plan requires that the

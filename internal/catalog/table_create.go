@@ -19,7 +19,7 @@ func (c *Catalog) CreateTable(ctx context.Context, ch ledger.Change, warehouse s
 	if err := checkProperties(req.Properties); err != nil {
 		return nil, err
 	}
-	// All attempts use one location, because staging leaves a folder behind.
+	// All attempts use the same location, because each attempt to stage the table may leave a directory behind.
 	suffix := c.opts.NewUUID()
 	return c.changeTable(ctx, ch, warehouse, req.Identifier, "", func(ctx context.Context, p *plan) (*Table, error) {
 		return p.createTable(ctx, req, suffix)

@@ -226,8 +226,7 @@ func (r *registration) replaced(p *plan) (*tableEntry, error) {
 	return nil, err
 }
 
-// read reads the metadata file once for all attempts. If a purge has ended since, read checks that the purge has not
-// deleted the file.
+// read reads the metadata file once for all attempts. If a purge has ended since the previous attempt, read checks that the file still exists.
 func (r *registration) read(ctx context.Context, p *plan) error {
 	ended, err := p.folders.RequireNoPurgeEnds()
 	if err != nil {
@@ -252,7 +251,7 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// store plans the entry, and uploads the parts of a large table first.
+// store adds the table's record and metadata to the plan. If the table is large, store first uploads the table's parts.
 func (r *registration) store(ctx context.Context, p *plan, planned *plannedTable) (*Table, error) {
 	rec := planned.record
 	d := &draft{id: r.req.Identifier, event: "table.register", table: r.table, record: rec, doc: r.doc}

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// predecessors returns tombstones for the table that the registration overwrites, and for the dropped or unregistered
-// tables at the same location that have the same UUID or metadata file.
+// predecessors returns tombstones for the earlier tables that the registered table replaces. One is the table that the registration
+// overwrites, if any. The others were dropped or unregistered at the same location, and have the same UUID or the same metadata file.
 func (r *registration) predecessors(p *plan, rec *state.Table, old *tableEntry) (found []*state.Tombstone, _ error) {
 	if old != nil {
 		tombstone, err := p.tombstoneOf(old.asObject(r.req.Identifier), &state.Dropped{Id: old.record.Id, Path: r.req.Path(), Object: &state.Dropped_Table{Table: old.record}})
@@ -48,7 +48,7 @@ func isSameTable(tombstone *state.Tombstone, rec *state.Table) bool {
 	return earlier != nil && (strings.EqualFold(earlier.Uuid, rec.Uuid) || earlier.MetadataLocation == rec.MetadataLocation)
 }
 
-// succeed transfers the files of a table's predecessors to the registered table, so that they are neither purged nor
+// succeed makes the registered table the successor of its predecessors. It takes over their files, so that the files are neither purged nor
 // reclaimed.
 func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.Tombstone) error {
 	maintained := &state.TableMaintenance{}
@@ -70,8 +70,9 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 		}
 		maintained.OutsideFile = cmp.Or(maintained.OutsideFile, earlier.OutsideFile)
 	}
-	// Ask the background search for claims to read the whole table. The search normally skips parts that are older than its last run.
-	// It could thus miss the parts of a large table, which are stored before the table's record.
+	// A background search finds the claims of each table, that is, the directories in which the table has files without owning them. Make the
+	// search read this whole table. The search normally skips parts that are older than its last run. It could thus miss the parts of a large
+	// table, because these parts are stored before the table's record.
 	p.Write(command.PutValue(state.UnsearchedKey(p.wh.Name, rec.Id), nil))
 	if maintained.OutsideFile == "" {
 		return nil
@@ -96,7 +97,8 @@ func (r *registration) requireNotPurged(p *plan, earlier *state.Tombstone) error
 		"bring it back with floeberg table undrop %s, or if nobody needs its files, have its owner run floeberg table drop %[1]s --purge --now", droppedArgs(left))
 }
 
-// addedFoldersOf returns the added folders that a table had when it left the catalog. No metadata file names them.
+// addedFoldersOf returns the directories that were added to a table on request before the table left the catalog. No metadata file names these
+// directories.
 func addedFoldersOf(v *state.View, rec *state.Table, predecessors []*state.Tombstone) ([]string, error) {
 	for _, earlier := range predecessors {
 		if isSameTable(earlier, rec) {

@@ -14,7 +14,7 @@ type RegisterPreview struct {
 	Metadata [][]byte
 	Folders  folders.Folders
 	Outside  *OutsideFiles
-	// LaterCommit is the result of metadata.Files.LaterCommit, if the request has asked for it.
+	// LaterCommit is a newer metadata file of the table, or "" (see metadata.Files.LaterCommit). It is set only if the request has FindLater.
 	LaterCommit string
 	Index       uint64
 }

@@ -42,7 +42,8 @@ func register(id Identifier, location string) RegisterTable {
 	return RegisterTable{Identifier: id, MetadataLocation: location}
 }
 
-// Files of version 1 may have no table-uuid, but clients assert the table's UUID in each commit.
+// A table that is registered without a table-uuid must get one. Files of version 1 may lack it, but clients assert the table's UUID in each
+// commit.
 func TestRegisterWithoutUUID(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -296,8 +297,7 @@ func TestRegisterOverATable(t *testing.T) {
 	s.wantNoStrayParts(t)
 }
 
-// wantNoStrayParts fails the test if the state holds parts, heads, uploads or
-// places that belong to no table.
+// wantNoStrayParts fails the test if the state holds parts, heads, uploads or location keys that belong to no table.
 func (s *site) wantNoStrayParts(t *testing.T) {
 	t.Helper()
 	v, err := s.log.State()
@@ -346,7 +346,7 @@ func (s *site) wantNoStrayParts(t *testing.T) {
 	}
 }
 
-// manySnapshots is the document of a table with a history of about this size.
+// manySnapshots returns the metadata of a table with many snapshots. The snapshots take about the given number of bytes.
 func (s *site) manySnapshots(t testing.TB, place string, bytes int) []byte {
 	t.Helper()
 	now := time.Now().UnixMilli()
@@ -398,7 +398,7 @@ func TestRegisterOfALargeTable(t *testing.T) {
 	// The upload is abandoned once its lease expires, and the next upload deletes it.
 	s.log.aheadMs.Store(uint64((30 * time.Minute).Milliseconds()) + 1000)
 	mustNamespace(t, b, "later")
-	// Another change comes first. The next attempt can still use the upload.
+	// Another change overtakes the registration, and forces a second attempt. That attempt can reuse the upload.
 	overtaken := atomic.Bool{}
 	s.log.mu.Lock()
 	s.log.before = func(tx *command.Transaction) error {

@@ -146,7 +146,8 @@ func TestRenameMeetsOtherChanges(t *testing.T) {
 	wantKind(t, err, ledger.KindNoSuchNamespace)
 }
 
-// Clients take 409 to mean that the new name is taken.
+// If a rename keeps losing to other changes, it must fail as unavailable and not with a conflict. Clients take 409 to mean that the new name
+// is taken.
 func TestRenameThatAlwaysLoses(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

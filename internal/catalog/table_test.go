@@ -452,7 +452,8 @@ func TestGzippedMetadata(t *testing.T) {
 	wantKind(t, err, ledger.KindInvalid)
 }
 
-// Clients look up TABLE.snapshots as a table of the namespace TABLE first.
+// To resolve TABLE.snapshots, clients first look for a table "snapshots" in a namespace TABLE. Even if that namespace would be nested too
+// deeply, the response must be "no such table".
 func TestMetadataTableBelowTheDeepestNamespace(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

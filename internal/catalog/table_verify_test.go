@@ -41,7 +41,7 @@ func TestLoadThatChecksTheFile(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	}
-	// Other nodes respond from their state and don't call the store.
+	// A node without the option VerifyMetadata responds from its state, and does not call the store.
 	w.exists = func() (bool, error) { t.Error("the store was asked"); return false, nil }
 	if _, err := s.node(under(w)).LoadTable(t.Context(), "", ident("ns", "t"), LoadOptions{}); err != nil {
 		t.Error(err)

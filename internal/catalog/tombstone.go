@@ -61,8 +61,8 @@ func (p *plan) leave(o *object, left *state.Dropped, external bool) error {
 	return p.Put(state.TombstoneKey(p.wh.Name, left.Id), tombstone)
 }
 
-// tombstoneOf builds the tombstone of a table whose metadata is still in the state. An imported table counts as
-// external until it is adopted.
+// tombstoneOf builds the tombstone of a table. The table's metadata must still be in the state. If the table was imported and not adopted,
+// another catalog may still use it, so the tombstone is marked as External.
 func (p *plan) tombstoneOf(o *object, left *state.Dropped) (*state.Tombstone, error) {
 	tombstone := &state.Tombstone{Dropped: proto.CloneOf(left)}
 	rec := tombstone.Dropped.GetTable()
@@ -106,8 +106,9 @@ var sharingReasons = map[state.Sharing]string{
 	state.Sharing_SHARING_OLDER_DROP:   "the table was dropped before the upgrade to 0.6, so it may have been unregistered",
 }
 
-// cancelPurge cancels the pending purge of a dropped object whose record expires, and reports whether the object has a tombstone. If
-// a hold on the table has blocked the purge, cancelPurge marks the table as external, because another catalog may be using the table.
+// cancelPurge cancels the pending purge of a dropped object when the record of the drop expires. It reports whether the object has a
+// tombstone. If a hold on the table has blocked the purge, another catalog may be using the table, so cancelPurge marks the tombstone as
+// External.
 func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 	tombstone, err := p.requireTombstone(o.dropped.Warehouse, o.dropped.Id)
 	if len(tombstone.GetDropped().GetPurgeFolders()) == 0 {
@@ -121,8 +122,8 @@ func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 	return true, p.Put(state.TombstoneKey(o.dropped.Warehouse, o.dropped.Id), tombstone)
 }
 
-// takeBack deletes the tombstone of a table that is undropped or registered again as rec. It also deletes the table's
-// claims on the folders that rec owns.
+// takeBack deletes the tombstone of a table that is undropped or registered again. rec is the table's new record. takeBack also deletes the
+// table's claims on the directories in rec.
 func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
 	for _, f := range allFolders(rec) {
 		p.Write(command.DeleteKey(claims.Key(f.Location, tableID)))

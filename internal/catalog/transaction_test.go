@@ -143,7 +143,7 @@ func TestEmptyTransaction(t *testing.T) {
 	wantKind(t, err, ledger.KindNoSuchWarehouse)
 }
 
-// The locations of one transaction must not overlap, although none of them is in the state yet.
+// The tables of one transaction must not have overlapping locations, although none of these locations is in the state yet.
 func TestPlacesOfOneTransactionDoNotMeet(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

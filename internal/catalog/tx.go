@@ -48,7 +48,8 @@ type StoredTable struct {
 	Dropped  bool
 }
 
-// LocateTable returns the table with the given id, or nil if it was permanently removed. The argument once is a name that the table has had.
+// LocateTable returns the table with the given id, or nil if the table was permanently removed. The given path may be any current or former
+// path of the table.
 func LocateTable(v *state.View, warehouse string, id []byte, once Path) (*StoredTable, error) {
 	o, err := locate(v, warehouse, TableObject, id, once)
 	if err != nil || o == nil {
@@ -104,23 +105,26 @@ func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, erro
 	return d.table, err
 }
 
-// ScheduledParts returns the effective value of PropMaintenance.
+// ScheduledParts returns the parts of maintenance that are scheduled for a table, such as "compact,expire". This is the effective value of the
+// property PropMaintenance.
 func (tx *Tx) ScheduledParts(namespace Namespace, t *iceberg.Table) (string, error) {
 	c, err := tx.plan.chain(namespace, t)
 	return c.Parts(tx.Warehouse.Maintenance), err
 }
 
-// NearestProperty returns a property of a table, or else of the nearest namespace that has it, or else of the warehouse.
+// NearestProperty returns the value of a property. It looks in the table first, then in the namespaces from the innermost outward, and then in
+// the warehouse. If none of them sets the property, it returns byDefault.
 func (tx *Tx) NearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
 	return tx.plan.nearestProperty(namespace, t, name, byDefault)
 }
 
-// IsMaintained reports whether maintenance is switched on for a table that has had a snapshot.
+// IsMaintained reports whether maintenance is scheduled for a table. If the table has never had a snapshot, the result is false.
 func (tx *Tx) IsMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
 	return tx.plan.isMaintained(namespace, t)
 }
 
-// MarkChanged schedules maintenance for a table that has it enabled, as a commit does.
+// MarkChanged schedules maintenance for a table, as a commit would. If the table is not maintained (see IsMaintained), MarkChanged does
+// nothing.
 func (tx *Tx) MarkChanged(t *StoredTable) error {
 	return tx.plan.markStored(t.Name, t.Record.Id, t.Revision)
 }

@@ -70,7 +70,8 @@ func (tx *Tx) tryState(s *UndoStep, past *state.View, accept func([]iceberg.Snap
 	if err != nil || d == nil {
 		return nil, err
 	}
-	// An undo leaves a tag or branch as it is if its earlier snapshot can't return.
+	// If the earlier snapshot of a tag or branch can't be restored, an undo leaves that tag or branch unchanged. So also check the snapshots
+	// that the tags and branches would really point to after the undo.
 	undone := slices.DeleteFunc(d.table.Heads(), func(s iceberg.Snapshot) bool { return d.emptied != nil && s.ID == d.emptied.ID })
 	if accepted, err := accept(undone); err != nil || !accepted {
 		return nil, err

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Unsearched is a table that the search for claims (see package claims) must read, because the table may have added files of other
-// tables since the last search. The table may have left the catalog.
+// Unsearched is a table that may have added files of other tables since the last search for claims. So the next search must read this table,
+// even if the table has left the catalog. A claim records that a table has files in a directory that the table does not own.
 type Unsearched struct {
 	Name   Identifier
 	Record *state.Table

@@ -116,7 +116,7 @@ type RegisterTable struct {
 	Overwrite bool
 	// Imported is true if another catalog still has the table. None of the table's files is deleted until the table is adopted.
 	Imported bool
-	// AddFolders are added to a new table, as by Catalog.AddFolders.
+	// AddFolders lists extra directories to add to a new table, as Catalog.AddFolders does.
 	AddFolders []string
 }
 

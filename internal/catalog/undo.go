@@ -106,7 +106,8 @@ type revertedView struct {
 	base, view *iceberg.View
 }
 
-// planSteps plans steps without writing files. It calls problem for each step that is impossible, and continues if problem returns nil.
+// planSteps adds steps to the plan, without writing files. For each impossible step, it calls the callback named problem. If the callback
+// returns nil, planSteps continues.
 func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) error {
 	u.vacated = map[string]bool{}
 	u.folders.AllowAnyArea()

@@ -33,10 +33,10 @@ type finder struct {
 	history *History
 	v, then *state.View
 	wh      *WarehouseInfo
-	// steps is keyed by the subject of each step's object.
+	// steps has one step for each object. The key identifies the object across renames (see Change.subject).
 	steps map[string]*UndoStep
-	// vacated holds the names outside of Path that a step would leave without an object. parents holds the missing
-	// namespaces that a step needs. The undo also restores the objects that had these names.
+	// vacated holds the names that are outside of Path, and that a step would leave without an object. parents holds the missing namespaces that
+	// a step needs. The undo also restores the objects that had the names in these two sets.
 	vacated, parents map[string]bool
 	// unsearched lists the names in the undo's scope whose changes were not read yet. known holds the objects that the search has
 	// found so far, keyed by Change.subject.
@@ -82,7 +82,8 @@ func (f *finder) find(ctx context.Context) error {
 }
 
 func (f *finder) add(subject string, t *trail) error {
-	// A table that only maintenance has changed is reverted only if the request names that table or a principal.
+	// If only maintenance has changed a table, skip the table. The exceptions are a request for exactly this table, and a request for the
+	// changes of one principal.
 	if !t.authored && f.By == "" && !slices.Equal(t.path, f.Path) {
 		return nil
 	}

@@ -52,8 +52,8 @@ func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 	return found, nil
 }
 
-// withUndrops extends next, the steps of the next transaction, with undrops from later, the remaining steps. If a step in next frees a
-// name, the undrop that restores this name is added, so that both happen in the same transaction.
+// withUndrops adds undrops to the steps of the next transaction. The parameter next has those steps, and the parameter later has the remaining
+// ones. If a step in next frees a name, withUndrops adds the undrop that restores this name, so that both happen in the same transaction.
 func withUndrops(next, later []*UndoStep) []*UndoStep {
 	vacated := vacatedBy(next)
 	for _, s := range later {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// maxUndoBytes limits the total metadata in one transaction of an undo. maxTransactionTables limits the number of
-	// its tables and views.
+	// maxUndoBytes limits the total size of the metadata in one transaction of an undo. maxTransactionTables limits the number of tables and
+	// views in such a transaction.
 	maxUndoBytes = 32 << 20
 	// maxUndoChanges bounds the changes that a preview lists.
 	maxUndoChanges = 10_000
@@ -36,7 +36,7 @@ type UndoPlan struct {
 	selective bool
 }
 
-// PlanUndo returns what an undo would do. It lists the changes only for a preview.
+// PlanUndo returns what an undo would do. It fills UndoPlan.Changes only if preview is true.
 func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, preview bool) (*UndoPlan, error) {
 	if err := checkNamespace(u.Path); err != nil {
 		return nil, err

@@ -33,7 +33,8 @@ func (f *finder) describe(steps []*UndoStep) error {
 	return nil
 }
 
-// countRows adds the rows of a table before and after a step. A damaged table has no count, and can still be dropped.
+// countRows sets RowsThen and RowsToday of a step. If the table is damaged, its count stays nil and there is no error, so that the undo can
+// still drop the table.
 func (f *finder) countRows(s *UndoStep) {
 	if s.visibility < WithoutFiles {
 		return

@@ -20,8 +20,9 @@ type UndoStep struct {
 	ObjectVersion
 	// Reverts is true if the step changes the object's metadata or properties.
 	Reverts bool
-	// ChangesInherited is true if the step changes a namespace property that tables inherit, and for which inherit.IsNew is true. Such a property
-	// can cause the deletion of the tables' files, so the step also needs authz.OpChangeInherited.
+	// ChangesInherited is true if the step changes a namespace property that tables inherit. If tables already inherited a property in release
+	// 0.4, the property does not count (see inherit.IsNew). The other properties can cause the deletion of the tables' files, so the step also
+	// needs authz.OpChangeInherited.
 	ChangesInherited bool
 	// ChangesRetention is true if the step changes a table's row retention.
 	ChangesRetention bool
@@ -39,8 +40,8 @@ type UndoStep struct {
 	then, today *object // the past and current versions; the current one may be a dropped object
 	last        uint64  // the revision of the last change that bears on the step
 	bytes       int64   // memory size of the object's metadata
-	// returned lists the expired snapshots that the step restores. lacking maps the id of each snapshot that can't be
-	// restored to one of its missing files.
+	// returned lists the expired snapshots that the step restores. If a snapshot can't be restored, the field "lacking" maps the snapshot's id
+	// to one missing file.
 	returned []iceberg.Snapshot
 	lacking  map[int64]string
 }

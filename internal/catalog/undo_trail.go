@@ -21,8 +21,8 @@ type trail struct {
 	id          []byte
 	first, path Path // the object's name before the first change, and its name after the last change
 	last        uint64
-	// asked is true if the principal in Undo.By has changed the object, or if Undo.By is empty. others is the first revision in which
-	// another principal has changed the object, or 0.
+	// The field asked is true if the principal in Undo.By has changed the object, or if Undo.By is empty. The field others is the first revision
+	// in which another principal has changed the object, or 0.
 	asked  bool
 	others uint64
 	// authored is true if a principal has changed the object, or if the catalog's maintenance has removed rows from it.

@@ -119,7 +119,8 @@ func viewIdempotencyRecord(rec *state.ViewEntry) *state.IdempotencyRecord {
 	}}}
 }
 
-// repeatView handles a repeated request. It returns the version of the view from the first response, or else the current version.
+// repeatView builds the response to a repeated request. If the view still exists under the same name, repeatView returns its current version.
+// Otherwise it returns the version from the first response.
 func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifier, response *state.ViewResponse) (*View, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {

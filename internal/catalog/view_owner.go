@@ -27,7 +27,8 @@ func (p *plan) checkOwner(view *iceberg.View) error {
 		"Make the change in Trino, or remove the property %s. Trino's own key needs the group trusted-engine", owner, ViewOwnerProperty)
 }
 
-// checkStoredOwner calls checkRestoredOwner for a view that is renamed or undropped. It does nothing for a table.
+// checkStoredOwner checks that the caller may rename or undrop a view that runs with its owner's permissions (see checkRestoredOwner). It does
+// nothing for a table.
 func (p *plan) checkStoredOwner(o *object, name Identifier) error {
 	if o.kind != ViewObject {
 		return nil

@@ -30,7 +30,7 @@ func Indexed(directory string) string {
 	return directory
 }
 
-// DirectoryOf returns the directory of a file without trailing partition directories, such as day=1.
+// DirectoryOf returns the directory that contains a file. It strips trailing partition directories, such as day=1, from the result.
 func DirectoryOf(file string) string {
 	for {
 		file = file[:max(0, strings.LastIndexByte(file, '/'))]

@@ -6,11 +6,11 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// This file reads the keys with which releases before command version 7 mark a waiting purge. After the upgrade,
-// package catalog converts the drops and deletes these keys.
+// Releases before command version 7 mark a waiting purge with special keys. This file reads those keys. After the upgrade, package catalog
+// converts the drops and deletes the keys.
 
-// waitingPurges finds the waiting-purge keys of older releases for the given key ranges, and returns each key as a claim. Only if it
-// finds a key does it scan all drops, so this scan happens only during an upgrade.
+// waitingPurges finds the waiting-purge keys of older releases for the given key ranges, and returns each key as a claim. If it finds a key,
+// it must scan all drops. Such keys exist only during an upgrade, so the scan is rare.
 func waitingPurges(v *state.View, ranges []state.KeyRange) (found []Claim, _ error) {
 	if none, err := v.Empty(state.SpaceRange(state.SpaceWaitingPurge)); err != nil || none {
 		return nil, err

@@ -31,8 +31,8 @@ const clusterCopy = "current.json"
 // ClusterDirectory returns the directory with a node's copy of the cluster settings.
 func ClusterDirectory(dataDir string) string { return filepath.Join(dataDir, "settings") }
 
-// readClusterSettings reads the node's copy of the cluster settings. If the copy can't be read, it returns no
-// settings, and the node gets them from the state.
+// readClusterSettings reads the node's copy of the cluster settings. If the copy can't be read, the result is empty, and the node later gets
+// the settings from the replicated state.
 func readClusterSettings(directory string, secretKeys []string) ClusterSettings {
 	s := readCopy(directory).decrypt(secretKeys...)
 	for _, file := range s.files(directory) {
@@ -82,7 +82,8 @@ func (s ClusterSettings) Save(directory string) error {
 	return storedCopy{ClusterSettings: s}.write(directory)
 }
 
-// write replaces the copy in a directory, and deletes the files of other versions.
+// write replaces the node's copy of the cluster settings in a directory. It also deletes the files that belong to other versions of the
+// settings.
 func (s storedCopy) write(directory string) error {
 	data, err := json.Marshal(s)
 	if err != nil {

@@ -9,20 +9,20 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 )
 
-// incompleteID is the ID of the unencrypted part of a node's local copy, which lacks the secrets. The ID matches no version in the
-// replicated state. So a node that can't decrypt the other part sees its settings as outdated, and reloads them from the state.
+// incompleteID is the ID of the unencrypted part of a node's local copy. That part lacks the secrets. The ID matches no version in the
+// replicated state. So if a node can't decrypt the encrypted part, the node sees its settings as outdated, and reloads them from the state.
 const incompleteID = "without-secrets"
 
 // storedCopy is the format of a node's copy of the cluster settings.
 type storedCopy struct {
-	// ClusterSettings is the unencrypted part, and lacks the secrets if Encrypted is set. Release 0.6 reads only this part, and so
-	// does a node whose secret key can't decrypt the other part.
+	// ClusterSettings is the unencrypted part. If Encrypted is set, this part lacks the secrets. Release 0.6 reads only this part. A node also
+	// falls back to this part if it can't decrypt Encrypted.
 	ClusterSettings
 	// Encrypted has the complete ClusterSettings.
 	Encrypted []byte `json:"encrypted,omitempty"`
 }
 
-// readCopy returns an empty copy if the file can't be read.
+// readCopy reads the node's copy of the cluster settings. If the file can't be read, the result is empty.
 func readCopy(directory string) (stored storedCopy) {
 	data, err := os.ReadFile(filepath.Join(directory, clusterCopy))
 	if err != nil || json.Unmarshal(data, &stored) != nil {
@@ -73,9 +73,9 @@ func (s ClusterSettings) plainValues() map[string]string {
 	return values
 }
 
-// SaveCluster writes the node's copy of its cluster settings, unless the file is up to date. It encrypts the secrets only if the
-// secret key is local, so that the next start can decrypt them without a network. If ManualUpgrade is set, it does not encrypt them,
-// because the operator may downgrade to a release that can't decrypt them.
+// SaveCluster writes the node's copy of its cluster settings, unless the file is up to date. It encrypts the secrets only if the secret key
+// comes from a file or an environment variable, because the next start must decrypt them without a network. If ManualUpgrade is set, the
+// secrets stay unencrypted, because the operator may downgrade to a release that can't decrypt them.
 func (c *Config) SaveCluster() error {
 	directory := ClusterDirectory(c.DataDir)
 	plain := c.cluster.plainValues()

@@ -16,7 +16,8 @@ func parseValue(s Setting, value string) (*Config, Problems) {
 	return cfg, l.problems
 }
 
-// FuzzClusterValue checks that each cluster setting either keeps a value or refuses it by name, and never shows a secret.
+// FuzzClusterValue checks that each cluster setting either accepts a value, or refuses it with an error that names the setting. No output may
+// show a secret.
 func FuzzClusterValue(f *testing.F) {
 	for _, value := range []string{"", "on", "100", "0.5", "1d12h", "s3://a/b,/c", "https://example.com", `"a,b",c`, "10.0.0.0/8", "a=b", "“a”", "NaN"} {
 		f.Add(value)
@@ -39,7 +40,7 @@ func FuzzClusterValue(f *testing.F) {
 				}
 				continue
 			}
-			// Means compares parsed values, so a value must equal itself. NaN would not.
+			// Setting.Means compares parsed values, so parsing a value twice must give equal results. NaN would break this.
 			again, _ := parseValue(s, cfg.values[s.Name])
 			if !reflect.DeepEqual(cfg, again) {
 				t.Errorf("%s: %q does not read back", s.Name, value)
@@ -48,7 +49,8 @@ func FuzzClusterValue(f *testing.F) {
 	})
 }
 
-// FuzzPasswordInURL checks that neither a displayed value nor an error has a part of the password that net/url finds.
+// FuzzPasswordInURL builds URLs with a password. If net/url recognizes the password, no part of it may appear in the displayed value or in an
+// error.
 func FuzzPasswordInURL(f *testing.F) {
 	for _, text := range []string{"", "%40", ":", ",", "@"} {
 		f.Add(text)

@@ -103,8 +103,7 @@ type Config struct {
 	InsecureNoAuth bool
 	// BootstrapKey is the first admin key of a new cluster; if empty, one is generated.
 	BootstrapKey string
-	// SecretKey is the URL of the secret key, which encrypts the secrets in the state.
-	// A node without it can't read them.
+	// SecretKey is the URL of the secret key, which encrypts the secrets in the state. A node without this key can't read the secrets.
 	SecretKey string
 	// SecretKeysPrevious lists the URLs of earlier secret keys.
 	SecretKeysPrevious []string
@@ -122,7 +121,7 @@ type Config struct {
 	ClientGroups map[string][]string
 	// ClientOptional also accepts clients without a certificate.
 	ClientOptional bool
-	// Trino configures the authorization of a shared Trino's users.
+	// Trino configures authorization for the users of a shared Trino cluster.
 	Trino Trino
 	// ClusterTLS is the certificate of the cluster listener.
 	ClusterTLS tlsfiles.Files

@@ -292,7 +292,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// Sizes follow the memory of the process, unless they are given.
+// The default sizes of the plan cache and the connection limits depend on the memory limit of the process. A flag overrides the default.
 func TestMemory(t *testing.T) {
 	t.Parallel()
 	type sizes struct{ memory, plans, connections, perAddress int }

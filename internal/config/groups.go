@@ -13,12 +13,12 @@ func parseGroups(field func(*Config) *map[string][]string, example string) func(
 		out := make(map[string][]string)
 		before := ""
 		for _, item := range splitQuoted(value) {
-			// Each part of an LDAP name looks like NAME=GROUP, so without quotes the parts would be mapped to groups as separate names.
+			// An LDAP name such as CN=Crew,DC=example needs quotes. Without them, each of its parts would be read as a separate NAME=GROUP item.
 			if ldapStart.MatchString(before) && ldapNext.MatchString(item) {
 				return errors.New(`expected double quotes around a name with commas, such as "CN=Crew,DC=example"=reader`)
 			}
 			before = item
-			// Split at the last "=", because names may contain any character. For example, Keycloak's groups are paths.
+			// Split at the last "=", because a name may contain any character, including "=". For example, Keycloak's group names are paths.
 			at := strings.LastIndexByte(item, '=')
 			if at < 1 || at == len(item)-1 || oneWord(item[at+1:]) != nil {
 				return fmt.Errorf("expected NAME=GROUP, such as %s", example)

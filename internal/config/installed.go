@@ -22,8 +22,9 @@ const (
 	ServiceUser          = "floeberg"
 )
 
-// Installed returns the sources that the packaged service reads, below the directory root ("" for this machine).
-// They exclude the environment of this process. The error is fs.ErrNotExist if there is no configuration file.
+// Installed returns the configuration sources of the packaged service. It looks for the service's files below the directory in the parameter
+// root, which is "" for this machine. The sources exclude the environment of this process. If there is no configuration file, the error is
+// fs.ErrNotExist.
 func Installed(root string) (Sources, error) {
 	file := filepath.Join(root, InstalledFile)
 	_, err := os.Stat(file)
@@ -48,7 +49,7 @@ var environmentEntry = regexp.MustCompile(`(?s)(?:` + quotedAssignment + `)?` + 
 // SplitEnvironment splits an EnvironmentFile of systemd after each line break that is neither escaped nor within a quoted value.
 func SplitEnvironment(text string) []string { return environmentEntry.FindAllString(text, -1) }
 
-// parseEnvironment parses an EnvironmentFile of systemd. Its errors quote no value.
+// parseEnvironment parses an EnvironmentFile of systemd. Its errors never include the value of a variable.
 func parseEnvironment(text string) (environ []string, err error) {
 	for _, entry := range SplitEnvironment(text) {
 		name, value, assigns := strings.Cut(entry, "=")

@@ -25,8 +25,9 @@ type Limits struct {
 	MaxConnections, MaxConnectionsPerAddress int
 	// TLSMinVersion is the oldest accepted version of TLS.
 	TLSMinVersion TLSVersion
-	// PrincipalRate and AddressRate limit the requests per second in the whole cluster. FailureRate limits the failed authentications
-	// per second from one address. A value of 0 disables a limit.
+	// PrincipalRate limits the requests per second of one principal, and AddressRate limits the requests per second from one address.
+	// FailureRate limits the failed authentications per second from one address. All three apply to the whole cluster. A value of 0 disables a
+	// limit.
 	PrincipalRate, AddressRate, FailureRate int
 }
 

@@ -30,7 +30,7 @@ type Sources struct {
 	Environ []string
 	// HostName returns the default of the node's id; nil uses os.Hostname.
 	HostName func() (string, error)
-	// MemoryLimitMB is the default of --memory-mb; see MemoryLimitMB.
+	// MemoryLimitMB is the default of --memory-mb. The function MemoryLimitMB returns the value for this process.
 	MemoryLimitMB int
 	// NoCluster ignores the copy of the cluster settings in the data directory.
 	NoCluster bool
@@ -48,7 +48,7 @@ type loader struct {
 	settings []Setting
 	values   map[string]sourced
 	problems Problems
-	// lost has the names of the settings that the user meant to set, but whose values could not be read.
+	// lost holds the names of the settings that the user meant to set, but that could not be read.
 	lost []string
 }
 
@@ -104,7 +104,7 @@ func (l *loader) build(from Sources, cluster ClusterSettings, directory string, 
 			l.refuse(problem("node-id", "this machine has no usable host name (%v): set --node-id", err))
 		}
 	}
-	// Resolve it now, in case the working directory changes later.
+	// Make the data directory absolute now, in case the working directory changes later.
 	if cfg.DataDir, err = filepath.Abs(cfg.DataDir); err != nil {
 		l.refuse(problem("data-dir", "can't be resolved to an absolute path: %v", err))
 	}
@@ -135,8 +135,8 @@ func (l *loader) readFlags(flags map[string]string) {
 	l.override(given)
 }
 
-// override applies the values of one source on top of the earlier sources. The keys of given are the names that the
-// user wrote, which may be old names.
+// override applies the values of one source on top of the earlier sources. The map's keys are the setting names as the user wrote them, so a
+// key may be an old name.
 func (l *loader) override(given map[string]sourced) {
 	for _, s := range l.settings {
 		current, hasCurrent := given[s.Name]
@@ -264,7 +264,7 @@ func (l *loader) readEnviron(environ []string) {
 		name, value, _ := strings.Cut(pair, "=")
 		plain := strings.TrimSpace(usertext.Plain(name))
 		if !strings.HasPrefix(plain, EnvPrefix) {
-			// Other software also reads these variables, so a value that is invalid here is ignored.
+			// Other software also reads standard variables such as OTEL_*. So if floeberg can't parse the value, ignore it.
 			s, known := standard[name]
 			if known && value != "" && s.parse(&Config{}, value) == nil {
 				l.values[s.Name] = sourced{value: value, source: name}
@@ -301,8 +301,8 @@ func (l *loader) nearest(name string, spell func(Setting) string) (best []Settin
 	return best
 }
 
-// advice returns a suffix for an error message about an unknown setting. The suffix suggests the first candidate in meant. If there
-// are no candidates, the suffix is the fallback text in the argument other.
+// advice returns a suffix for an error message about an unknown setting. The first parameter lists the settings that the user may have meant,
+// and the suffix suggests the first of them. If the list is empty, the suffix is the parameter "other".
 func advice(meant []Setting, spell func(Setting) string, other string) string {
 	if len(meant) == 0 {
 		return "; " + other

@@ -155,9 +155,9 @@ func (l *loader) misplaced(key string) (meant []Setting) {
 	return meant
 }
 
-// abbreviated returns the settings of which key may be an abbreviation. Such a setting is in the same section, and its name contains
-// all words of key. For example, s3.secret-key may be short for s3.secret-access-key, besides being the setting secret-key in the
-// wrong section.
+// abbreviated returns the settings that the given key may abbreviate. Such a setting is in the same section as the key, and the setting's name
+// contains all words of the key. For example, s3.secret-key may be short for s3.secret-access-key. (The user may also have put the setting
+// secret-key in the wrong section.)
 func (l *loader) abbreviated(key string) (meant []Setting) {
 	section, name, _ := strings.Cut(key, ".")
 	for _, s := range l.settings {
@@ -187,8 +187,7 @@ func eachKey(prefix string, tree map[string]any, fn func(key string, value any))
 	}
 }
 
-// writeValue converts a value of the file to the form that a flag has, so that one
-// parser handles all sources.
+// writeValue converts a value from the configuration file to the text that a flag would have, so that one parser handles all sources.
 func writeValue(setting Setting, value any) (string, error) {
 	switch v := value.(type) {
 	case string:

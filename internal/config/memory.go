@@ -68,7 +68,7 @@ func (c *Config) MemoryShare(part int) int64 {
 	return int64(cmp.Or(c.MemoryMB, unlimitedMB)) << 20 / int64(part)
 }
 
-// RequestMemory returns the limits of the memory for requests: three eighths of the node's.
+// RequestMemory returns the memory limits for requests. All requests together may use three eighths of the node's memory.
 func (c *Config) RequestMemory() budget.Limits {
 	if c.MemoryMB == 0 {
 		return budget.Unlimited
@@ -76,8 +76,8 @@ func (c *Config) RequestMemory() budget.Limits {
 	return budget.Limits{Total: 3 * c.MemoryShare(8)}
 }
 
-// MaxChangeBytes returns the size of the largest change in the log, or 0 if the memory has no limit. Every node holds
-// several copies of a change in memory. The size is at least 5 MB, because a table is registered in parts of 4 MB.
+// MaxChangeBytes returns the size limit for one change in the Raft log, or 0 if the node's memory has no limit. Every node holds several
+// copies of a change in memory. The limit is at least 5 MB, because a table is registered in parts of 4 MB.
 func (c *Config) MaxChangeBytes() int {
 	if c.MemoryMB == 0 {
 		return 0

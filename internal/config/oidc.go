@@ -20,7 +20,7 @@ type OIDC struct {
 	ClientID, ClientSecret string
 	// Scopes lists the scopes that the console requests instead of the default ones.
 	Scopes []string
-	// TenantClaim and GroupsClaim are the claims with tenant and groups, if any.
+	// TenantClaim and GroupsClaim name the token claims that hold the tenant and the groups. Both are optional.
 	TenantClaim, GroupsClaim string
 	// NameClaim is the token claim that holds the name by which grants refer to a person. If it is empty, grants use the verified
 	// email address.

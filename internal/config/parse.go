@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// A check returns an error with the expected format if a value is invalid.
+// A check validates a value. If the value is invalid, the check returns an error that describes the expected format.
 type check func(value string) error
 
 var errEmpty = errors.New("must not be empty")

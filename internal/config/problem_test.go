@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 )
 
-// wantProblems checks that the sources have exactly one problem for each text, in that order.
+// wantProblems loads the sources, and checks that there is exactly one problem for each string in want, in the same order. Each problem must
+// contain its string.
 func wantProblems(t *testing.T, from config.Sources, want ...string) {
 	t.Helper()
 	_, err := load(t, from)

@@ -14,7 +14,7 @@ type RedactedSetting struct {
 	Value string `json:"value"`
 }
 
-// Hidden replaces the value of a secret.
+// Hidden is the text that is displayed instead of a secret's value.
 const Hidden = "(hidden)"
 
 // userInfo matches the user name and password in a URL. As in net/url, the match ends at the last @ before the path.

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// eachSource returns the same settings as flags, as variables and as a file.
+// eachSource returns three sources with the same settings. The first uses flags, the second uses environment variables, and the third uses a
+// file.
 func eachSource(t *testing.T, values map[string]string) []config.Sources {
 	t.Helper()
 	var environ, lines []string

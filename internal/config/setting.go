@@ -38,7 +38,7 @@ type Setting struct {
 	Note string
 	// Usage is the help text.
 	Usage string
-	// OtherEnv is a standard variable that is used if Env is not set.
+	// OtherEnv is a standard environment variable, such as OTEL_SERVICE_NAME. It applies if the setting's own FLOEBERG_ variable is not set.
 	OtherEnv string
 	// Secret values are never logged or displayed.
 	Secret bool
@@ -46,7 +46,7 @@ type Setting struct {
 	Switch bool
 	// List settings are comma-separated.
 	List bool
-	// Quoted lists can have items with commas, in double quotes.
+	// Quoted is true for a list that allows commas within an item. Such an item must be in double quotes.
 	Quoted bool
 	// File settings are paths of readable files.
 	File bool
@@ -90,8 +90,7 @@ func (s Setting) Key() string {
 	return section + "." + rest
 }
 
-// sections are the sections of the file. "warehouse" can't be one, because it is
-// also the name of a setting.
+// sections are the sections of the configuration file. "warehouse" can't be a section, because a setting has that name.
 var sections = map[string]bool{
 	"http": true, "cluster": true, "gossip": true, "s3": true, "gcs": true, "azure": true, "oidc": true, "tls": true, "log": true, "audit": true, "tracing": true, "trino": true, "proxy": true,
 }

@@ -1,8 +1,8 @@
 package config
 
-// Trino configures the authorization of a shared Trino's users.
+// Trino configures authorization for the users of a shared Trino cluster.
 type Trino struct {
-	// AccessControl serves Trino's access control requests, and protects the owners of views.
+	// AccessControl makes the node serve Trino's access control requests, and protect the owners of views.
 	AccessControl bool
 	// Issuer is the identity provider whose subjects are the names of Trino's users, or "".
 	Issuer string

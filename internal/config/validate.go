@@ -38,13 +38,13 @@ func checkAuth(c *Config) (found Problems) {
 	return Problems{problem("auth", "off gives everybody who reaches this machine full access: listen on loopback only, or add --insecure-no-auth")}
 }
 
-// checkCombinations refuses settings that are unsafe or have no effect with others.
+// checkCombinations refuses combinations of settings that are unsafe, or in which a setting has no effect.
 func checkCombinations(c *Config) (found Problems) {
 	for _, rule := range []struct {
 		broken       bool
 		name, reason string
 	}{
-		// With --bootstrap-expect 0 an operator can still send the node to a cluster with "cluster join".
+		// With --bootstrap-expect 0, --join is not required, because an operator can add the node to a cluster later with "cluster join".
 		{c.Nonvoter && len(c.Join) == 0 && c.BootstrapExpect != 0, "join", "is required with --nonvoter, which never bootstraps a cluster: name members of the cluster to join"},
 		{c.RaftElectionTimeout != 0 && c.RaftElectionTimeout < c.RaftHeartbeatTimeout, "raft-election-timeout", "is shorter than --raft-heartbeat-timeout: raise it, or leave it out"},
 		{len(c.OIDC.Issuers) > 0 && len(c.OIDC.Audiences) == 0 && c.OIDC.ClientID == "", "oidc-audience", "is required with --oidc-issuer: otherwise tokens for another service would be accepted"},

@@ -171,8 +171,8 @@ func namesIn(path string) ([]string, error) {
 	return names, err
 }
 
-// isForeign reports whether a directory listing is not empty, yet contains none of the names in ours. It ignores the
-// lost+found directory of a new volume.
+// isForeign reports whether a directory holds only unrelated files. It looks in the listing "names" for any of the names in "ours", which
+// identify a data directory. An empty directory is not foreign. The lost+found directory of a new volume is ignored.
 func isForeign(names []string, ours ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return name != LostAndFound }) &&
 		!slices.ContainsFunc(names, func(name string) bool { return slices.Contains(ours, name) })

@@ -12,11 +12,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// Format is the newest format of data directories that this binary knows: the names and the layout of their contents.
-// The state, snapshots and log entries have formats of their own.
+// Format is the newest format of data directories that this binary knows. A format defines the names and the layout of the directory's
+// contents. The state, snapshots and log entries have formats of their own.
 //
-// In format 2 the Raft log may have entries in journalFile. If that file is gone at shutdown, Close relabels the
-// directory as format 1, so that an operator can downgrade to the previous release.
+// In format 2 the Raft log may have entries in journalFile. If that file is gone at shutdown, Close relabels the directory as format 1, so
+// that an operator can downgrade to the previous release.
 const (
 	Format         = 2
 	withoutJournal = 1

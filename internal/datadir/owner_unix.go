@@ -43,7 +43,7 @@ func userName(uid int) string {
 	return strconv.Itoa(uid)
 }
 
-// CheckUser returns ErrOtherUser if new files in a folder would not belong to its owner.
+// CheckUser returns ErrOtherUser if the files that this process creates in a data directory would not belong to the directory's owner.
 func CheckUser(path string) error {
 	owner, ok := ownerOf(path)
 	if !ok || owner.uid == os.Geteuid() || createsFilesAs(path, owner.uid) {

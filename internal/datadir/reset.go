@@ -25,10 +25,10 @@ const (
 // ErrNoDataFolder is returned if a folder is not the data folder of a node.
 var ErrNoDataFolder = errors.New("not the data directory of a node")
 
-// Reset is the reset of a data folder, which it locks until Close.
+// Reset resets a data directory. It holds the directory's lock until Close.
 type Reset struct{ dir *Dir }
 
-// OpenReset locks a data directory for a reset. Its contents may be damaged. version is the binary's version.
+// OpenReset locks a data directory for a reset. It accepts a directory with damaged contents. version is the binary's version.
 func OpenReset(path, version string) (*Reset, error) {
 	if err := CheckUser(path); err != nil {
 		return nil, fmt.Errorf("data-dir: %w", err)
@@ -48,7 +48,7 @@ func OpenReset(path, version string) (*Reset, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A newer format may have data under other names.
+	// Refuse a newer format, because it may store data under names that this reset would not move.
 	if err := checkFormat(path, version); errors.Is(err, ErrNewerFormat) {
 		return nil, errors.Join(err, d.Close())
 	}
@@ -96,8 +96,8 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 		return "", nil
 	}
 	collected := r.dir.Join(resetFolder)
-	// If an earlier reset was interrupted, an older binary may have created new files since. Finish the earlier reset first, so that
-	// the new files don't overwrite the files that it has already moved.
+	// If an earlier reset was interrupted, an older binary may have created new files since. Finish the earlier reset first. Otherwise the new
+	// files would overwrite the files that the earlier reset has already moved.
 	if slices.ContainsFunc(names, func(name string) bool { return exists(filepath.Join(collected, name)) }) {
 		if _, err := r.finish(now); err != nil {
 			return "", err

@@ -17,7 +17,8 @@ import (
 // Request describes a deletion. Only Warehouse is required.
 type Request struct {
 	Warehouse string
-	// Table is nil if the purge has already begun, or if an operator overrides the table's holds.
+	// Table is the table that owns the files. If it is nil, Check skips the holds that are specific to the table. Leave it nil if the table's
+	// purge has already begun, or if an operator overrides those holds.
 	Table *state.Table
 	// Maintenance is true for all kinds of maintenance, and false if a client has asked for the deletion.
 	Maintenance bool
@@ -28,16 +29,18 @@ type Request struct {
 	// ForeignCommit returns the metadata file of another catalog's commit to the table, or "". It has to list files in the store, so
 	// Check calls it last.
 	ForeignCommit func() (string, error)
-	// Files must be canonical locations inside Directories. Directories are those that the table shares with no other table.
+	// Files lists the files to delete. Each must be a canonical location inside one of Directories. Directories lists the directories that the
+	// table shares with no other table.
 	Files, Directories []string
 }
 
-// Scope is the extent of a hold. It decides how the hold ends.
+// Scope says how much a Hold covers, from single files to the whole cluster. The scope also decides how the hold ends.
 type Scope int
 
 // The scopes.
 const (
-	// ClusterScope and WarehouseScope end with the command that the reason names.
+	// For a hold with ClusterScope or WarehouseScope, Hold.Reason says how to end the hold, usually with a command. The hold of a drill never
+	// ends.
 	ClusterScope Scope = iota
 	WarehouseScope
 	// TableScope means that another catalog or a repair may need the table's files. Only a person can release such a hold.
@@ -147,7 +150,8 @@ func NeedsAdoption(v *state.View, table *state.Table, registered bool) (bool, er
 	return !maintained.GetAdopted(), nil
 }
 
-// ClusterHold is the part of Check that applies to all tables. Maintenance and other deletions can be released separately.
+// ClusterHold returns the hold that stops deletions in the whole cluster, or nil. It is one part of Check. The holds on maintenance and on
+// other deletions are released separately, so the parameter maintenance selects which kind to check.
 func ClusterHold(v *state.View, maintenance bool) (*Hold, error) {
 	drill, errDrill := v.IsDrill()
 	restored, errRestored := v.HoldsPurges()

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
-// The other holds are tested with real deletions, in package maintenance.
+// After a revert, deletions must be on hold, even at a command version at which a revert skips no revisions. Package maintenance tests the
+// other holds with real deletions.
 func TestRevertHoldsDeletionsBeforeRevisionsCanBeSkipped(t *testing.T) {
 	t.Parallel()
 	log := fsmtest.NewLogAt(t, command.SkipVersion-1)

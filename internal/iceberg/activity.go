@@ -18,8 +18,8 @@ type Activity struct {
 	removesRows, ofFlink bool
 }
 
-// IsUpdate reports whether the snapshot comes from a job that a concurrent maintenance commit can cause to fail, because the job
-// removes rows. It is false for appends and Flink's upserts, because the catalog rebases those.
+// IsUpdate reports whether the snapshot comes from a job that removes rows. A concurrent maintenance commit can make such a job fail. The
+// result is false for appends and Flink's upserts, because the catalog rebases those.
 func (a Activity) IsUpdate() bool { return a.removesRows && !a.ofFlink && !a.Maintenance }
 
 // ReadActivity reads a stored snapshot. It checks nothing, which makes it several times as fast as decoding.

@@ -15,7 +15,7 @@ const propRebaseAppends = "floeberg.rebase-appends"
 // RebasesAppends reports whether the table allows the catalog to rebase a late append onto the current snapshot.
 func (t *Table) RebasesAppends() bool { return t.properties[propRebaseAppends] == "true" }
 
-// KeepsRows reports whether the snapshot says that it has all rows of its parent.
+// KeepsRows reports whether the snapshot keeps all rows of its parent, according to the operation that the snapshot declares.
 func (s *Snapshot) KeepsRows() bool { return s.Operation == "append" || s.Operation == "replace" }
 
 // Append is a commit that appends a snapshot to a branch and changes nothing else. The snapshot adds
@@ -185,8 +185,8 @@ func rebasedSummary(raw []byte, parent *jsonread.Reader) []byte {
 	return appendStringMap(nil, own)
 }
 
-// rebasedMark is in the name of a rebased append's manifest list, after the name of the list that
-// the client wrote.
+// rebasedMark is part of the manifest list name of a rebased append. That name consists of the client's original name, rebasedMark and a
+// unique suffix.
 const rebasedMark = "-rebased-"
 
 // RebasedList returns a new name for the manifest list of a rebased append.

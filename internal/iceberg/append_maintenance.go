@@ -78,7 +78,8 @@ func (a *Append) IsLate(t *Table) bool {
 	return !repeated
 }
 
-// isMaintenance reports whether the catalog's maintenance wrote a summary. It is false for an overwrite that changes data files.
+// isMaintenance reports whether a snapshot comes from the catalog's maintenance, given the snapshot's operation and summary. It is false for
+// an overwrite that changes data files.
 func isMaintenance(operation string, summary []byte) bool {
 	if operation != "replace" && operation != "overwrite" && operation != "delete" {
 		return false

@@ -22,7 +22,8 @@ func isKafkaOffsets(key string) bool {
 	return strings.HasPrefix(key, "kafka.connect.") && strings.Contains(key, ".offsets.")
 }
 
-// markWords identify the marks of writers that marksOf does not know: a summary key that contains one of these words is a mark.
+// markWords help to recognize the marks of unknown writers. If a summary key contains one of these words, marksOf treats the key and its value
+// as a mark.
 var markWords = []string{"batch", "checkpoint", "commit", "epoch", "idempoten", "offset", "transaction", "txn"}
 
 // marksOf returns the marks of a snapshot. For a streaming writer, the mark identifies the stream and not the checkpoint or offset.

@@ -264,7 +264,8 @@ func (b *builder) pruneSnapshotLog() error {
 			drop[it.ordinal] = struct{}{}
 		}
 		if !there && b.snapshotsRemoved {
-			// Without the removed entry, the previous snapshot would seem current for too long. The log therefore restarts after the removed entry.
+			// If only this entry were removed, the log would show the previous snapshot as current for too long. So all earlier entries are removed
+			// too.
 			restart = it.ordinal
 		}
 	}
@@ -296,8 +297,8 @@ func (b *builder) checkSnapshotLogOrder() error {
 	return nil
 }
 
-// Difference returns the parts that were added, changed or removed since base. It skips the
-// chunks at both ends that the versions share.
+// Difference returns the parts that were added, changed or removed since base. It skips the leading and trailing chunks that both versions
+// share.
 func Difference(base, t *Table) (put []Part, del []PartKey) {
 	for l := Snapshots; l <= numLists; l++ {
 		before, after := list{}, t.lists[l]

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// lastAdded is the id by which a request refers to the object that it added last.
+// lastAdded is a placeholder id. A request uses it to refer to the object, such as a schema, that the same request has added most recently.
 const lastAdded = -1
 
 func checkFormatVersion(version int) error {
@@ -273,7 +273,8 @@ func (b *builder) removeSchemas(ids []int) error {
 	return nil
 }
 
-// clearLastAdded resets a last added id if that object was removed.
+// clearLastAdded sets *last to nil if it points to one of the given ids. *last is the id of the most recently added object, and ids are the
+// ids of removed objects.
 func (b *builder) clearLastAdded(last **int, ids []int) {
 	if *last != nil && slices.Contains(ids, **last) {
 		*last = nil

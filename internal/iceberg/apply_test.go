@@ -432,7 +432,7 @@ func TestDocumentWithReferencedSnapshotsOnly(t *testing.T) {
 
 func TestManySnapshotsInOneCommit(t *testing.T) {
 	t.Parallel()
-	// Use more entries than the limit for a linear search.
+	// Add so many snapshots that the builder switches from a linear search to an index.
 	var updates []string
 	for i := int64(1); i <= 100; i++ {
 		updates = append(updates, addSnapshot(i, i, testNow, ""), fmt.Sprintf(`{"action":"set-snapshot-ref","ref-name":"r%d","type":"tag","snapshot-id":%d}`, i, i))
@@ -564,7 +564,8 @@ func TestSameContent(t *testing.T) {
 	}
 }
 
-// Engines that expire snapshots send a separate update for each snapshot, and another for its statistics.
+// Engines that expire snapshots send a separate update for each snapshot, and another for its statistics. These updates must be merged, and
+// must have the same result as a single update for all snapshots.
 func TestSnapshotsRemovedOneByOne(t *testing.T) {
 	t.Parallel()
 	base := withSnapshots(t, newTable(t, "2", nil), 20)

@@ -5,17 +5,18 @@ import "bytes"
 // The memory for a text is estimated before the text is parsed, so that a node can refuse the text in time.
 // TestCostsCoverTheHeap compares the estimates with the real heap.
 const (
-	// BodyCopies is how many copies of a commit's text a node holds. They include the request body, its compacted and decoded forms,
-	// the document and the transaction. Half of the copies are in the Raft log and the state, which also receive the commits of other
+	// BodyCopies is how many copies of a commit's text a node holds. They include the request body, its compacted and decoded forms, the
+	// document and the transaction. Half of the copies are in the Raft log and the state. A node also holds that half for the commits of other
 	// nodes.
 	BodyCopies = 16
-	// FileCopies is the same for a metadata file, which passes through the log in small parts.
+	// FileCopies is how many copies of a metadata file's text a node holds. It is lower than BodyCopies, because a file passes through the Raft
+	// log in small parts.
 	FileCopies = 3
 	// valueBytes is the memory for one value or member while it is parsed, checked and applied.
 	valueBytes = 200
 	// keptValueBytes is the memory for a value or member that a table keeps after parsing.
 	keptValueBytes = 80
-	// pathCopies is how many copies of a field's name a schema holds for each field nested in that field.
+	// pathCopies is how many copies of a nested field's path a schema holds. Each path repeats the names of the enclosing fields.
 	pathCopies = 4
 )
 
@@ -131,8 +132,8 @@ func (t *Table) DecodedBytes() int64 {
 	return n
 }
 
-// ChangeCost estimates the memory for applying updates to a table, besides the table and the updates. It does
-// not depend on the table's history.
+// ChangeCost estimates the extra memory that is needed to apply updates to a table. The estimate excludes the memory of the table and of the
+// updates themselves. It does not depend on the table's history.
 func (t *Table) ChangeCost(ups []Update) int64 {
 	all := false
 	for _, u := range ups {

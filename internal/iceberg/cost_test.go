@@ -26,7 +26,8 @@ func liveHeap() int64 {
 	return int64(stats.HeapAlloc)
 }
 
-// The heap that a commit uses at its end must be below the estimate, with room to spare for its copies in the Raft log.
+// The heap that is in use at the end of a commit must be below the estimate. The estimate must also leave room for the commit's copies in the
+// Raft log.
 func TestCostsCoverTheHeap(t *testing.T) { //nolint:paralleltest // it measures the heap
 	columns := func(n int) string {
 		return `{"type":"struct","fields":[` + repeated(n, `{"id":%[1]d,"name":"%[1]x","type":"int","required":false}`) + `]}`

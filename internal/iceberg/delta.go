@@ -26,7 +26,7 @@ type Delta struct {
 	RowsChanged []string
 }
 
-// add adds an update. Its members are pairs of a name and JSON.
+// add appends an update with the given action and JSON members to d.Updates.
 func (d *Delta) add(action string, members ...jsonread.Member) {
 	dst := jsonread.AppendStringMember([]byte{'{'}, "action", action)
 	for _, m := range members {
@@ -46,8 +46,8 @@ func valued(name string, value any) jsonread.Member {
 	return jsonread.Member{Name: name, Raw: raw}
 }
 
-// TableDelta compares two versions of a table. For a new table, the argument before is nil. The caller may omit the logs from both
-// versions, and the snapshots that the versions share.
+// TableDelta compares two versions of a table. For a new table, the parameter named before is nil. The caller may omit the logs from both
+// versions. It may also omit the snapshots that the versions share.
 func TableDelta(before, after *Table) Delta {
 	if before == nil {
 		d := TableDelta(&Table{head: head{currentSchemaID: lastAdded, defaultSpecID: lastAdded, defaultSortOrderID: lastAdded, currentSnapshotID: noSnapshot}}, after)
@@ -334,8 +334,8 @@ func (d *Delta) statistics(before, after *Table, l List, name string) {
 	}
 }
 
-// AppendDelta describes one of several appends that were committed together as one version.
-// If last is set, the Delta also lists the snapshots that expired.
+// AppendDelta describes one of several appends that were committed together as one version. If the parameter last is true, the Delta also
+// lists the snapshots that expired.
 func AppendDelta(before, after *Table, snapshotID int64, branch string, last bool) Delta {
 	var d Delta
 	if raw, ok := after.snapshotJSON(snapshotID); ok {

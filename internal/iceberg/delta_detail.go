@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// maxNames limits the columns and properties that the description of a change names.
+// maxNames limits how many columns or properties are named in the description of a change.
 const maxNames = 5
 
 // The types of a Detail. The management API has the same types.
@@ -43,7 +43,8 @@ func propertiesDetail(typ string, names []string) Detail {
 	return Detail{Type: typ, Properties: names[:min(len(names), maxNames)], Count: len(names)}
 }
 
-// reduceDetails removes the hidden counts, and the names of properties that may be paths, from both d.Summary and d.Details.
+// reduceDetails removes the information that the outline hides from d.Summary and d.Details. It removes the counts unless o.Counts is set. It
+// also removes property names that may be paths.
 func (o Outline) reduceDetails(d *Delta) {
 	for i, detail := range d.Details {
 		namesPath := slices.ContainsFunc(detail.Properties, func(name string) bool { return strings.Contains(name, "/") })

@@ -19,7 +19,7 @@ const (
 	defaultMaxSnapshotAgeMs = 5 * 24 * 60 * 60 * 1000
 )
 
-// PropEraseWithin is the time within which deleted data must leave the store.
+// PropEraseWithin is the property that sets the time within which deleted data must be erased from the store.
 const PropEraseWithin = "floeberg.erase-within"
 
 // IsDeadline reports whether a value of PropEraseWithin asks for erasure. "off" overrides an inherited deadline.
@@ -247,6 +247,6 @@ func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
 	return line[:last+1]
 }
 
-// PropKeepForReaders appears only in a table's effective properties. If it is set, the snapshots that streaming and
-// incremental readers need are retained even if a minimum number of snapshots is configured.
+// PropKeepForReaders is never stored in a table. The catalog may add it when it merges a table's inherited properties. If it is set, the
+// snapshots that streaming and incremental readers need are retained even if a minimum number of snapshots is configured.
 const PropKeepForReaders = "floeberg.keep-for-readers"

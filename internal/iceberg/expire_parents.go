@@ -48,7 +48,8 @@ func parentOf(snapshot []byte) (int64, bool) {
 	return 0, false
 }
 
-// blockingUpserts returns the ids of the snapshots whose parent id must be removed, because the parent has expired and the id blocks Flink's upserts.
+// blockingUpserts returns the ids of the snapshots that block Flink's upserts. Such a snapshot refers to an expired parent, so its parent id
+// must be removed.
 func (t *Table) blockingUpserts() map[int64]bool {
 	if t.formatVersion < 3 || !t.takesUpserts() {
 		return nil
@@ -74,7 +75,8 @@ func (b *builder) mayBlockUpserts() bool {
 	if b.expires || b.formatVersion != b.base.formatVersion || b.properties[propUpsert] != b.base.properties[propUpsert] {
 		return true
 	}
-	// The first upsert may come after an expiry. The first snapshot in the list has a parent id only if that parent has expired.
+	// This commit may be the table's first upsert, and an earlier expiry may have left a parent id. Look at the oldest snapshot: if it has a
+	// parent id, that parent has expired.
 	for first := range b.lists[Snapshots].all() {
 		if _, expired := parentOf(first.raw); !expired {
 			return false

@@ -12,7 +12,8 @@ import (
 // A summary key with one of these prefixes does not keep a snapshot from expiring.
 const PropIgnoreSummaryKeys = "floeberg.maintenance.ignore-summary-keys"
 
-// plainKeys are the prefixes of summary keys that only describe a commit, or that always appear together with a stream's key.
+// plainKeys are the prefixes of summary keys that need not keep a snapshot from expiring. Such a key only describes a commit, or always
+// appears together with a key that identifies a stream.
 var plainKeys = []string{
 	"operation", "added-", "deleted-", "removed-", "total-", "manifests-", "entries-processed", "changed-partition-count", "partitions.",
 	"partition-summaries-included", "replace-partitions", "wap.id", "published-wap-id", "source-snapshot-id", "engine-name", "engine-version",
@@ -26,7 +27,7 @@ var positionWords = []string{
 	"batch", "bookmark", "checkpoint", "committed", "cursor", "epoch", "frontier", "idempoten", "lsn", "offset", "position", "progress", "transaction", "txn", "watermark",
 }
 
-// isStreamKey reports whether Flink, Spark or Kafka Connect finds its last commit by a key.
+// isStreamKey reports whether Flink, Spark or Kafka Connect uses the given summary key to find its last commit.
 func isStreamKey(key string) bool {
 	return key == flinkJobKey || key == sparkQueryKey || isKafkaOffsets(key)
 }

@@ -37,8 +37,8 @@ const (
 	goldenMetadata = "s3://b/t/metadata/prev.json"
 )
 
-// tableDifferences lists the cases in which floeberg deliberately differs from Iceberg's Java library. why gives the reason. want
-// is the expected error, or nil if floeberg accepts the input.
+// tableDifferences lists the cases in which floeberg deliberately differs from Iceberg's Java library. Each case has a reason and the expected
+// error. If floeberg accepts the input, the error is nil.
 var tableDifferences = map[string]struct {
 	why  string
 	want error
@@ -87,8 +87,7 @@ func undoCommit(m map[string]any) {
 	m["metadata-log"] = []any{}
 }
 
-// sameText are the kinds of Java's errors whose text clients and their tests
-// rely on.
+// sameText lists the Java exceptions for which floeberg's error text must equal Java's, because clients and their tests rely on the text.
 var sameText = []string{"CommitFailedException", "RetryableValidationException"}
 
 func TestGoldenTableUpdates(t *testing.T) {
@@ -304,8 +303,8 @@ func TestGoldenDocuments(t *testing.T) {
 	}
 }
 
-// checkHolds checks that the value after contains everything in the value before. Numbers must have the same text.
-// Null means the same as absent, and -1 is how versions 1 and 2 say that there is no snapshot.
+// checkHolds compares two JSON values: the parameter named after must contain everything in the parameter named before. Numbers must have the
+// same text. Null means the same as absent. In versions 1 and 2, -1 means that there is no snapshot.
 func checkHolds(t *testing.T, path string, before, after any) {
 	t.Helper()
 	switch before := before.(type) {
@@ -343,7 +342,8 @@ func checkHolds(t *testing.T, path string, before, after any) {
 	}
 }
 
-// checkStored applies changes to base.Parts(), and checks that the result and got.Head() rebuild got's document.
+// checkStored applies the changes to the stored parts of base. It then checks that these parts, together with got.Head(), reproduce
+// got.Document().
 func checkStored(t testing.TB, base, got *iceberg.Table, changes iceberg.Changes) {
 	t.Helper()
 	if changes.Empty {

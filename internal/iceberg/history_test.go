@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// TestLongHistory changes a table whose versions share most of their text.
+// TestLongHistory commits repeatedly to a table with many snapshots. The versions share most of their text, so the test checks that a commit
+// leaves its base unchanged, and that each new version is stored correctly.
 func TestLongHistory(t *testing.T) {
 	t.Parallel()
 	const count = 2500

@@ -101,7 +101,7 @@ func (t *Table) BranchAheadOfMain() string {
 	return ""
 }
 
-// OwnUpdates returns updates that the catalog makes by itself. They pass the same checks as those of a client.
+// OwnUpdates builds updates for a commit that the catalog makes by itself. The updates pass the same checks as a client's updates.
 func OwnUpdates(ctx context.Context, updates ...map[string]any) ([]Update, error) {
 	raw, err := json.Marshal(updates)
 	if err != nil {
@@ -133,7 +133,7 @@ func (t *Table) StatisticsFiles() (files []string, err error) {
 	return files, err
 }
 
-// DataFileTotals returns the number of data files by snapshot id, as far as the summaries count them.
+// DataFileTotals returns the number of data files by snapshot id. It omits a snapshot if the snapshot's summary lacks that number.
 func (t *Table) DataFileTotals() map[int64]int64 {
 	totals := map[int64]int64{}
 	for it := range t.lists[Snapshots].all() {

@@ -31,7 +31,8 @@ var (
 	countInProperty = regexp.MustCompile(`^(numRows|numFiles|totalSize|rawDataSize)$|^trino\.stats\.`)
 	// boundInProperty matches Spark's statistics, which can have the minimum and maximum of a column.
 	boundInProperty = regexp.MustCompile(`^spark\.sql\.statistics\.`)
-	// storagePath matches a location, and a name that ends with one.
+	// storagePath matches a text that starts with a slash or with a URI scheme. The scheme may contain dots, so a dotted property name that ends
+	// with a location also matches.
 	storagePath = regexp.MustCompile(`^(/|[\w.+-]+:/)`)
 )
 

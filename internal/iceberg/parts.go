@@ -73,8 +73,8 @@ type Part struct {
 // chunkBytes limits the text of a chunk, unless a single element is larger.
 const chunkBytes = 64 << 10
 
-// list is one list of parts. Versions of a table share most of its chunks in memory, so a
-// change costs the same however long the list is.
+// list is one list of parts. The versions of a table share most of the list's chunks in memory, so the cost of a change does not depend on the
+// length of the list.
 type list struct {
 	chunks []*chunk
 	own    *chunk // the last chunk if no other version has it: it may still grow
@@ -260,7 +260,8 @@ func splitHead(stored []byte) (ordinals, members []byte, ok bool) {
 	return rest[:i], rest[i+2 : len(rest)-1], true
 }
 
-// IsSmallHead reports whether a stored head is small.
+// IsSmallHead reports whether a stored head has the small form, in which schemas, partition specs and the like are stored as separate parts
+// (see Table.WithSmallHead).
 func IsSmallHead(stored []byte) bool {
 	ordinals, _, ok := splitHead(stored)
 	return ok && bytes.Count(ordinals, []byte{','}) == numLists-1

@@ -6,9 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// LateReplacement returns the parentless snapshot of a commit such as CREATE OR REPLACE TABLE. It returns true only if the
-// snapshot's sequence number or row ids are already taken, and the catalog's maintenance alone has taken them. The Java client
-// can't resolve this conflict: each retry sends the same snapshot, and fails again.
+// LateReplacement returns the parentless snapshot of a commit such as CREATE OR REPLACE TABLE. It returns true only if the snapshot's sequence
+// number or row ids are already taken, and no writer other than the catalog's maintenance took them. The Java client can't resolve this
+// conflict: each retry sends the same snapshot, and fails again.
 func LateReplacement(t *Table, ups []Update) (*Append, bool) {
 	adds := func(u Update) bool { return u.snapshot != nil }
 	i := slices.IndexFunc(ups, adds)

@@ -7,8 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// Requirement is a condition of a commit. It is immutable and can be checked against
-// several versions.
+// Requirement is a condition of a commit. It is immutable, so it can be checked against several versions of a table or view.
 type Requirement struct {
 	kind  string
 	table func(base *Table) error // nil if not applicable to tables

@@ -61,7 +61,8 @@ func (t *Table) Retention() (Retention, error) {
 	return Retention{days, column}, nil
 }
 
-// retentionColumn follows a column through renames: the newest schema with the name gives the field id.
+// retentionColumn returns the column that PropRetainBy names, even if that column was renamed. It takes the field id from the current schema,
+// or else from the newest schema that has the name.
 func (t *Table) retentionColumn() (types.NamedField, error) {
 	name := t.properties[PropRetainBy]
 	current, err := t.currentSchema().Index()

@@ -94,7 +94,8 @@ func (b *reverter) revertProperties() {
 	}
 }
 
-// PropPurgeOnDrop makes a drop without a purge delete the files after a delay.
+// PropPurgeOnDrop is a table property. If it is true, the files of a dropped table are deleted after a delay, even if the client did not
+// request a purge.
 const PropPurgeOnDrop = "floeberg.purge-on-drop"
 
 // KeepSafeguards copies the properties that an undo must not change from the map current to the map earlier. It returns the

@@ -36,9 +36,9 @@ func (b *reverter) anyRetyped(sources []int) bool {
 	return slices.ContainsFunc(sources, func(id int) bool { return b.retyped[id] })
 }
 
-// revertSpecs restores the earlier partition specs, and reports whether it removed the fields of a later spec. A spec whose fields
-// are removed stays in the table under its id, because a writer may still commit files with that id. If a new spec reused the id,
-// the partition values of those files would change their meaning.
+// revertSpecs restores the earlier partition specs, and reports whether it emptied or replaced a later spec. An emptied spec stays in the
+// table under its id, because a writer may still commit files with that id. If a new spec reused the id, the partition values of those files
+// would change their meaning.
 func (b *reverter) revertSpecs(schema *types.SchemaIndex) (removed bool) {
 	specs := slices.Clone(b.specs)
 	for i, spec := range specs {
@@ -67,7 +67,8 @@ func (b *reverter) revertSpecs(schema *types.SchemaIndex) (removed bool) {
 	return removed
 }
 
-// needsSpec reports whether the table may need a spec again after the revert. A client had removed the spec as unused.
+// needsSpec reports whether the table may need the given spec after the revert. The spec comes from the earlier version, and a client has
+// since removed it as unused.
 func (b *reverter) needsSpec(spec *types.PartitionSpec) bool {
 	return spec.ID == b.Earlier.defaultSpecID || slices.ContainsFunc(b.Earlier.allRefs(), func(ref namedRef) bool { return !b.hasSnapshot(ref.SnapshotID) })
 }

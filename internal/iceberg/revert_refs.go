@@ -94,7 +94,7 @@ func (b *reverter) bringBackSchema(schema *types.Schema) (whyNot string) {
 	return ""
 }
 
-// bringBackPositions restores the snapshots of the earlier version that an expiry would always have retained. A writer searches
+// bringBackPositions restores the snapshots of the earlier version that an expiry retains regardless of their age. A streaming writer searches
 // these snapshots for its last commit. If that commit is missing, the writer writes its rows a second time.
 func (b *reverter) bringBackPositions() {
 	if b.Returned == nil {
@@ -147,7 +147,7 @@ func (b *reverter) warnOfStreams() {
 	}
 }
 
-// emptyMark is in the name of the manifest list of a snapshot from emptyMain.
+// emptyMark identifies the snapshots that emptyMain creates. It is part of the path of their manifest lists.
 const emptyMark = "/metadata/snap-empty-"
 
 // emptyMain gives the main branch a snapshot without files. It does not remove the branch, because without a main branch DuckDB

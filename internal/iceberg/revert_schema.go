@@ -51,7 +51,8 @@ func (b *reverter) revertSchema() error {
 	return b.setCurrentSchema(lastAdded)
 }
 
-// widened returns a copy of fields in which each field can also hold its values from the later schema, if its type can be widened that far.
+// widened returns a copy of fields. It widens each field so that the field can also hold the values written with the later schema. If a type
+// can't be widened that far, the type stays unchanged.
 func (b *reverter) widened(fields []types.Field, later *types.SchemaIndex) []types.Field {
 	fields = slices.Clone(fields)
 	for i := range fields {

@@ -32,7 +32,7 @@ func parseSnapshot(raw []byte) (Snapshot, error) {
 	return readSnapshot(r), r.Err
 }
 
-// readSnapshot checks all members of a snapshot and decodes those that the rules need.
+// readSnapshot checks all members of a snapshot, and decodes the members that the type Snapshot holds.
 func readSnapshot(r *jsonread.Reader) Snapshot {
 	s := Snapshot{
 		ID:          r.Long("snapshot-id"),
@@ -97,8 +97,8 @@ func storedLong(raw []byte, name string) (int64, error) {
 	return 0, formaterr.Corrupt(formaterr.Invalidf("Stored element has no %s: %s", name, jsonread.Excerpt(raw)))
 }
 
-// canonicalElement prepares an element of a growing array for storage. It removes null
-// members and writes the snapshot id first, so that a scan finds it quickly.
+// canonicalElement prepares the JSON of a snapshot or a statistics file for storage. It removes null members. It writes the snapshot id first,
+// so that storedLong finds the id quickly.
 func canonicalElement(raw []byte, snapshotID int64) []byte {
 	dst := make([]byte, 0, len(raw))
 	dst = jsonread.AppendIntMember(append(dst, '{'), "snapshot-id", snapshotID)

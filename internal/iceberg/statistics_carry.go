@@ -9,7 +9,7 @@ import (
 // distinctValuesBlob is the type of the blobs that ANALYZE writes. They describe rows. Blobs of other types may describe files.
 const distinctValuesBlob = "apache-datasketches-theta-v1"
 
-// statisticsBySnapshot returns the elements of statistics by their snapshots.
+// statisticsBySnapshot maps snapshot ids to the JSON entries of their statistics files.
 func (t *Table) statisticsBySnapshot() (map[int64][]byte, error) {
 	all := map[int64][]byte{}
 	for it := range t.lists[Statistics].all() {

@@ -16,8 +16,9 @@ type Table struct {
 	lists [numLists + 1]list
 }
 
-// WithSmallHead returns the table with a small head (see Head). In that form, schemas, partition specs, sort orders, encryption keys
-// and properties are also stored as parts. Later versions of the table keep that form.
+// WithSmallHead returns the table with a small head. The head is the metadata document without its separately stored parts (see Head). With a
+// small head, schemas, partition specs, sort orders, encryption keys and properties are also stored as parts. Later versions of the table keep
+// that form.
 func (t *Table) WithSmallHead() *Table {
 	out := *t
 	out.separate()
@@ -309,7 +310,7 @@ func (t *Table) Locations() ([]NamedLocation, error) {
 	return found, nil
 }
 
-// allRefs returns the refs with the main branch, which old documents leave out.
+// allRefs returns all refs. It adds the main branch if the document leaves it out, as old documents do.
 func (h *head) allRefs() []namedRef {
 	if i, ok := findRef(h.refs, MainBranch); !ok && h.currentSnapshotID != noSnapshot {
 		return slices.Insert(slices.Clone(h.refs), i, newRef(MainBranch, Ref{SnapshotID: h.currentSnapshotID, Type: Branch}))

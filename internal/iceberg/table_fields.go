@@ -21,7 +21,7 @@ func (t *Table) Schema(id *int) *types.Schema {
 	return t.schema(*id)
 }
 
-// SchemasSince returns first, followed by the schemas that may have been current after it.
+// SchemasSince returns the given schema, followed by the schemas that may have been current at a later time.
 func (t *Table) SchemasSince(first *types.Schema) []*types.Schema {
 	out := []*types.Schema{first}
 	for _, s := range t.schemas {

@@ -53,8 +53,8 @@ func ReadViewSchemaHistory(document []byte) (*types.SchemaHistory, error) {
 	return v.SchemaHistory()
 }
 
-// WithSchemasOf returns a copy of the view that also contains the schemas of base that have since expired. It returns
-// nil if no schema has expired.
+// WithSchemasOf returns a copy of v that also contains the schemas that have expired since an earlier version of the view. If no schema has
+// expired, it returns nil.
 func (v *View) WithSchemasOf(base *View) *View {
 	expired := slices.DeleteFunc(slices.Clone(base.schemas), func(s *types.Schema) bool { return slices.Contains(v.schemas, s) })
 	if len(expired) == 0 {

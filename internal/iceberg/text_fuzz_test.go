@@ -33,7 +33,7 @@ func FuzzNamesInQuery(f *testing.F) {
 	})
 }
 
-// tableWithDate is the format of a table's metadata. Its argument is the JSON of the properties.
+// tableWithDate is a format string for the metadata of a table with one date column. Its argument is the JSON of the properties.
 const tableWithDate = `{"format-version":1,"location":"s3://b/t","last-updated-ms":1,"last-column-id":1,"partition-spec":[],
 "schema":{"type":"struct","fields":[{"id":1,"name":"day","required":false,"type":"date"}]},"properties":%s}`
 
@@ -65,7 +65,7 @@ func FuzzRetention(f *testing.F) {
 	})
 }
 
-// FuzzOutline checks that an outline has no manifest lists or statistics, and is its own outline.
+// FuzzOutline checks that an outline has no manifest lists or statistics, and that taking the outline a second time changes nothing.
 func FuzzOutline(f *testing.F) {
 	f.Add(`{"snapshots":[{"snapshot-id":9007199254740993,"manifest-list":"s3://b/m","summary":{"total-records":"1"}}],"statistics":[]}`)
 	f.Add(`{"schemas":[{"fields":[{"initial-default":1}]}],"properties":{"numRows":"1","path":"s3://b"}}`)

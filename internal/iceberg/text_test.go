@@ -83,7 +83,7 @@ func TestJSONAgreesWithStandardLibrary(t *testing.T) {
 	}
 }
 
-// The time to process a request must not grow with its depth times its size.
+// The time to process a request must not be proportional to the product of its nesting depth and its size.
 func TestDeepAndLargeElementIsReadOnce(t *testing.T) {
 	t.Parallel()
 	const depth, size = 300, 1 << 20

@@ -10,8 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Update is a change to a table or view. It is immutable and can be applied to several
-// versions.
+// Update is a change to a table or view. It is immutable, so it can be applied to several versions of that table or view.
 type Update struct {
 	action    string
 	table     func(*builder) error     // nil if not applicable to tables
@@ -386,8 +385,8 @@ func readRemoveEncryptionKey(r *jsonread.Reader) Update {
 	return Update{table: func(b *builder) error { b.removeEncryptionKey(id); return nil }}
 }
 
-// reservedProperties duplicate members of the document. Some clients send them. They are
-// not stored, because they could contradict those members.
+// reservedProperties lists the properties that duplicate members of the metadata document. Some clients send these properties. The catalog
+// does not store them, because they could contradict the document's members.
 var reservedProperties = []string{
 	"format-version", "uuid", "snapshot-count", "current-snapshot-summary", "current-snapshot-id",
 	"current-snapshot-timestamp-ms", "current-schema", "default-partition-spec", "default-sort-order",

@@ -221,7 +221,7 @@ func (b *viewBuilder) setCurrentVersion(id int) error {
 		return nil
 	}
 	b.currentVersionID, b.changed = id, true
-	// An existing version becomes current now, not at its own timestamp.
+	// If the version existed before this commit, log the current time instead of the version's own timestamp.
 	at := version.timestampMs
 	if !slices.Contains(b.addedVersions, id) {
 		at = b.env.NowMs

@@ -29,7 +29,7 @@ func TestWalk(t *testing.T) {
 			}
 			before := string(table.Document())
 			env := testEnv(now)
-			// From some commit on, the cluster supports small heads.
+			// Simulate an upgrade: starting at a random commit, the cluster supports small heads (see Table.WithSmallHead).
 			env.SmallHead = table.HasSmallHead() || rapid.IntRange(0, 5).Draw(rt, "small head") == 0
 			next, changes, err := applyRaw(env, table, nil, []byte(list(updates...)))
 			if string(table.Document()) != before {

@@ -13,7 +13,7 @@ import (
 // warehouse ends there, and has no lower levels.
 type Chain struct {
 	Warehouse map[string]string
-	// Namespaces begin at the top level.
+	// Namespaces lists the namespaces from the outermost to the innermost.
 	Namespaces []*state.Namespace
 	Table      *iceberg.Table
 	// Mixed is true while the cluster may still have nodes of release 0.4, which ignore some properties on namespaces; see IsNew.
@@ -35,7 +35,7 @@ const (
 type Setting struct {
 	Name, Value string
 	Origin      Origin
-	// Namespace is set with FromNamespace.
+	// Namespace is the path of the namespace that sets the value. It is set only if Origin is FromNamespace.
 	Namespace []string
 	// Ignored is the path of a nearer namespace whose value for the property is ignored, or nil. An older release stored that value
 	// without applying it. The value has no effect until a user sets it again.
@@ -49,7 +49,8 @@ type Setting struct {
 // IsTrue reports whether a boolean property is true.
 func (s Setting) IsTrue() bool { return strings.EqualFold(s.Value, "true") }
 
-// Get returns the value of the nearest level that has a property.
+// Get returns the effective value of a property. The lowest level that sets the property wins: first the table, then the namespaces from the
+// innermost outward, then the warehouse.
 func (c Chain) Get(name string) Setting {
 	if c.Table != nil {
 		if value, given := c.Table.Property(name); given {
@@ -88,7 +89,7 @@ func keepsMore(value string, than Setting) bool {
 	return false
 }
 
-// Effective returns the table with the inherited values among its properties. It must not be stored.
+// Effective returns the table with the inherited values added to its properties. The returned table must not be stored.
 func (c Chain) Effective() *iceberg.Table {
 	inherited := map[string]string{}
 	for _, p := range properties {

@@ -17,12 +17,12 @@ import (
 
 // The cluster's defaults on which a deadline depends.
 const (
-	// DefaultHistoryAge is also the delay before unused files are deleted.
+	// DefaultHistoryAge is how long the catalog keeps its history by default. It is also the default delay before unused files are deleted.
 	DefaultHistoryAge = 7 * timetext.Day
 	// DefaultInterval is the time from a commit to the maintenance run that follows it.
 	DefaultInterval = time.Hour
-	// GatherShare limits how long files that are due for deletion may wait, so that they can be deleted in one batch. The limit is
-	// the delete delay divided by GatherShare.
+	// GatherShare sets how much longer a file may be kept after it is due for deletion: at most the delete delay divided by GatherShare. This
+	// wait lets the catalog delete many files in one batch.
 	GatherShare = 7
 )
 
@@ -30,7 +30,8 @@ const (
 // a time.Duration.
 const maxRewrites, maxAgeMs = 30, 1 << 43
 
-// Deadline is the value of EraseWithin, with the time between two rewrites. Both are 0 without a deadline.
+// Deadline describes an erasure deadline. WithinMs is the value of the property EraseWithin, and PeriodMs is the time between two rewrites of
+// the table. If there is no deadline, both are 0.
 type Deadline struct{ WithinMs, PeriodMs uint64 }
 
 // Deadline returns the erasure deadline. If the retention settings make it impossible to meet, Deadline returns both the deadline and an error.
@@ -59,7 +60,8 @@ func (c Chain) Deadline(v *state.View) (Deadline, error) {
 	// The rewrite, the expiry and the deletion can each wait for one interval.
 	needed := min(age, maxAgeMs) + delay + delay/GatherShare + 3*cmp.Or(settings.IntervalMs, uint64(DefaultInterval.Milliseconds()))
 	d := Deadline{WithinMs: uint64(within.Milliseconds())}
-	// Two thirds of the spare time are left for retries, gaps between jobs, and orphan files.
+	// The spare time is the deadline minus the needed time. The period between rewrites takes one third of it. The rest is left for retries,
+	// gaps between jobs, and orphan files.
 	d.PeriodMs = max(d.WithinMs/maxRewrites, (d.WithinMs-min(needed, d.WithinMs))/3)
 	if least := needed + needed/(maxRewrites-1); d.WithinMs < least {
 		return d, ledger.Refuse(ledger.KindInvalid, "The deadline %s=%s can't be met: snapshots stay for %s, and their files for another %s. "+

@@ -88,7 +88,7 @@ func (in *Installation) checkEarlierSource(related []storedCluster) error {
 	return fmt.Errorf("this machine began to restore cluster %s, but %w; to keep the source, add --cluster-id %s; %s", in.Source, reason, in.Source, startOver)
 }
 
-// checkNotMember refuses a drill at an address to which production's proxies send requests.
+// checkNotMember refuses a restore drill at the address of one of c's members, because production's proxies send requests to that address.
 func (c storedCluster) checkNotMember(address string) error {
 	for _, m := range c.Members {
 		if host, _, _ := net.SplitHostPort(m.Address); host == address {

@@ -25,7 +25,7 @@ import (
 // Cluster describes a new cluster. Both maps are keyed by the name of the setting.
 type Cluster struct {
 	Settings map[string]string
-	// Files has the contents for the settings in givenFiles.
+	// Files has the contents of the files that the operator supplied. givenFiles lists the settings that take such a file.
 	Files map[string][]byte
 	// RemoteSigning is true if the store's STS must not be tried.
 	RemoteSigning bool
@@ -149,7 +149,7 @@ func (c Cluster) AddTo(b *bundle.Bundle) {
 	maps.Copy(b.Settings, c.Settings)
 }
 
-// newBundle generates the keys of a new cluster.
+// newBundle returns the bundle of a new cluster, with c's settings and newly generated keys.
 func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
 	b := &bundle.Bundle{Format: bundle.Format, Settings: map[string]string{}, Files: map[string][]byte{}, AdminKey: authn.MintKey()}
 	add := func(setting, path string, data []byte) { b.Settings[setting], b.Files[path] = path, data }

@@ -65,7 +65,8 @@ func (in *Installation) settings() map[string]string {
 	return s
 }
 
-// render computes the files, and loads the configuration from copies in the scratch directory.
+// render computes the contents of the installation's files. It also loads the planned configuration, using copies of the keys and certificates
+// in the scratch directory.
 func (in *Installation) render() (err error) {
 	in.files = maps.Clone(in.Bundle.Files)
 	if err := in.issueCertificate(); err != nil {
@@ -113,8 +114,8 @@ func below(root string, settings map[string]string) map[string]string {
 	return moved
 }
 
-// isolateDrill removes the settings and keys by which a drill's node could affect production. The node learns that it is part of a
-// drill only when the restore has ended. Until then, it would write to production's warehouse and backup store.
+// isolateDrill removes the settings and keys by which a drill's node could affect production. The node learns that it is part of a drill only
+// when the restore has ended. With those settings, the node would write to production's warehouse and backup store until then.
 func (in *Installation) isolateDrill(settings map[string]string) {
 	delete(in.files, settings["cluster-ca-key"])
 	delete(in.files, settings["proxy-key"])

@@ -40,7 +40,7 @@ const (
 
 // Machine is the host of a node.
 type Machine struct {
-	// Root is the prefix of all its paths; "" outside of tests.
+	// Root is prepended to all file paths on the machine. It is "" outside of tests.
 	Root string
 	// UID and GID are those of the service's user.
 	UID, GID int

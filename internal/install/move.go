@@ -43,8 +43,8 @@ func (m *Machine) MovableSettings() (*config.Config, map[string]string, error) {
 	return cfg, values, err
 }
 
-// RemoveSettings removes the given settings from the machine's files, and returns the paths of copies of the original files. The
-// node's copy of the cluster settings must already contain the values.
+// RemoveSettings removes the given settings from the machine's files. It first saves a copy of each file that it edits, and returns the paths
+// of these copies. The cluster settings that the node has saved must already contain the values.
 func (m *Machine) RemoveSettings(values map[string]string) (copies []string, _ error) {
 	cfg, err := m.config()
 	if err != nil {

@@ -20,12 +20,12 @@ const (
 	openPorts   = "open TCP 8181 to 8183 and UDP 8183 between the machines, in both directions"
 )
 
-// Node has what differs between the machines. Empty fields get defaults.
+// Node holds the settings that differ from machine to machine. Empty fields get defaults.
 type Node struct {
 	ID        string `json:"id"`
 	Address   string `json:"address"`
 	Interface string `json:"interface"`
-	// Nonvoter is a read replica. It has no proxies, because it is usually at another site.
+	// Nonvoter is true for a read replica. A read replica has no proxies, because it is usually at another site.
 	Nonvoter bool `json:"nonvoter,omitempty"`
 }
 
@@ -79,7 +79,8 @@ func dial(ctx context.Context, host, port string) error {
 	return conn.Close()
 }
 
-// checkName checks the catalog's name and its virtual IP, which must be free on the first machine.
+// checkName checks the catalog's DNS name and virtual IP before the first machine of a cluster is installed. No other machine may be using the
+// virtual IP.
 func (in *Installation) checkName(ctx context.Context) error {
 	name, virtual := in.Config.Proxy.Name, in.Config.Proxy.VirtualIP
 	if in.Kind == Join || in.Kind == Drill {

@@ -27,20 +27,20 @@ type Request struct {
 	// Token is for Join. DryRun marks the join request as a dry run.
 	Token  join.Token
 	DryRun bool
-	// Recovery is the recovery file for Restore and Drill. ClusterID selects the backups, if it is set.
+	// Recovery is the recovery file for Restore and Drill. ClusterID is optional, and names the cluster to restore from the backup store.
 	Recovery  *bundle.Bundle
 	ClusterID string
 	// ToTime is the point in time to restore, or zero for the latest state.
 	ToTime time.Time
-	// RecoveryFile is written for the new cluster, if it is set.
+	// RecoveryFile is the path at which to write the new cluster's recovery file, or "" for none.
 	RecoveryFile string
 }
 
 // Installation is a new or an interrupted installation. Call Check, Write, Start and Finish in this order, and Close.
 type Installation struct {
 	record
-	// Config is the planned configuration. The files that it refers to are temporary copies. For a drill, it also contains
-	// production's warehouse and backup store.
+	// Config is the planned configuration. The files that it refers to are temporary copies. For a drill, Config also contains production's
+	// warehouse and backup store, which the installed files omit.
 	Config *config.Config
 
 	machine *Machine
@@ -115,8 +115,8 @@ func (in *Installation) plan(ctx context.Context) error {
 	return nil
 }
 
-// resumes reports whether the request continues an earlier installation. If it does not, resumes returns an error unless the
-// machine is free for a new installation.
+// resumes reports whether the request continues an earlier installation. If a new installation is needed but the machine is not free, resumes
+// returns an error.
 func (in *Installation) resumes(earlier *record) (bool, error) {
 	m, kind := in.machine, in.request.Kind
 	production := m.exists(caKeyFile) || (earlier != nil && earlier.Kind != Drill)

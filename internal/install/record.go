@@ -45,7 +45,7 @@ type record struct {
 	Generated []string `json:"generated,omitempty"`
 	// Source is the id of the cluster that is joined or restored.
 	Source string `json:"source,omitempty"`
-	// Backup is the id of the backup to name in the request when restoring the latest state. It is set only if another cluster has
+	// Backup is the id of the backup that the restore request names if it asks for the latest state. Backup is set only if another cluster has
 	// replaced Source.
 	Backup string `json:"backup,omitempty"`
 	// RestoreID identifies the restore, once it was requested.

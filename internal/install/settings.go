@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/install/bundle"
 )
 
-// clusterValues returns the node's first copy of the cluster settings. It returns nil for a drill, which ignores the cluster
+// clusterValues returns the cluster settings with which the node first starts. It returns nil for a drill, because a drill ignores the cluster
 // settings and keeps all settings in its own files.
 func (in *Installation) clusterValues() map[string]string {
 	switch in.Kind {
@@ -26,7 +26,8 @@ func (in *Installation) clusterValues() map[string]string {
 	return in.Bundle.ClusterValues()
 }
 
-// omitClusterSettings removes the cluster settings from the planned files, and returns the other settings.
+// omitClusterSettings returns the given settings without the cluster settings. If a cluster setting refers to a file, omitClusterSettings also
+// removes that file from the files to be written.
 func (in *Installation) omitClusterSettings(settings map[string]string) map[string]string {
 	own := maps.Clone(settings)
 	for _, s := range config.Settings() {
@@ -50,8 +51,8 @@ func (in *Installation) writeClusterSettings() error {
 	if err = errors.Join(err, os.MkdirAll(m.Root+dataDir, 0o700)); err != nil {
 		return err
 	}
-	// The service's user can create symbolic links in the data directory. os.Root keeps this root process from following one out
-	// of the directory.
+	// This process runs as root, and the service's user can create symbolic links in the data directory. os.Root prevents this process from
+	// following a link that leads out of the directory.
 	root, err := os.OpenRoot(m.Root + dataDir)
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ type storedCluster struct {
 	// lastWrite is the time of the cluster's last write to the store, by the store's clock. In a copy of the bucket, it
 	// is the time of the copy.
 	lastWrite time.Time
-	// successors are the clusters that were activated as its replacement.
+	// successors are the ids of the clusters that were activated to replace this cluster.
 	successors []string
 	// unactivated is true for a restored or recovered cluster whose activation is not in the store. Such a cluster may be an
 	// abandoned attempt. It may also have served production, because clients can commit before the activation.
@@ -116,9 +116,9 @@ func (c *storedCluster) readActivations(ctx context.Context, store backup.Store,
 	return nil
 }
 
-// relatives returns the clusters with one of the ids, with their ancestors and descendants. If the backups of a cluster's ancestors
-// were deleted, the cluster is recognized by its backup key. The empty cluster that a failed restore leaves behind does not count as
-// a relative.
+// relatives returns the clusters that have one of the ids, and the ancestors and descendants of those clusters. The backups of a cluster's
+// ancestors may have been deleted, so a cluster is also recognized by its backup key. A failed restore leaves an empty cluster behind, which
+// does not count as a relative.
 func relatives(all []storedCluster, ids, recipients []string) []storedCluster {
 	known := func(id string) bool { return id != "" && slices.Contains(ids, id) }
 	for i, c := range all {

@@ -140,7 +140,8 @@ func (in *Installation) Start(ctx context.Context) error {
 	case in.Configured():
 		err = in.startNode(ctx, "start")
 	case in.Kind != Join && in.Step < started:
-		// Only this start may bootstrap. Otherwise a lost data directory would become a second cluster.
+		// Only this start may bootstrap a cluster. If later starts could bootstrap too, a node that has lost its data directory would create a
+		// second cluster.
 		if err = in.restartWith(ctx, fmt.Sprintf("%sEXPECT=1\n%[1]sKEY=%s\n", bootstrapVariables, in.Bundle.AdminKey)); err != nil {
 			return err
 		}
@@ -154,7 +155,8 @@ func (in *Installation) Start(ctx context.Context) error {
 	return in.machine.Proxy.Systemctl(ctx, "enable", "floeberg")
 }
 
-// adminAddressLine matches the line of AdminFile with a node's IP address. It does not match a host name that the operator has put there.
+// adminAddressLine matches the line of AdminFile that contains a node's IP address. If the operator has replaced the address with a host name,
+// the line does not match.
 var adminAddressLine = regexp.MustCompile(`(?m)^export FLOEBERG_ADDR=https://([\d.]+|\[[\da-f:]+\]):` + httpPort + `$`)
 
 // updateAdminFile updates the node's address in an existing AdminFile when the machine rejoins a cluster.
@@ -201,7 +203,7 @@ func withoutBootstrap(environment []byte) (rest []byte) {
 	return rest
 }
 
-// NewRestoreID replaces RestoreID durably.
+// NewRestoreID generates a new RestoreID, and saves it to disk together with the requested point in time.
 func (in *Installation) NewRestoreID() error {
 	in.RestoreID, in.ToTime = uuid.NewString(), in.request.ToTime
 	return in.reach(started)
@@ -225,8 +227,8 @@ func (in *Installation) CheckRestorePoint() error {
 // Configured reports whether an earlier run has called Finish, so that clients may have used the catalog.
 func (in *Installation) Configured() bool { return in.Step >= configured }
 
-// Finish starts the proxies, which lets clients in. A rerun starts them again, because the package may have been
-// removed since.
+// Finish starts the proxies, so that clients can reach the catalog. A rerun starts the proxies again, because the package may have been
+// uninstalled in the meantime.
 func (in *Installation) Finish(ctx context.Context) error {
 	if err := in.reach(configured); err != nil {
 		return err

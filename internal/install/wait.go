@@ -33,7 +33,8 @@ const (
 // NodeURL returns the URL of this machine's node.
 func (in *Installation) NodeURL() string { return in.Node.url() }
 
-// Transport trusts only the cluster's CA and the company's certificate, and uses no HTTP proxy.
+// Transport returns an HTTP transport that connects directly, without an HTTP proxy. The transport trusts only the cluster's CA and the
+// certificate in the setting proxy-cert.
 func Transport(b *bundle.Bundle) *http.Transport {
 	roots := x509.NewCertPool()
 	for _, setting := range []string{"cluster-ca", "proxy-cert"} {

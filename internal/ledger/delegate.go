@@ -41,11 +41,11 @@ func (r Receipt) open(v *state.View) bool {
 	return err == nil && !written && v.Calendar.Steady(v.TimeMs) <= r.DeadlineMs
 }
 
-// Delegate hands a change to another node or goroutine, which applies it through Plan.Join. The function send delivers the change
-// and returns its outcome. If the outcome is unknown, Delegate finds out by trying to write the change's Receipt itself; see
-// withdraw.
+// Delegate hands a change to another node or goroutine, which applies the change through Plan.Join. The function send delivers the change and
+// returns the outcome. If the outcome is unknown, Delegate tries to write the change's Receipt itself. This write succeeds only if the change
+// was not applied; see withdraw.
 //
-// The result is a log index at which the change is applied. The index is 0 if the change was not applied and never will be. The
+// The result is a log index at which the state includes the change. If the change was not applied and never will be, the index is 0. The
 // caller can then try the change in another way.
 func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *cluster.ProposalResult) (index uint64, err error) {
 	if ch.Recorded != nil {

@@ -80,7 +80,7 @@ const (
 	// KindNotFound is returned when a metadata file is missing from the object store, or when the catalog has no record
 	// of a dropped object.
 	KindNotFound Kind = "not-found"
-	// KindGone is returned when history does not cover a point in time, or the files from that time may be deleted.
+	// KindGone is returned when history does not cover a point in time, or when the files from that time may already have been deleted.
 	KindGone Kind = "gone"
 	// KindUndoRefused is returned when an undo would remove more than its caller expects, or can't restore everything.
 	KindUndoRefused Kind = "undo-refused"
@@ -92,7 +92,7 @@ const (
 	KindCommitFailed Kind = "commit-failed"
 	// KindCommitUnknown is returned when a change was proposed and its outcome is unknown.
 	KindCommitUnknown Kind = "commit-unknown"
-	// KindRevoked is returned when a record that the caller's authorization depends on changed during the request.
+	// KindRevoked is returned when the caller's authorization depends on a record, and that record has changed during the request.
 	KindRevoked Kind = "revoked"
 	// KindUnavailable is returned when nothing was proposed and a retry is safe.
 	KindUnavailable Kind = "unavailable"
@@ -161,7 +161,7 @@ func MessageOf(err error) string {
 	return Brief(err.Error())
 }
 
-// Brief keeps the beginning and the end of a long text: the beginning names the
+// briefBegin and briefEnd are the numbers of bytes that Brief keeps at the beginning and at the end of a long message. The beginning names the
 // object, and the end often says what to do.
 const (
 	briefBegin = 1500

@@ -22,7 +22,7 @@ func findIdempotencyRecord(v *state.View, ch Change) (record *state.IdempotencyR
 		return nil, true, Refuse(KindKeyReused, "Idempotency-Key %s was used for another request; send a new key", ch.Key)
 	}
 	if then := record.WarehouseId; len(then) > 0 && len(ch.warehouseID) > 0 && !bytes.Equal(then, ch.warehouseID) {
-		// The record describes an entity that was deleted with that warehouse.
+		// The record was stored for an earlier warehouse of the same name. The entity that the record describes was deleted with that warehouse.
 		return nil, true, Refuse(KindKeyReused, "Idempotency-Key %s was used for a deleted warehouse of the same name; send a new key", ch.Key)
 	}
 	if f := record.GetFailure(); f != nil {

@@ -26,7 +26,8 @@ type Log interface {
 	// WaitApplied returns once this node has applied the log up to index. It returns
 	// cluster.ErrUnavailable soon if the node is far behind.
 	WaitApplied(ctx context.Context, index uint64) error
-	// SteadyMs returns steady time. Calendar converts between steady time and replicated time, as of this node's state.
+	// SteadyMs returns the current steady time, which is the clock for the expiry of stored values. Calendar returns the mapping between steady
+	// time and replicated time in this node's state.
 	SteadyMs() uint64
 	Calendar() calendar.Calendar
 	// LeapMs returns the time that the nodes' clocks show, if they have jumped away from replicated time. Otherwise it returns 0.
@@ -63,7 +64,8 @@ type Ledger struct {
 	// proposed is the log index of this node's latest proposal. Each change is planned on a state that includes this
 	// index, so that a client's consecutive changes on one node don't conflict with each other.
 	proposed atomic.Uint64
-	// acknowledged lets a client of one node read its own changes.
+	// acknowledged is the newest change that this node has acknowledged. Reads wait for this change, so that a client that stays on one node
+	// sees its own writes.
 	acknowledged acknowledged
 	// synced is set after the first linearizable read. Before that, a restarted node's cluster time may still be the
 	// time at which it stopped.
@@ -95,7 +97,7 @@ type Read struct {
 	Revision uint64
 }
 
-// local reads the state of this node, which may be behind.
+// local selects a read of this node's state, which may be out of date.
 var local = Read{Consistency: cluster.Local}
 
 // View returns the state with the requested consistency, or a refusal. A bounded read also includes all changes that

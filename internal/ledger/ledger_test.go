@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
-// failingLog fails after it has applied a transaction.
+// failingLog is a log that applies each transaction. If err is set, Propose returns err after the transaction was applied.
 type failingLog struct {
 	*fsmtest.Log
 	err error
@@ -45,7 +45,7 @@ func (l *behindLog) WaitApplied(ctx context.Context, index uint64) error {
 	return l.failingLog.WaitApplied(ctx, index)
 }
 
-// A restore waits for its state however long that takes to apply.
+// WaitApplied keeps waiting on a node that is far behind. A restore relies on this, because a restored state can take long to apply.
 func TestWaitAppliedOnANodeThatIsBehind(t *testing.T) {
 	t.Parallel()
 	log := &behindLog{&failingLog{Log: fsmtest.NewLog(t)}, 2}
@@ -83,7 +83,8 @@ func TestApply(t *testing.T) {
 	}
 }
 
-// Clients retry by these kinds, so a wrong one may apply a change twice.
+// Each error of a proposal maps to the right Kind. Clients use the Kind to decide whether to retry, so a wrong Kind could cause a change to be
+// applied twice.
 func TestProposalErrors(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {

@@ -16,9 +16,10 @@ const (
 	scanChunk = 5000
 )
 
-// maxScanned limits the entries that are scanned for one page, in case a filter hides nearly all of them. Beyond the limit, the
-// page ends as soon as another visible entry is found. The page can't end exactly at the limit, for two reasons. The page token
-// would reveal a hidden entry, and the page could be empty, which clients treat as the last page.
+// maxScanned limits the number of entries that are scanned for one page, in case a filter hides nearly all entries. Beyond the limit, the page
+// ends as soon as another visible entry is found. The page can't end exactly at the limit, for two reasons:
+//   - The page token would reveal a hidden entry.
+//   - The page could be empty, and clients treat an empty page as the last one.
 const maxScanned = 1_000_000
 
 // List is a listing from one fixed state. Entries are streamed as they are read, so a response may be larger than a

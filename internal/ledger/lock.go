@@ -17,8 +17,8 @@ const (
 	firstLease, longestLease = time.Second, 4 * time.Second
 	// lockTimeout bounds how long a change waits for its locks.
 	lockTimeout = 5 * time.Second
-	// firstGrace is how long a node retains a lock after a conflict, so that its refused clients can retry first. The period
-	// doubles, up to longestGrace, each time that it runs out without a successful change.
+	// firstGrace is the initial grace period. After a conflict, a node keeps its lock for the grace period, so that the node's refused clients
+	// can retry first. Each time that the period ends without a successful change, the period doubles, up to longestGrace.
 	firstGrace, longestGrace = 10 * time.Millisecond, 640 * time.Millisecond
 )
 
@@ -41,8 +41,8 @@ type busyEntity struct {
 
 	lockID string // identifies the lock that this node holds
 	grace  time.Duration
-	// keepUntil is the end of the grace period. The first conflict that occurs while the lock is held sets it. The timer in the
-	// field kept releases the lock at keepUntil, unless another change on this node reuses the lock first.
+	// keepUntil is the end of the grace period, during which this node keeps the lock after a conflict. The first conflict under the lock sets
+	// keepUntil. When the period ends, the timer "kept" releases the lock, unless another change on this node has reused the lock.
 	keepUntil time.Time
 	kept      *time.Timer
 }

@@ -60,8 +60,8 @@ func (f FilterFunc) Allows(name string) bool { return f(name) }
 // Ranges implements Filter: every name may be visible.
 func (FilterFunc) Ranges() []state.NameRange { return []state.NameRange{{}} }
 
-// A page token holds the last key of the page, and tokenScopeBytes of a hash that identifies the listing. So a listing refuses a
-// token that was issued for another namespace or another kind of entry.
+// tokenScopeBytes is the length of the hash in a page token. A token consists of this hash and the last key of the page. The hash identifies
+// the listing, so that a listing can refuse a token that was issued for another namespace or another kind of entry.
 const tokenScopeBytes = 8
 
 func tokenScope(r state.KeyRange) []byte {
@@ -101,7 +101,8 @@ func ScanPage(v *state.View, all state.KeyRange, page Page, read func(key []byte
 // OneKey returns the range of a single key.
 func OneKey(key []byte) state.KeyRange { return state.KeyRange{Start: key, End: after(key)} }
 
-// ScanPageIn is ScanPage for a listing whose entries are all in some parts of the range. The parts are sorted by their starts, and may overlap.
+// ScanPageIn is like ScanPage, but scans only the given parts of the range. The parts must contain all entries of the listing, and must be
+// sorted by their start keys. They may overlap.
 func ScanPageIn(v *state.View, all state.KeyRange, parts []state.KeyRange, page Page, read func(key []byte, value state.Value) (add func(), err error)) (next string, err error) {
 	start, err := pageStart(all, page.Token)
 	if err != nil {

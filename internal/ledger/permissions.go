@@ -2,8 +2,8 @@ package ledger
 
 import "github.com/floeberg/floeberg/fsm/state"
 
-// Permissions is the part of catalog.Permissions that a Change carries. It authorizes access to objects that are
-// found only while the change is planned.
+// Permissions is the part of catalog.Permissions that a Change carries. Some objects that a change affects are not known until the change is
+// planned. Permissions authorizes access to those objects.
 type Permissions interface {
 	// MayWrite reports whether the caller may commit to another table and read it without a mask or filter. If so, the caller's
 	// table may share a directory with that table.
@@ -29,7 +29,7 @@ type Permissions interface {
 	// MayLocateIn reports whether the caller may choose directories inside a namespace's location. If namespace is
 	// nil, it checks the whole warehouse.
 	MayLocateIn(namespace []string) bool
-	// MayOwnViews reports whether the caller may write a view that runs with a user's permissions. inherited is true if the caller
+	// MayOwnViews reports whether the caller may write a view that runs with a user's permissions. The parameter inherited is true if the caller
 	// changes the view's query, and the new query would run as the same user as the old query.
 	MayOwnViews(inherited bool) (bool, error)
 	// RequireRetentionChange returns an error unless the caller may change the row retention of a table.
@@ -43,7 +43,7 @@ type Permissions interface {
 	RequireLabelMove(v *state.View, move LabelMove) error
 }
 
-// LabelMove is the arrival of a labelled table or view at a name.
+// LabelMove describes a table or view that gets a new name and takes its labels along.
 type LabelMove struct {
 	Warehouse string
 	View      bool

@@ -33,7 +33,8 @@ const futureMargin = time.Minute
 // InFuture reports whether ms is later than nowMs by more than futureMargin. Such a time must come from a wrong clock.
 func InFuture(ms, nowMs uint64) bool { return ms > nowMs+uint64(futureMargin.Milliseconds()) }
 
-// RepairTimes works in batches. A batch ends after repairReads records were read or repairWrites writes were planned.
+// repairReads and repairWrites limit one batch of RepairTimes. A batch ends when it has read repairReads records or has planned repairWrites
+// writes.
 const repairReads, repairWrites = 10_000, 500
 
 // RepairTimes calls repair for each record in a range, and applies the planned writes in batches. It redoes a batch if

@@ -24,7 +24,8 @@ type Change struct {
 	// Guards are the records that the caller's authorization depends on: the change
 	// applies only if each still has its revision.
 	Guards []Guard `json:"Guards"`
-	// LateGuards returns all guards after an attempt, including those that its permission checks have added. Optional.
+	// LateGuards is called after an attempt at the change, and returns the complete list of guards. The list includes the guards that permission
+	// checks have added during the attempt. Optional.
 	LateGuards func() []Guard `json:"-"`
 	// ExpectedUUID is the UUID that a table or view must have to be dropped, renamed or labelled. Optional.
 	ExpectedUUID string `json:"ExpectedUUID"`
@@ -36,7 +37,7 @@ type Change struct {
 	// Fingerprint is the hash of the request's method, path and body. A retry with the same Idempotency-Key must match
 	// it.
 	Fingerprint []byte `json:"Fingerprint"`
-	// Recorded waits until the audit log has the records that must precede the proposal. Optional.
+	// Recorded waits until the request's audit records are written. The change is proposed only after that. Optional.
 	Recorded func(context.Context) error `json:"-"`
 	// Permissions checks the caller's permissions. If it is nil, every check is denied.
 	Permissions Permissions `json:"-"`
@@ -48,8 +49,8 @@ type Change struct {
 	warehouseID []byte   // distinguishes the warehouse from deleted warehouses of the same name
 }
 
-// On returns a copy of the change with the names of the entities that the change modifies. Changes that share a name are serialized
-// on this node. A name is usually the entity's key. To avoid waiting for the entity's other changes, use a different name.
+// On returns a copy of the change, with the names of the entities to be modified. Changes that share a name are serialized on this node. A
+// name is usually the entity's key. If a change should not wait for other changes of the entity, pass a name that differs from the key.
 func (ch Change) On(names ...[]byte) Change {
 	ch.names = names
 	return ch
@@ -94,9 +95,9 @@ type Result struct {
 // maxAttempts bounds how often a change is retried after conflicts.
 const maxAttempts = 50
 
-// Transact carries out a change. The function attempt reads the plan's view, and either fills the plan or refuses with
-// an *Error. Transact calls it again after a conflict, and after a refusal that was based on a possibly stale state.
-// DESIGN.md has the details.
+// Transact carries out a change. It calls the function attempt, which reads the plan's view and then either fills the plan or refuses with an
+// *Error. Transact calls attempt again after a conflict, and after a refusal that was based on a possibly stale state. DESIGN.md has the
+// details.
 func (l *Ledger) Transact(ctx context.Context, ch Change, attempt func(context.Context, *Plan) error) (Result, error) {
 	res, contended, err := l.transactInQueue(ctx, ch, attempt)
 	if err == nil && contended {
@@ -116,8 +117,8 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 	}
 	defer leave()
 	if ch.Key != "" {
-		// A retry that arrives while the original request still runs waits here. A retry on another node fails the
-		// precondition that the idempotency record is absent.
+		// If a retry arrives while the original request is still running on this node, the retry waits here. If the retry arrives at another node,
+		// a precondition stops the duplicate: the idempotency record must not exist yet.
 		leave, err := l.idempotencyQueues.Enter(ctx, string(state.IdempotencyKey(ch.Principal, ch.Key)))
 		if err != nil {
 			return Result{}, false, err
@@ -135,7 +136,8 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 	return res, contended, err
 }
 
-// attemptUntilDecided repeats the attempt until the change is decided. It takes the locks of busy entities first.
+// attemptUntilDecided calls attempt() until the change succeeds or fails permanently. It first takes the locks of busy entities, which are
+// entities with a recent conflict.
 func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldLocks, attempt func(context.Context, *Plan) error) (Result, error) {
 	read, current := local, false // current becomes true once the state is known to include all changes from before the request
 	last := conflict

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Activate ends the holds (see deletion.Hold) that a restore, a recovery or a revert has put on deletions. It uses one transaction,
-// and returns that transaction's log index. A pause of maintenance that an operator has requested stays in effect.
+// Activate allows deletions again after a restore, a recovery or a revert has blocked them; see deletion.Hold. It uses one transaction, and
+// returns that transaction's log index. If an operator has paused maintenance, the pause stays in effect.
 func (s *Schedule) Activate(ctx context.Context, ch ledger.Change) (uint64, error) {
 	key, historyKey := state.MaintenanceSettingsKey(), state.HistorySettingsKey()
 	res, err := s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
@@ -21,8 +21,8 @@ func (s *Schedule) Activate(ctx context.Context, ch ledger.Change) (uint64, erro
 		if err := ledger.RefuseInDrill(v); err != nil {
 			return err
 		}
-		// Every event that puts a hold on deletions also writes the cluster's record. If this node has missed such an event, the
-		// precondition on that record fails, and the transaction is retried.
+		// Every event that blocks deletions also writes the record under ClusterKey. If this node has missed such an event, the precondition on
+		// that record fails, and the transaction is retried.
 		for _, read := range [][]byte{state.ClusterKey(), key, historyKey} {
 			if _, err := p.RequireUnchanged(read); err != nil {
 				return err

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Adopt records that no other catalog uses a registered table, without starting a maintenance run. needed is false if the table was
-// created in this catalog or is adopted already. A dry run only computes needed.
+// Adopt records that no other catalog uses a registered table. It does not start a maintenance run. If the table was created in this catalog
+// or is already adopted, Adopt returns false. A dry run returns the same result, but changes nothing.
 func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (needed bool, err error) {
 	if err := catalog.CheckIdentifier(id); err != nil {
 		return false, err

@@ -85,7 +85,8 @@ func TestBusyTableRunsEarly(t *testing.T) {
 	}
 }
 
-// The table gets busy during a run of ten minutes, and has no commit after it.
+// The table gets busy during a run of ten minutes, and receives no further commit. The next run must start twenty minutes after the first run
+// has ended.
 func TestBusyTableWaitsTwiceAsLongAsItsRun(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
@@ -119,7 +120,8 @@ func TestBusyTableWaitsAfterAFailedCompaction(t *testing.T) {
 	})
 }
 
-// A table with 50 commits is not busy, so the scheduler reads all its snapshots. Set CHANGED_TABLES=10000 for more tables.
+// This test logs the processor time for scheduling changed tables. Each table has 50 commits, which is too few to make it busy, so the
+// scheduler has to read all snapshots. Set CHANGED_TABLES=10000 for more tables.
 func TestChangedTablesCostLittle(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

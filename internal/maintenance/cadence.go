@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// A pause between updates that is shorter than interval/shortestPauseShare is too short to schedule a run in.
+	// A run can be scheduled in a pause between updates only if the pause is longer than 1/shortestPauseShare of the maintenance interval.
 	shortestPauseShare = 15
-	// Updates before a pause of more than this many maintenance intervals are ignored for the prediction.
+	// If a pause lasts more than this many maintenance intervals, the prediction ignores all updates before that pause.
 	longestPauseIntervals = 48
 	// A job counts as stopped if it has missed this many of its usual intervals.
 	missedIntervals = 2
@@ -19,8 +19,8 @@ const (
 type cadence struct {
 	// pause is the usual time between two jobs. It is 0 if there is no gap to wait for.
 	pause uint64
-	// opens and closes are the start and the end of the gap. The gap is the window after the last update in which maintenance may
-	// commit. It lies early in the pause, because the next job starts reading at an unknown time before its commit.
+	// opens and closes are the start and the end of the gap. The gap is the time window in which maintenance may commit. The next job starts
+	// reading at an unknown time before its commit, so the gap lies early in the pause after the last update.
 	opens, closes uint64
 	// midJob is true if the last job has made fewer updates than usual, so that no gap follows yet.
 	midJob bool
@@ -50,9 +50,9 @@ func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 		}
 		c.pause = intervalMs // Only one job is known. Assume the period at which the next job would collide with the run.
 	}
-	// A job may commit several times. To let the job finish, open the gap only after a wait that outlasts its short pauses. A wait
-	// for its longer pauses would use up the gap. Instead, count the longer pauses of each job: if the last job has had fewer than
-	// usual, it is not finished.
+	// A job may commit several times, and the gap must not open before the job has finished. For short pauses within a job, wait a little longer
+	// than those pauses before opening the gap. For longer pauses, such a wait would use up the gap. So count the longer pauses of each job
+	// instead. If the last job has had fewer of them than usual, the job is not finished.
 	wait, steps := c.pause/32, []int{0}
 	for _, pause := range pauses {
 		switch {

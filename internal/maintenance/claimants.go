@@ -19,10 +19,10 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// manyClaimants is the number of claimants above which a purge skips some of them. A claimant is another table with a claim on this
-// table's directories; see package claims. Above the limit, a table is assumed to use another table's files only if it has a name
-// mapping or was registered. Without the limit, purges would take quadratic time if a job has rebuilt its table in one location for
-// months.
+// manyClaimants is the number of claimants above which a purge skips some of them. A claimant is another table with a claim on the purged
+// table's directories; see package claims. Above the limit, the purge assumes that a table can use another table's files only if the using
+// table has a name mapping or was registered. A job may rebuild its table in one location for months. Without the limit, the purges of those
+// tables would take quadratic time.
 const manyClaimants = 50
 
 // claimants protects other tables while one table's files are being deleted. It collects the files in that table's
@@ -31,14 +31,14 @@ type claimants struct {
 	search  *search
 	attempt *tasks.Attempt
 	tableID []byte
-	// tookFiles is true if the table may refer to files that it has not written. A claimant that has moved to another catalog may
-	// have started to use any of those files since it moved.
+	// tookFiles is true if the table with the id tableID may refer to files that a claimant has written. If that claimant has moved to another
+	// catalog, this catalog can't see which of those files the claimant uses now.
 	tookFiles bool
 
 	files map[reach.Digest]struct{}
-	// walked has the tables that were read, by id.
+	// walked holds the other tables that have already been read, keyed by table id.
 	walked map[string]*walkedTable
-	// unknown is true if another table may need files that can't be determined. alone is true if no other table or view owns, or has
+	// unknown is true if the files that another table needs could not all be determined. alone is true if no other table or view owns, or has
 	// owned, any of the searched directories; see catalog.Tx.Claimants.
 	unknown, alone bool
 }
@@ -143,9 +143,9 @@ type otherTable struct {
 	walker           reach.Walker
 }
 
-// openTable reads a table, with the snapshots that were added after the given revision. If the replicated state no longer has the
-// table, openTable reads the whole metadata file instead. It bypasses the metadata cache, which is meant for the tables that
-// clients use.
+// openTable reads a table, with the snapshots that were added after the given revision. If the replicated state no longer has the table,
+// openTable reads the table's whole metadata file instead. openTable bypasses the metadata cache, because that cache is meant for the tables
+// that clients use.
 func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string, rec *state.Table, since uint64) (*otherTable, error) {
 	t := &otherTable{record: rec, walker: reach.Walker{Folders: []string{rec.Location}}}
 	for _, f := range rec.Folders {

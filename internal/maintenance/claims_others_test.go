@@ -35,7 +35,7 @@ func inOlderLake(t *testing.T, test func(*testing.T, *lake)) {
 	synctest.Test(t, func(t *testing.T) { test(t, newLake(newSiteAt(t, command.ClaimsVersion-1), nil)) })
 }
 
-// hooked calls get before each read of the catalog's store.
+// hooked is a store that calls a hook before each read.
 type hooked struct {
 	storage.Store
 	get func(location string) error
@@ -132,7 +132,8 @@ func TestPurgeWaitsForTheSearchOfAnotherWarehouse(t *testing.T) {
 
 type noSealer struct{ warehouse.Sealer }
 
-// The tables of the default warehouse move to a new warehouse with the same root, as when a warehouse is renamed.
+// A table of another warehouse uses a file of table t. The default warehouse is deleted and created again with the same root, as when a
+// warehouse is renamed. Then t is registered and purged. The file must survive.
 func TestWarehouseDropKeepsTheClaimsOfOthers(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -252,7 +252,7 @@ func TestSearchReadsOnlyNewManifests(t *testing.T) {
 		asOther(func() { l.set(iceberg.PropNameMapping, "[]"); old = l.overwrite(""); l.overwrite("") })
 		l.drop("t")
 		l.awaitDone()
-		// Damage the manifest. If the search for claims read it, the next purge would be blocked.
+		// Damage the manifest. The search for claims must not read it, or else the next purge would be blocked.
 		l.write(old.manifest, []byte("damaged"))
 		l.check(l.runner.Stop(t.Context()))
 		l.start(l.node)

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// codedRefusal is a refusal with the code for the part's result.
+// codedRefusal is a refusal that carries a result code. The code is reported in the result of the refused maintenance part.
 type codedRefusal struct {
 	error
 	code string
@@ -16,7 +16,7 @@ type codedRefusal struct {
 
 func (r codedRefusal) Unwrap() error { return r.error }
 
-// skipAs is skip with a code.
+// skipAs returns an error that skips a maintenance part, and that carries a result code.
 func skipAs[C ~string](code C, reason string) error {
 	return codedRefusal{skip("%s", reason), string(code)}
 }
@@ -36,7 +36,8 @@ type partResult interface {
 	GetMessage() string
 }
 
-// codeOf returns the code of a result. Release 0.5 sends and stores none, so its messages are classified here, and only here.
+// codeOf returns the code of a result. Release 0.5 neither sends nor stores codes, so codeOf derives a missing code from the message. No other
+// function may classify messages.
 func codeOf(r partResult) string {
 	has := func(text string) bool { return strings.Contains(r.GetMessage(), text) }
 	if r.GetCode() != "" {

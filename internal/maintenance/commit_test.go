@@ -108,7 +108,8 @@ const (
 	restoreColumn = `[{"action":"set-current-schema","schema-id":0}]`
 )
 
-// A dropped column is added back before the compaction commits, so the new files lack it.
+// A compaction must not commit if the schema or the name mapping has changed since the planning. For example, if a dropped column is added
+// back, the compacted files lack that column.
 func TestCompactionNeedsTheSchemaOfItsPlan(t *testing.T) {
 	t.Parallel()
 	for at, matches := range map[string]func(*worker.Call) bool{"rewriting": atStep("group 1"), "commit": atCommit} {
@@ -143,8 +144,8 @@ func TestCompactionNeedsTheSchemaOfItsPlan(t *testing.T) {
 	}
 }
 
-// The worker loads the table, and then a column is dropped. The worker plans without the column, which is added back
-// before the commit.
+// A column is dropped after the worker has loaded the table. The worker plans without the column. The column is added back before the commit,
+// so the compaction must not commit.
 func TestCompactionWhileAColumnGoesAndReturns(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
@@ -274,7 +275,8 @@ func TestBranchChangesBeforeTheCommit(t *testing.T) {
 	})
 }
 
-// An older node would commit the compaction to main without moving the branch.
+// An older node would commit a compaction to main without moving a branch that points to the same snapshot. So the worker of such a node must
+// skip the compaction.
 func TestBranchThatEqualsMainStopsWorkerOfAnOlderNode(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
@@ -289,7 +291,7 @@ func TestBranchThatEqualsMainStopsWorkerOfAnOlderNode(t *testing.T) {
 	})
 }
 
-// analyze gives main a statistics file with a blob about rows, and one of an unknown type.
+// analyze commits a statistics file for the head of main. The file has two blobs: a theta sketch, and a blob of an unknown type.
 func (l *lake) analyze() (location string) {
 	location = l.write(fmt.Sprintf("%s/metadata/%d.stats", l.location, l.lastID), []byte("PFA1"))
 	l.commit("t", fmt.Sprintf(`[{"action":"set-statistics","statistics":{"snapshot-id":%d,"statistics-path":%q,"file-size-in-bytes":4,"file-footer-size-in-bytes":4,

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// addPartitions commits seven partitions of six files each. It first passes the last file of each partition to spoil.
-// It returns the row ids in the other files.
+// addPartitions commits seven partitions of six files each. Before the commit, the function spoil can modify the last file of each partition.
+// addPartitions returns the row ids in the first five files of each partition.
 func (l *lake) addPartitions(spoil func(partition byte, last *manifest.Record)) (ids []int64) {
 	l.commit("t", `[{"action":"add-spec","spec":{"spec-id":1,"fields":[{"source-id":1,"field-id":1000,"name":"tens","transform":"truncate[10]"}]}}]`)
 	var all []*manifest.Record
@@ -36,7 +36,8 @@ func (l *lake) countCompactedFiles() int {
 	return len(slices.DeleteFunc(l.files(), func(f string) bool { return !strings.HasSuffix(f, "-00001.parquet") }))
 }
 
-// A refused attempt must delete its own new files, but not the new files of the groups that run in parallel.
+// Several groups of files are compacted in parallel. If the attempt to compact one group is refused, the worker must delete the new files of
+// that attempt, but not the new files of the other groups.
 func TestParallelCompaction(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

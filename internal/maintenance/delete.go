@@ -14,8 +14,8 @@ import (
 // callFiles is how many files are deleted by one call to the store.
 const callFiles = 500
 
-// deleter deletes files in batches, as long as the lease of its task lasts. Before it deletes a file, it deletes all files that
-// were queued earlier and have a lower height (see reach.File).
+// deleter deletes files in batches, as long as the lease of its task lasts. Before deleting a file, it deletes all earlier queued files that
+// have a lower height. The height is a file's level in the table's tree of files, so data files are deleted before their manifests.
 type deleter struct {
 	attempt *tasks.Attempt
 	store   Store

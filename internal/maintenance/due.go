@@ -23,7 +23,8 @@ const (
 	overdueIntervals = 24
 )
 
-// dueTimes returns the scheduled maintenance parts of a table. It maps each part to the time at which the part has work, even without a commit.
+// dueTimes returns a due time for each scheduled maintenance part of a table. The due time is when the part will have work to do even if the
+// table receives no further commit.
 func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Part]uint64, error) {
 	parts, err := m.scheduledParts()
 	if err != nil {
@@ -68,8 +69,8 @@ func (u *unusedFiles) deletionDue() uint64 {
 	return u.dueMs(u.expired[0].ExpiredMs) + u.gatherMs()
 }
 
-// orphansDue returns when orphan removal is due next. The search is repeated periodically, until one search has run
-// after the files of the last commit reached OrphanAge.
+// orphansDue returns when orphan removal is due next. The search for orphans repeats periodically. The repetition ends once a search has run
+// at least OrphanAge after the table's last commit.
 func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64 {
 	switch {
 	case unused.orphans.FoundMs != 0:
@@ -106,7 +107,7 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)
 	}
-	// Snapshots must expire on schedule while another table blocks the deletion of their files.
+	// Another table may block the deletion of this table's expired files. This table's snapshots must still expire on schedule.
 	waitsForOther := func(r *state.JobResult) bool {
 		return r.Job == string(worker.Expire) && r.Code == worker.CodeUnreadableTable
 	}

@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// maxRounds, maxForks and maxCaveats limit the lists in a table's erasure record. See state.ErasureRound for rounds, and isFork for forks.
+// maxRounds, maxForks and maxCaveats limit the lists in a table's erasure record. A round is one rewrite that removes deleted rows from the
+// table's files. A fork is a later snapshot that may still refer to the files from before that rewrite.
 const maxRounds, maxForks, maxCaveats = 32, 200, 4
 
 const propMinSnapshots = "history.expire.min-snapshots-to-keep"
@@ -39,7 +40,7 @@ func covers(b *state.SnapshotBound, s iceberg.Snapshot) bool {
 	return s.TimestampMs <= b.GetTimestampMs()
 }
 
-// isStale reports whether a snapshot may have data that was deleted before an erasure round.
+// isStale reports whether a snapshot may still contain rows that were deleted before the given erasure round.
 func isStale(round *state.ErasureRound, s iceberg.Snapshot) bool {
 	return s.ID != round.SnapshotId && (covers(round.Stale, s) || slices.Contains(round.Forks, s.ID))
 }
@@ -124,8 +125,8 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		if err := m.reviewRounds(t); err != nil {
 			return err
 		}
-		// Once a listing has found a blocker, scheduled runs list the store again only for a new round, or after orphan
-		// removal.
+		// A listing of the store may find something that blocks erasure. After that, a scheduled run lists the store again only if the run starts
+		// a new erasure round or removes orphans.
 		lists := e.StoreBlocker == "" || r.order.Rewrite || !r.attempt.Task.Scheduled || slices.Contains(r.parts, worker.Orphans)
 		switch {
 		case c.Op == worker.OpErased:
@@ -142,7 +143,8 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 	return err
 }
 
-// verifiableRounds returns the rounds whose stale snapshots have expired, and whose expired files are deleted.
+// verifiableRounds returns the erasure rounds that are ready for verification. A round is ready when all its stale snapshots have expired and
+// the files of those snapshots are deleted.
 func (m *maintained) verifiableRounds(t *iceberg.Table) ([]*state.ErasureRound, error) {
 	unused, err := readUnused(m.tx.View, m.id)
 	if err != nil || m.beyondReach(t) != "" {
@@ -160,8 +162,9 @@ func (u *unusedFiles) waitsFor(round *state.ErasureRound) bool {
 	})
 }
 
-// recordErasure records that all deletes up to the verified round are erased, unless a stale snapshot was restored
-// while the store was being listed. It always records blocker. verified may be nil.
+// recordErasure records the result of a listing of the store. It always stores the parameter blocker. If the parameter verified is not nil,
+// recordErasure also records that all deletes up to that round are erased. It omits this step if a stale snapshot was restored during the
+// listing.
 func (m *maintained) recordErasure(verified *state.ErasureRound, caveats []string, blocker string) {
 	e := m.erasure()
 	e.StoreBlocker = tasks.Shorten(blocker, maxMessageBytes)
@@ -190,8 +193,9 @@ func (s *scheduled) setDeadline(withinMs, nowMs uint64) bool {
 	return true
 }
 
-// noticeDeadline calls setDeadline as soon as a table is marked as changed, because the table's run may never start. It
-// ignores errors, which the run and the table's status report.
+// noticeDeadline records a table's erasure deadline, and reports whether the deadline has changed. The scheduler calls it as soon as the table
+// is marked as changed, because the table's run may never start. noticeDeadline ignores errors, because the run and the table's status report
+// them.
 func (s *scheduler) noticeDeadline(p *ledger.Plan, table *scheduled, name *state.KnownName) bool {
 	tx, errBegin := s.Catalog.Begin(p, name.Warehouse)
 	t, err := metadata.ReadOutline(p.View, table.id, nil)
@@ -203,8 +207,9 @@ func (s *scheduler) noticeDeadline(p *ledger.Plan, table *scheduled, name *state
 	return err == nil && table.setDeadline(deadline.WithinMs, s.Ledger.NowMs())
 }
 
-// withoutReaderHold returns the table with a property that stops keeping snapshots for streaming readers, if an erasure
-// round waits for expiry. A property is used so that workers compute the same expiry.
+// withoutReaderHold stops keeping snapshots for streaming readers while an erasure round waits for snapshots to expire. It then returns t with
+// propMinSnapshots set to 1, unless the table sets that property itself. A property is used so that workers compute the same expiry as the
+// node.
 func (m *maintained) withoutReaderHold(t *iceberg.Table) *iceberg.Table {
 	waits := m.scheduled != nil && slices.ContainsFunc(m.rounds(), func(round *state.ErasureRound) bool { return round.ExpiredMs == 0 })
 	if _, isSet := t.Property(propMinSnapshots); isSet || !waits {

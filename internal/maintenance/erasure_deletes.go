@@ -6,8 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// noticeDeletes restarts the period of the erasure deadline whenever no deleted data waits for erasure. So an old tag alone raises
-// no alert. It never changes ThroughMs, the time up to which erasure is verified.
+// noticeDeletes records whether rows or columns may have been deleted since the last check. If no deleted data waits for erasure, it restarts
+// the countdown to the erasure deadline. So an old tag raises no alert unless data was deleted. noticeDeletes never changes ThroughMs, the
+// time up to which erasure is verified.
 func (m *maintained) noticeDeletes(t *iceberg.Table) {
 	e := m.schedule.Erasure
 	if e.GetWithinMs() == 0 {

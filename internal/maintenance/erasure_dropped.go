@@ -53,7 +53,8 @@ func (s *Schedule) droppedFiles(v *state.View, warehouse string) (*droppedFiles,
 	})
 }
 
-// erasureDue returns when the files of a dropped table must be gone, or notDue. A drop does not extend the deadline of earlier deletes.
+// erasureDue returns when the files of a dropped table must be gone, or notDue. If rows were deleted before the drop, the earlier deadline for
+// those rows still applies.
 func erasureDue(tx *catalog.Tx, namespace catalog.Namespace, left *state.Dropped) (uint64, error) {
 	table, err := readScheduled(tx.View, left.Id)
 	if err != nil {

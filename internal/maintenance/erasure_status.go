@@ -30,7 +30,7 @@ type Erasure struct {
 	Through time.Time
 	// BlockedBy is the reason why erasure can't proceed, or "" if erasure only needs more time.
 	BlockedBy string
-	// Caveats say what Through or Within does not cover. They name no file.
+	// Caveats describe the data to which the fields Through and Within don't apply. A caveat never contains a file name.
 	Caveats []string
 }
 
@@ -121,7 +121,8 @@ func (m *maintained) rewriteDue(t *iceberg.Table) uint64 {
 	return lastMs + deadline.PeriodMs
 }
 
-// beyondReach returns why deleted values may be in files that maintenance never deletes, or "".
+// beyondReach checks whether deleted values may remain in files that maintenance never deletes. If so, it returns the reason. Otherwise it
+// returns "".
 func (m *maintained) beyondReach(t *iceberg.Table) string {
 	switch limit, _ := t.Property("write.summary.partition-limit"); {
 	case !t.OwnsFiles():
@@ -157,7 +158,7 @@ func (m *maintained) erasureBlocker(t *iceberg.Table, status *Erasure) (string, 
 	return cmp.Or(m.roundBlocker(t, unused, status.Overdue), off), nil
 }
 
-// roundBlocker returns the reason why the deletion of the erasure rounds' old files is blocked, or "".
+// roundBlocker returns the reason why the files from before the oldest erasure round can't be deleted, or "" if nothing blocks their deletion.
 func (m *maintained) roundBlocker(t *iceberg.Table, unused *unusedFiles, overdue bool) string {
 	round, refs := m.rounds()[0], t.Refs()
 	for _, name := range slices.Sorted(maps.Keys(refs)) {

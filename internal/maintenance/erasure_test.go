@@ -93,7 +93,7 @@ func TestErasureWarnsOfEarlierBuilds(t *testing.T) {
 	})
 }
 
-// traces returns the given files that still exist, and the manifests that have any entry for one of them.
+// traces returns the remains of the given files: each file that still exists, and each manifest that has an entry for one of the files.
 func (l *lake) traces(files []string) (found []string) {
 	_, t := l.load()
 	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[len(t.PartitionSpecs())-1])
@@ -112,8 +112,8 @@ func (l *lake) traces(files []string) (found []string) {
 	return found
 }
 
-// erasedAfter runs maintenance for some days, and reports whether erasure is verified beyond the start of that period.
-// Erasure must not be verified while traces of the files exist.
+// erasedAfter runs maintenance for some days. It reports whether all deletes from before the call are then verified as erased. It fails the
+// test if the status reports an erasure while the given files, or manifest entries for them, still exist.
 func (l *lake) erasedAfter(days int, run func(), files []string) bool {
 	l.t.Helper()
 	start := state.Time(l.log.NowMs())
@@ -235,7 +235,8 @@ func TestErasureOfFailedCommits(t *testing.T) {
 	t.Parallel()
 	const longestDays = 17
 	inLakeWith(t, map[string]string{inherit.EraseWithin: "30d", catalog.PropMaintenance: "all"}, func(t *testing.T, l *lake) {
-		// Give the run's own metadata files the virtual time, because the orphan search reads the store's clock from them.
+		// The orphan search infers the store's clock from the metadata files that the run has written. So set the modification time of those files
+		// to the virtual time.
 		l.before.Store(new(func(c *worker.Call) error {
 			if atStep("orphans: listing")(c) {
 				l.pass(0)

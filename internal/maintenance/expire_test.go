@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// twoOldSnapshots gives the table a snapshot that has expired, and a current one.
+// twoOldSnapshots commits two snapshots, and then advances the time until the first snapshot is old enough to expire.
 func (l *lake) twoOldSnapshots() (old, current snapshot) {
 	old, current = l.overwrite(""), l.overwrite("")
 	l.pass(6 * day)
@@ -54,7 +54,8 @@ func TestExpiredFilesWaitForHistoryAndBackups(t *testing.T) {
 	})
 }
 
-// A restore to a point in time between two expiries needs the files that the two expired snapshots share.
+// Two snapshots share a file, and expire at different times. The file must stay until the delete delay of the later expiry is over, because a
+// restore to a time between the two expiries needs the file.
 func TestLaterExpiryHoldsSharedFiles(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
@@ -221,7 +222,7 @@ func TestFilesOutsideOfTheTableStay(t *testing.T) {
 	})
 }
 
-// A worker is killed before each of its calls in turn. The next run completes the work.
+// The test kills the worker before its first call, then before its second call, and so on. Each time, the next run must complete the work.
 func TestKilledWorkerLosesNothing(t *testing.T) {
 	t.Parallel()
 	for calls, killed := 0, true; killed && !t.Failed(); calls++ {

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// A gap is the window between writers' jobs in which maintenance may commit. The gap grows while a table waits, by 1/gapGrowthShare
-// of the waiting time. After the table has missed maxMissedGaps gaps, a run may start at any time.
+// A gap is the time window between writers' jobs in which maintenance may commit. While a table waits for a gap, the window grows by
+// 1/gapGrowthShare of the waiting time. After the table has missed maxMissedGaps gaps, a run may start at any time.
 const gapGrowthShare, maxMissedGaps = 20, 12
 
 // movesMain reports whether a part commits snapshots, which would conflict with a writer's update in progress.

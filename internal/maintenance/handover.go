@@ -55,8 +55,8 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 	return nil
 }
 
-// countReplaced calls compact with the table's current name. It then adds the files replaced by the new snapshots to
-// the result.
+// countReplaced calls the function compact with the table's current name. It then counts the files that the compaction has replaced and
+// written, and adds the counts to the parameter result.
 func (r *run) countReplaced(ctx context.Context, result *state.JobResult, compact func(engine.Table)) error {
 	var before, after *iceberg.Table
 	err := r.read(ctx, func(m *maintained) (err error) { before, err = r.admit(m, true); return err })

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// A suspect table is not handed over to an external engine. The engine would make damage permanent, and could use its
-// own permissions to copy the rows of another table.
+// A table is not handed over to an external engine if it is damaged or refers to files outside of its directories. The engine would make the
+// damage permanent, and could use the engine's own permissions to copy the rows of another table.
 func TestEngineGetsNoTableInDoubt(t *testing.T) {
 	t.Parallel()
 	const offer = "lets Spark or Trino compact it"

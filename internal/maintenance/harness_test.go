@@ -97,7 +97,7 @@ func (n *node) DeleteMany(ctx context.Context, locations []string) error {
 	return n.Store.DeleteMany(ctx, locations)
 }
 
-// site is a warehouse on a local folder.
+// site is a test warehouse in a local directory.
 type site struct {
 	t        *testing.T
 	log      *sharedLog

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// maxCounted and maxNamed bound the cost of a status, even if all tables have a problem.
+// maxCounted and maxNamed keep a status cheap even if all tables have a problem. A status counts at most maxCounted such tables, and names at
+// most maxNamed.
 const maxCounted, maxNamed = 1000, 5
 
 // CountProblems returns the number of tables that are damaged, have stuck maintenance, or have missed their erasure deadline, each up to 1,000.
@@ -109,8 +110,8 @@ func checkStuck(v *state.View) ([]health.Problem, error) {
 	})
 }
 
-// describeProblems describes up to maxNamed problems of a kind. If there are more problems, it appends the argument summary as a
-// last problem, and prefixes its message with the total count.
+// describeProblems describes up to maxNamed problems of a kind. If there are more problems, it appends the parameter summary as a last
+// problem. The summary's message then starts with the total count.
 func describeProblems(v *state.View, kind state.ProblemKind, summary health.Problem, describe func(table string, p *state.TableProblem) health.Problem) ([]health.Problem, error) {
 	records, err := readProblems(v, kind)
 	if err != nil {

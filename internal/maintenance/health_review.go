@@ -20,8 +20,8 @@ import (
 // After a review, the leader pauses for the review's duration times this factor.
 const reviewPauseFactor = 4
 
-// KeepReviewing deletes the records of problems that have ended, while this node leads and until the context ends. Any commit could
-// repair a damaged table, so the leader checks the table again after each change.
+// KeepReviewing deletes the record of each table problem that has ended. It works while this node leads, until the context ends. Any commit
+// could repair a damaged table, so the leader checks such a table again after each change.
 func (s *Schedule) KeepReviewing(ctx context.Context, leads func() bool, logger *slog.Logger) {
 	r := &reviewer{Schedule: s, search: newSearch(s.Catalog, s.Ledger), logger: logger}
 	poll := func(ctx context.Context) error { return errors.Join(r.poll(ctx), r.retryHolders(ctx)) }
@@ -34,7 +34,7 @@ type reviewer struct {
 	logger *slog.Logger
 	// holdersRetried is when retryHolders last finished rereading the unreadable tables that block deletions.
 	holdersRetried time.Time
-	// index is the log index at the last complete review, and next the earliest time for another one.
+	// index is the log index at the last complete review. The field "next" is the earliest time for another review.
 	index uint64
 	next  time.Time
 	// checked maps the key of a damaged table's problem record to the revision that was last checked. The value is the table's

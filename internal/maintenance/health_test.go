@@ -74,7 +74,8 @@ func (l *lake) verify() *maintenance.FileReport {
 	return report
 }
 
-// wantProblems compares the counts after two seconds, and looks for texts in the warnings.
+// wantProblems waits two seconds, and then checks the numbers of damaged tables and of tables with stuck maintenance. It also checks that the
+// warnings contain the given texts.
 func (l *lake) wantProblems(damaged, stuck int, texts ...string) {
 	l.t.Helper()
 	<-time.After(2 * time.Second)
@@ -141,7 +142,8 @@ func TestVerifyFailsForTagsAndWarnsOfOldSnapshots(t *testing.T) {
 	})
 }
 
-// An undo refuses a snapshot that a client has expired, although its files are there.
+// Verification must not offer an expired snapshot as the last intact state. If a client has expired a snapshot, an undo refuses that snapshot
+// even though the files still exist.
 func TestVerifyOffersOnlyStatesThatAnUndoReaches(t *testing.T) {
 	t.Parallel()
 	inReviewedLake(t, func(t *testing.T, l *lake) {

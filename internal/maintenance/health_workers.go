@@ -16,7 +16,8 @@ import (
 // for a worker to restart.
 const noWorkerAfterMs = uint64(2 * time.Minute / time.Millisecond)
 
-// checkWorkers infers the workers' health from the tasks, because a node knows only the workers that ask it for work.
+// checkWorkers reports a problem if maintenance runs are waiting and no worker takes them. It infers this from the tasks, because a node knows
+// only the workers that ask this node for work.
 func (s *Schedule) checkWorkers(v *state.View) ([]health.Problem, error) {
 	settings, err := readSettings(v)
 	if err != nil || settings.paused != "" {

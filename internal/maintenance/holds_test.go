@@ -146,8 +146,8 @@ var waysToDelete = map[string]struct{ prepare, attempt func(*heldLake) }{
 	},
 }
 
-// reasonsToHold lists the holds that block deletions, each with a part of its warning. For "import", the table is imported
-// before prepare runs.
+// reasonsToHold lists the conditions that block deletions. Each condition has a substring of the expected warning. For the reason "import",
+// the test imports the table before it calls the prepare function of waysToDelete.
 var reasonsToHold = map[string]struct {
 	warning        string
 	begin, release func(*heldLake)

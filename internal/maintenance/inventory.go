@@ -10,11 +10,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Selection is the tables of a warehouse, or below a namespace.
+// Selection selects the tables of a warehouse, or the tables below a namespace.
 type Selection struct {
 	Warehouse string
 	Below     catalog.Namespace
-	// May, if set, limits the selection to tables within May.TopNamespaces. Wanted, if set, limits it to tables for which Wanted returns true.
+	// If the field May is set, it limits the selection to the top-level namespaces in which the caller might see objects. If the field Wanted is
+	// set, it is called for each table, and must return true for the table to be selected.
 	May    catalog.Permissions
 	Wanted catalog.Prefilter
 }

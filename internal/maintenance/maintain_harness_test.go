@@ -26,7 +26,7 @@ import (
 
 const day = 24 * time.Hour
 
-// lake is a site with one node that maintains tables, and the table t.
+// lake is a test warehouse that contains a table named t. It has one node, which runs the maintenance.
 type lake struct {
 	*site
 	node     *node

@@ -23,7 +23,7 @@ type Schedule struct {
 	counter reach.Counter
 }
 
-// readIn calls fn with a state of a warehouse.
+// readIn opens a view of the replicated state, and calls fn with a catalog.Tx that reads the given warehouse.
 func readIn(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, read ledger.Read, warehouse string, fn func(*catalog.Tx) error) error {
 	v, err := l.View(ctx, read)
 	if err != nil {
@@ -37,7 +37,7 @@ func readIn(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, read ledg
 	return fn(tx)
 }
 
-// changeIn is transactIn under the lease of a task.
+// changeIn changes records of a warehouse, as transactIn does, but only while the attempt holds its task's lease.
 func changeIn(ctx context.Context, attempt *tasks.Attempt, l *ledger.Ledger, c *catalog.Catalog, warehouse string, plan func(*catalog.Tx) error) error {
 	return attempt.Guard(ctx, func(ctx context.Context) error { return transactIn(ctx, l, c, warehouse, plan) })
 }

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// measureTimeSlice limits how long a measurement occupies one worker. After that, runs that wait for the worker go
-	// first.
+	// measureTimeSlice limits how long a measurement occupies a worker without a break. After that time, the measurement gives way to
+	// maintenance runs that are waiting for the worker.
 	measureTimeSlice = 5 * time.Second
 )
 
@@ -134,7 +134,7 @@ func (s *measurement) do(ctx context.Context, c *worker.Call) (*worker.Reply, er
 	return reply, err
 }
 
-// accept stores the result of the next table.
+// accept stores the result of the table that the worker has just measured, and moves on to the next table.
 func (s *measurement) accept(ctx context.Context, usage *state.TableUsage) error {
 	if err := s.left[0].saveUsage(ctx, usage); err != nil {
 		return err

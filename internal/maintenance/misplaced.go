@@ -19,7 +19,7 @@ type MisplacedRows struct {
 	Files int
 	// File is one of the misplaced files, and Column is the source column of its wrong partition value.
 	File, Column string
-	// Repairs has a statement for each engine that can safely rewrite the rows.
+	// Repairs maps an engine's name to the SQL statement that repairs the files. It lists only the engines that can safely rewrite the rows.
 	Repairs map[string]string
 }
 
@@ -54,8 +54,8 @@ func duckDBUpdatesSafely(t *iceberg.Table) bool {
 	return len(t.PartitionSpecs()) == 1 && !mayHaveVectors
 }
 
-// repairStatement returns an UPDATE that changes no value. The engine writes the rows again, into their true partitions.
-// The quote is a backtick for Spark.
+// repairStatement returns an UPDATE that changes no value, but makes the engine rewrite the rows into their correct partitions. The parameter
+// quote is the engine's quote character for identifiers, such as a backtick for Spark.
 func repairStatement(name catalog.Identifier, found *scan.Misplaced, quote string) string {
 	quoted := func(names ...string) string {
 		parts := make([]string, len(names))

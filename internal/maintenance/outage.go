@@ -13,11 +13,11 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// outageLasts is how long scheduled runs fail at once after a store was found down.
+// outageLasts is how long a store counts as down after a failed probe. During that time, scheduled runs fail immediately.
 const outageLasts = 30 * time.Second
 
-// probeStore returns an error if a warehouse's store is down. It requests an object that does not exist, because a working store can
-// respond with 503 for an existing object that is damaged.
+// probeStore returns an error if a warehouse's store is down. The probe requests an object that does not exist. A request for an existing
+// object could mislead, because a working store can respond with 503 if the object is damaged.
 func probeStore(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string) error {
 	var store metadata.Store
 	var root string

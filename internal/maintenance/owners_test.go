@@ -61,8 +61,8 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 
 		l.contains(l.maintain(ignoring(worker.Orphans, "older-than-table")), "orphans skipped", "--ignore most-files-unused")
 
-		// The operator needs to ignore the guards in only one run, even if orphans from an earlier run still wait for deletion.
-		// Later runs that respect the guards don't restart the delete delay.
+		// One run with --ignore is enough, even if orphans from an earlier run still wait for deletion. Later runs without --ignore don't restart
+		// the delete delay.
 		l.configure(maintenance.SettingsChange{DeleteDelay: new(7 * day)})
 		l.write(l.location+"/data/second.parquet", nil)
 		l.pass(4 * day)
@@ -224,7 +224,8 @@ func TestOlderWorkerDeletesNoFileOfABorrower(t *testing.T) {
 
 func TestOwnCommitsHideNoOtherCatalog(t *testing.T) {
 	t.Parallel()
-	// fork captures the table's current version. The returned function writes the metadata file that another catalog would commit on top of it.
+	// fork captures the table's current version, and returns a function. The returned function writes the metadata file that another catalog
+	// would commit on top of the captured version.
 	fork := func(l *lake) func() {
 		now, meta := l.load()
 		head, _ := meta.CurrentSnapshotID()

@@ -36,7 +36,7 @@ func (p *Previews) Read(ctx context.Context, t *catalog.Table, locations []strin
 	return p.read(ctx, t, locations, worker.Order{PreviewRows: limit}, "Query it with an engine instead")
 }
 
-// ReadRetention is like Read, but counts the rows that a rule would remove.
+// ReadRetention is like Read, but counts the rows that a retention rule would remove.
 func (p *Previews) ReadRetention(ctx context.Context, t *catalog.Table, locations []string, order *worker.Retention) (*worker.RetentionPreview, error) {
 	preview, err := p.read(ctx, t, locations, worker.Order{Retention: order}, "To set the rule without a preview, use Spark or PyIceberg")
 	if err != nil {

@@ -33,15 +33,16 @@ type Store interface {
 	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
 	// DeleteMany deletes objects. It is not an error if an object is missing.
 	DeleteMany(ctx context.Context, locations []string) error
-	// RemoveEmptyFolders is described at storage.Store.
+	// RemoveEmptyFolders removes the empty directories at and below a location. It stops if the function unused returns false. See storage.Store
+	// for details.
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 }
 
-// Purge deletes the files that are reachable from a dropped table's metadata, if they are in the table's own folders
-// and no other table refers to them.
+// Purge deletes the files that are reachable from a dropped table's metadata. It deletes a file only if the file is in the table's own
+// directories and no other table refers to the file.
 //
-// A file is deleted after all files that it refers to, and the metadata file last. So an
-// interrupted purge finds the remaining files, and a missing file needs no more work.
+// A file is deleted after all files that it refers to. The table's metadata file is deleted last. So after an interruption, a purge can still
+// reach all remaining files. If a file is missing, the files that it referred to are already deleted.
 type Purge struct {
 	// Catalog and Ledger are required to run a purge.
 	Catalog *catalog.Catalog
@@ -74,15 +75,15 @@ type purging struct {
 	tombstone *state.Tombstone
 	expired   []*state.ExpiredFiles
 	own       provenance.Own
-	// last is the table's current metadata file, which is deleted last. updated is the table's last update time. A file
-	// written before longAgo is too old to belong to a pending commit.
+	// last is the table's current metadata file, which is deleted last. The field "updated" is the time of the table's last update. The field
+	// longAgo is a cutoff time: an older file can't belong to a pending commit.
 	last             reach.File
 	updated, longAgo time.Time
 	kept             uint64
 	// paused is true if maintenance is paused and this task is an automatic follow-up of a purge, which no client has requested.
 	paused bool
-	// again is true if a file could not be deleted because another table still refers to it. held then contains the metadata files
-	// through which that file is reachable. These metadata files are kept so that a later task can find the file.
+	// again is true if a file could not be deleted because another table still refers to that file. In that case, the field "held" contains the
+	// metadata files through which the file is reachable. These metadata files are kept so that a later task can find the file.
 	again bool
 	held  map[string]bool
 	// sweepsAgain is true if a later task can delete unreferenced files that this task must leave.
@@ -146,8 +147,8 @@ func (g *purging) readState() error {
 	return err
 }
 
-// allow checks that the files may still be deleted. A restored backup can contain a purge that has begun, and a
-// warehouse can become read-only during a purge.
+// allow checks that the deletion of the files is still permitted. A check at the start of the purge is not enough: a restored backup can
+// contain a purge that has already begun, and a warehouse can become read-only at any time.
 func (g *purging) allow(_ context.Context, files []string) error {
 	v, err := g.attempt.View()
 	if err != nil {

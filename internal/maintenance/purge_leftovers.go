@@ -69,7 +69,8 @@ func (g *purging) finish(ctx context.Context) error {
 	return g.end(ctx, result, (*clusterSettings).laterMs)
 }
 
-// hasNeighbourPurge reports whether another purge is running its first task in any of this table's directories.
+// hasNeighbourPurge reports whether the purge of another table is running in any of this table's directories. The follow-up tasks of a purge
+// don't count.
 func (g *purging) hasNeighbourPurge() (found bool, _ error) {
 	v, err := g.attempt.View()
 	if err != nil {
@@ -92,8 +93,8 @@ func (g *purging) hasNeighbourPurge() (found bool, _ error) {
 func (s *clusterSettings) soonMs() uint64  { return s.intervalMs }
 func (s *clusterSettings) laterMs() uint64 { return max(s.delayMs, s.intervalMs) }
 
-// end records the result of the purge. If pause is not nil, it requests a follow-up task after that delay. EndPurge
-// schedules the task only if the table's tombstone still names this purge.
+// end records the result of the purge. If the function pause is not nil, end requests a follow-up task, and pause returns the delay before
+// that task. EndPurge schedules the task only if the table's tombstone still names this purge.
 func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause func(*clusterSettings) uint64) error {
 	return changeIn(ctx, g.attempt, g.Ledger, g.Catalog, g.attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 		settings, err := readSettings(tx.View)
@@ -107,8 +108,9 @@ func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause fun
 	})
 }
 
-// sweep lists a directory after the purge. It returns how many of the table's files may be left there, such as files from failed
-// writes. It deletes those files only if the directory's name was generated, and no other table has ever used the directory.
+// sweep searches a directory for leftovers of the purged table, such as files from failed writes. It deletes the leftovers only if the
+// directory's name was generated and no other table has ever used the directory. It returns the number of remaining files that may belong to
+// the purged table.
 func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ error) {
 	rec := g.tombstone.GetDropped().GetTable()
 	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)

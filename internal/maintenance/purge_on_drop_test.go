@@ -17,7 +17,8 @@ func (l *lake) dropPlainly() {
 	l.check(err)
 }
 
-// trimAfter lets time pass, and runs the purges that have become due. The first round may only list the backups.
+// trimAfter lets time pass, and runs the purges that have become due. It calls Trim twice, because the first call may do nothing but list the
+// backups.
 func (l *lake) trimAfter(d time.Duration) {
 	l.t.Helper()
 	l.pass(d)

@@ -170,7 +170,7 @@ func TestPurgeOfEmbeddedManifests(t *testing.T) {
 	})
 }
 
-// A purge deletes neither an unreadable manifest nor the files that refer to it. The failure is reported, and the task
+// If a manifest is unreadable, a purge keeps the manifest and the files that refer to the manifest. The task reports the failure, and
 // continues once the manifest is repaired.
 func TestPurgeOfUnreadableManifest(t *testing.T) {
 	t.Parallel()
@@ -218,8 +218,8 @@ func TestPurgeOfUnreadableManifest(t *testing.T) {
 	}
 }
 
-// Avro can't detect a file that is truncated at a block boundary. Only the counts in the manifest list or the snapshot
-// summary reveal the loss.
+// A purge must keep a truncated manifest or manifest list, and report it. Avro can't detect a truncation at a block boundary. Only the counts
+// in the manifest list or the snapshot summary reveal the loss.
 func TestPurgeOfCutFile(t *testing.T) {
 	t.Parallel()
 	for _, cut := range []string{"manifest", "list"} {
@@ -254,8 +254,8 @@ func TestPurgeOfCutFile(t *testing.T) {
 	}
 }
 
-// Each snapshot summary builds on the previous one, so all later summaries inherit a writer's miscount. Only the first snapshot
-// with a wrong summary has its manifest list reported to the operator.
+// Each snapshot summary builds on the previous one, so all later summaries inherit a writer's miscount. The purge must report only one
+// manifest list as damaged: the list of the first snapshot with a wrong summary.
 func TestPurgeAfterAWrongSummary(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

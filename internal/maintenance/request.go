@@ -19,7 +19,8 @@ type Request struct {
 	catalog.Identifier
 	// Parts lists the parts to run. If the list is empty, all parts run, including Retain if the table has a retention rule.
 	Parts []worker.Part
-	// DryRun, Force and Ignore have the same meaning as in worker.Order.
+	// If DryRun is set, the run changes nothing. Force overrides most of the safety guards, and Ignore lists individual guards to override. See
+	// worker.Order for details.
 	DryRun, Force bool
 	Ignore        []string
 	// Adopt confirms that no other catalog uses a registered table.

@@ -24,7 +24,7 @@ type retention struct {
 	nextMs uint64
 }
 
-// retention returns a refusal if the table has no valid rule.
+// retention evaluates the table's row retention rule at the present time. It returns a refusal if the table has no valid rule.
 func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	rule, err := t.Retention()
 	if err = cmp.Or(metadata.Refusal(err), ledger.RequireRelease(m.tx.View, command.RetentionVersion, "Row retention")); err != nil {
@@ -37,9 +37,10 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	if kind := rule.Column.Type.Kind; kind != types.KindTimestamptz && kind != types.KindTimestamptzNs {
 		ageMs += dayMs / 2 // Local time can be 12 hours behind UTC.
 	}
-	// If a clock jump has skipped some time, that time never counts toward a row's age. This holds even if the cluster was down
-	// during that time. Also, the nodes' clocks may be right when they are behind the cluster's time, so compute a cutoff from each
-	// and use the earlier one.
+	// Time that a clock jump has skipped never counts toward a row's age, even if the cluster was down during that time.
+	//
+	// If the nodes' clocks are behind the cluster's time, the clocks may be right. So compute one cutoff from the clocks and one from the
+	// cluster's time, and use the earlier cutoff.
 	now, gaps := m.tx.NowMs(), slices.Clone(m.tx.View.Calendar.Gaps)
 	for i := range gaps {
 		gaps[i].Off = false

@@ -19,12 +19,13 @@ type Retention struct {
 	Order *worker.Retention
 	// LastRun is the result of the last run with this rule. Problem says why scheduled runs don't apply the rule. Both may be "".
 	LastRun, Problem string
-	// NeedsConfirmation is true if worker.GuardExpiredRows has stopped the run that LastRun describes.
+	// NeedsConfirmation is true if the last run has stopped before an unusual removal of rows, which an owner must confirm. See
+	// worker.GuardExpiredRows.
 	NeedsConfirmation bool
 }
 
-// Retention returns the status of a table's row retention, or nil if the table has no rule. It reads no file. The argument proposed
-// may hold properties to try out on the table. Retention returns an error if these properties don't form a valid rule.
+// Retention returns the status of a table's row retention, or nil if the table has no rule. It reads no file. If the parameter proposed is not
+// nil, Retention computes the status as if the table had these properties. It then returns an error if the properties don't form a valid rule.
 func (s *Schedule) Retention(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, proposed map[string]string) (status *Retention, err error) {
 	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
 		m := &maintained{tx: tx}

@@ -42,10 +42,11 @@ type Maintain struct {
 	OldestBackup func(context.Context) (time.Time, error)
 	// EngineSecret is the token or password for the warehouses' engines. Optional.
 	EngineSecret string
-	// Announce records that a part is about to change a table or delete files. If Announce fails, the part must not
-	// proceed. ended is later called with the part's result. Optional.
+	// Announce records that a maintenance part is about to change a table or delete files. If Announce fails, the part must not proceed.
+	// Announce returns a function, which is called with the part's result when the part ends. Optional.
 	Announce func(context.Context, *state.Task) (ended func(*state.JobResult), err error)
-	// Ended is called with each result, and Deleted with the number of files after each deletion. Optional.
+	// Ended is called with the result of each maintenance part. Deleted is called after each deletion, with the number of deleted files. Both
+	// are optional.
 	Ended   func(*state.JobResult)
 	Deleted func(n int)
 
@@ -53,7 +54,7 @@ type Maintain struct {
 	outages *outages
 }
 
-// Kind returns the kind of task.
+// Kind returns the kind of task that performs a table's maintenance run.
 func (m Maintain) Kind() tasks.Kind {
 	m.search = newSearch(m.Catalog, m.Ledger)
 	m.outages = &outages{}
@@ -81,18 +82,19 @@ type run struct {
 	orphansDue bool
 	// seen describes the table as the worker last loaded it. The worker's next commit is validated against it.
 	seen seenTable
-	// unadopted is true in a dry run if a real run would be skipped because the table is not adopted.
+	// unadopted is true in a dry run if a real run would skip the table because the table is not adopted. A registered table is adopted once an
+	// operator confirms that no other catalog uses it.
 	unadopted bool
 	// others describes the other tables that use this table's files. It is nil until a part has found unused files.
 	others *claimants
-	// forEngine is the result of a compaction that the engine is to complete.
+	// forEngine is the worker's result for a compaction that the external engine must take over. It is nil if there is no such compaction.
 	forEngine *state.JobResult
 	// fitForEngine is true if the table may be passed to the external engine in case the worker runs out of memory.
 	fitForEngine bool
 	// rewritten is true if the run has begun a round of erasure.
 	rewritten bool
-	// announced is the callback from Announce for the result of the current part. It is nil until that part is
-	// announced.
+	// announced is the function that Announce has returned for the current part, and that receives the part's result. It is nil until Announce
+	// is called for that part.
 	announced func(*state.JobResult)
 }
 

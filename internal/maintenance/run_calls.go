@@ -129,15 +129,16 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 	if err != nil || !withUnused {
 		return out, err
 	}
-	// The view of the state is already closed, so that a slow backup store can't keep it open.
+	// The call of deletable may contact the backup store. Make it only after the view of the state is closed, so that a slow backup store can't
+	// keep the view open.
 	unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.attempt.Task.Scheduled)
 	r.orphansDue = out.OrphansDue
 	return out, r.closeToUndo(ctx, out.Expired[:out.Due])
 }
 
-// closeToUndo marks the ExpiredFiles records whose files the worker is about to delete. After that, no undo can restore the
-// snapshots in these records. An undo that came before the mark is safe too, because the worker loads the table again before it
-// deletes.
+// closeToUndo marks the given ExpiredFiles records, because the worker is about to delete their files. After that, no undo can restore the
+// snapshots in these records. If an undo has happened before the marking, the restored files are safe too, because the worker loads the table
+// again before deleting.
 func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error {
 	expires := !r.input.DryRun && len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Expire
 	if !expires || !slices.ContainsFunc(due, func(e *state.ExpiredFiles) bool { return !e.Deleting }) {

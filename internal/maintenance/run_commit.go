@@ -10,13 +10,13 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// seenTable records the state of the table that a worker loaded. The node needs it to validate the worker's commit,
-// because the new snapshot does not carry this information.
+// seenTable describes the table as a worker loaded it. The node needs this description to validate the worker's commit, because the worker's
+// new snapshot does not carry this information.
 type seenTable struct {
-	// basis is the table's RewriteBasis at the last load.
+	// basis is a digest of the table's format version, schema and name mapping at the last load. See iceberg.Table.RewriteBasis.
 	basis string
-	// mixed is true if the table's RewriteBasis changed between two loads during a compaction. The node then can't know
-	// on which version the worker based its plan.
+	// mixed is true if the digest in the field basis changed between two loads during a compaction. The node then can't know which table version
+	// the worker used for its plan.
 	mixed bool
 	// branchAhead is true if another branch was ahead of main when the worker last loaded the table.
 	branchAhead bool

@@ -17,11 +17,12 @@ import (
 const (
 	// stuckAfterRuns is how many runs in a row must leave a part unfinished before it is reported.
 	stuckAfterRuns = 3
-	// backgroundCheckTime limits a check of a table's files for which no client waits.
+	// backgroundCheckTime is the timeout for checking a table's files in the background, when no client waits for the result.
 	backgroundCheckTime = 4 * time.Minute
 )
 
-// recordHealth records whether the results of a worker show a damaged table, or maintenance that is stuck. An error does not fail the run.
+// recordHealth records whether a worker's results show that the table is damaged or that its maintenance is stuck. If the recording fails, the
+// error is only logged.
 func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 	if r.input.DryRun || r.interrupted || ctx.Err() != nil {
 		return
@@ -33,9 +34,9 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 		mayLackFile := func(result *state.JobResult) bool {
 			return result.Outcome != worker.Done && (codeOf(result) == worker.CodeFile || result.Code == string(deletion.Damaged))
 		}
-		// If a lost file explains a result, don't count the part as unfinished. A lost file raises its own alert, which must end
-		// when the table is repaired. An unfinished part would keep an alert active, because the broken snapshot stays until it
-		// expires. findsDefect also notices a file that was restored without a commit.
+		// If a maintenance part has stopped because a file is lost, don't count the part as unfinished. A lost file raises its own alert, which
+		// ends when the table is repaired. The alert for an unfinished part would outlast the repair, because the broken snapshot stays until it
+		// expires. findsDefect also notices if a lost file was put back without a commit.
 		lacksFile := slices.ContainsFunc(results, mayLackFile) && r.findsDefect(ctx, m)
 		err := m.changeUnfinished(func(parts []*state.UnfinishedPart) []*state.UnfinishedPart {
 			for _, result := range results {
@@ -75,8 +76,8 @@ func (r *run) findsDefect(ctx context.Context, m *maintained) bool {
 	return len(older) > 0
 }
 
-// needsOperator reports whether a part was stopped by a guard that needs an operator.
-// It excludes GuardBranchAhead, which ends by itself, and GuardFilterChanges, which follows from a setting.
+// needsOperator reports whether a part was stopped by a guard that an operator must resolve. Two guards don't count: GuardBranchAhead stops
+// blocking by itself, and GuardFilterChanges blocks only because of a setting.
 func needsOperator(r partResult) bool {
 	g := worker.Guard(codeOf(r))
 	return slices.Contains(worker.AllGuards(), g) && g != worker.GuardBranchAhead && g != worker.GuardFilterChanges
@@ -100,8 +101,8 @@ func isStuck(p *state.UnfinishedPart) bool {
 	return p.Runs >= stuckAfterRuns || needsOperator(p)
 }
 
-// isRetentionBlocker reports whether an unfinished part was recorded because of the table's state, and not by a run.
-// Such a record ends as soon as that state is fixed.
+// isRetentionBlocker reports whether p records that the table's state blocks row retention. Such a record does not come from the result of a
+// run, and is removed as soon as the table's state is fixed.
 func isRetentionBlocker(p *state.UnfinishedPart) bool { return p.Code == worker.CodeRetentionBlocked }
 
 // changeUnfinished plans a change of the table's unfinished parts. It keeps only the parts that are scheduled, because no run would

@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// refusalOf converts an error that only skips the table into a reason text. It returns any other error unchanged.
+// refusalOf checks whether err is only a reason to skip the table. If so, it returns that reason as text, and a nil error. It returns any
+// other error unchanged.
 func refusalOf(err error) (string, error) {
 	if errors.Is(err, formaterr.ErrCorrupt) {
 		return "the table's metadata is damaged; run floeberg table verify", nil
@@ -90,8 +91,8 @@ func (r *run) change(ctx context.Context, queue string, plan func(context.Contex
 		if err != nil {
 			return err
 		}
-		// Reject the transaction if, in the meantime, maintenance is paused, a backup is restored, or the table is
-		// marked as damaged or removed.
+		// Reject the transaction if any of these events happens in the meantime: maintenance is paused, a backup is restored, the table is marked
+		// as damaged, or the table is removed.
 		for _, key := range [][]byte{state.MaintenanceSettingsKey(), state.ClusterKey(), state.TableProblemKey(state.ProblemDamaged, m.id), state.MaintenanceKey(m.id)} {
 			if _, err := m.tx.RequireUnchanged(key); err != nil {
 				return err
@@ -102,8 +103,8 @@ func (r *run) change(ctx context.Context, queue string, plan func(context.Contex
 	return err
 }
 
-// admit returns the table's metadata, or the reason why the run must not go on. A dry run may also read a table that a
-// real run would have to skip.
+// admit checks that the run may continue, and returns the table's metadata. If the caller is about to modify the table or delete files, it
+// must pass changes=true. A dry run may also read a table that a real run would have to skip.
 func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
 	if err := m.tx.Warehouse.CheckInside(m.Name, m.Record.Location); err != nil {
 		return nil, err

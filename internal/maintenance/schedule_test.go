@@ -114,7 +114,8 @@ func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
 	})
 }
 
-// The undo restores the table in the same transaction as the namespace from which it inherits its maintenance setting.
+// An undo restores a table and its namespace in one transaction. The table inherits its maintenance setting from that namespace, and must be
+// maintained again afterwards.
 func TestScheduleFollowsUndoOfNamespace(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
@@ -140,7 +141,7 @@ func TestPausedScheduleHasABacklog(t *testing.T) {
 	inLake(t, func(t *testing.T, l *lake) {
 		l.keepScheduling()
 		l.configure(maintenance.SettingsChange{Paused: new(true)})
-		// Only an older version stores an invalid value.
+		// Write an invalid value directly into the state. Only an older version of floeberg would store such a value.
 		l.log.Put(t, state.NamespaceKey("default", []string{"ns"}), &state.Namespace{Path: []string{"ns"}, Properties: map[string]string{"floeberg.maintenance": "expire,compaction"}})
 		l.overwrite("")
 		l.live(1)
@@ -197,8 +198,8 @@ func TestRunIsRepeatedAfterAShortPause(t *testing.T) {
 	})
 }
 
-// Resuming must clear the skip reason of a paused run. Orphan removal is not due, so no run would replace that reason
-// soon.
+// A run during a pause is skipped, and the status shows the pause as the reason. After maintenance resumes, that reason must disappear. Orphan
+// removal is not due, so no new result of that part would replace the reason soon.
 func TestPauseLeavesNoReasonBehind(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

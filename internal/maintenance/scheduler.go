@@ -30,8 +30,10 @@ func (s *Schedule) KeepScheduling(ctx context.Context, leads func() bool, logger
 	background.WhileLeading(ctx, leads, logger, (&scheduler{Schedule: s}).poll, "failed to schedule the maintenance of tables; retrying")
 }
 
-// scheduler works in three stages. A sweep marks a warehouse's tables as changed. Marked tables are assigned a due time
-// in the schedule. For each due table, a task is created.
+// scheduler works in three stages:
+//   - If the settings in a warehouse have changed, it marks the warehouse's maintained tables as changed.
+//   - It assigns a due time to each table that is marked as changed.
+//   - It creates a task for each table that is due.
 type scheduler struct {
 	*Schedule
 	// marksMs is the next time at which to process the tables marked as changed.
@@ -40,7 +42,7 @@ type scheduler struct {
 	index uint64
 }
 
-// A step plans a page of work, and reports whether there may be more.
+// A step plans one transaction for a stage of the scheduler. It reports whether the stage may have more work.
 type step func(p *ledger.Plan, settings *clusterSettings) (more bool, err error)
 
 // poll runs the scheduler's three stages. It skips them if the state is unchanged and the time in marksMs has not come yet.
@@ -82,7 +84,7 @@ func (s *scheduler) repeat(ctx context.Context, plan step) error {
 	}
 }
 
-// sweep marks the maintained tables of a warehouse whose settings have changed.
+// sweep handles a warehouse in which settings have changed. It marks the warehouse's maintained tables as changed, one page per call.
 func (s *scheduler) sweep(p *ledger.Plan, _ *clusterSettings) (bool, error) {
 	for e, err := range state.All[state.MaintenanceSweep](p.View, state.MaintenanceSweeps()) {
 		if err != nil {
@@ -135,9 +137,9 @@ func (s *scheduler) sweepPage(p *ledger.Plan, warehouse string, from []byte) ([]
 	return nil, nil
 }
 
-// takeMarks schedules a run for each table marked as changed: within one interval, or sooner if the table is busy. It
-// may delete a mark that a concurrent commit has just rewritten. This is harmless, because the run starts after that
-// commit.
+// takeMarks schedules a run for each table that is marked as changed, and deletes the mark. The run is due within one maintenance interval, or
+// sooner if the table is busy. takeMarks may delete a mark that a concurrent commit has just rewritten. This is harmless, because the run
+// starts after that commit.
 func (s *scheduler) takeMarks(p *ledger.Plan, settings *clusterSettings) (bool, error) {
 	now, n := s.Ledger.NowMs(), 0
 	if now < s.marksMs && s.marksMs <= now+settings.intervalMs/markedShare {

@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	// maxSearchLag limits how far a warehouse's stored search revision may lag behind the current revision. A search that finds no
-	// changes normally stores nothing. Beyond this lag, it stores the current revision anyway, so that later searches decode fewer
-	// records.
+	// Each warehouse stores the revision up to which it was searched. maxSearchLag limits how far that revision may lag behind the current
+	// revision. If a search finds no changes, it normally stores nothing. If the lag has reached this limit, the search stores the current
+	// revision anyway, so that later searches decode fewer records.
 	maxSearchLag = 200
-	// Unreadable tables are read again after retryPauseFactor times the duration of the last attempt, clamped between
-	// minRetryPause and maxRetryPause.
+	// After an attempt to read the unreadable tables, the search pauses before the next attempt. The pause is the attempt's duration multiplied
+	// by retryPauseFactor, but at least minRetryPause and at most maxRetryPause.
 	retryPauseFactor, minRetryPause, maxRetryPause = 50, time.Minute, time.Hour
 	// searchWriteTimeout limits each transaction of a search.
 	searchWriteTimeout = 15 * time.Second
 )
 
-// search finds the directories in which a table uses files that it does not own, as after add_files. It stores a claim for each of
-// these directories. The search runs before each deletion, and not at commit time, because a commit must not read manifests. It is
-// safe for concurrent use.
+// search finds the directories in which a table uses files of other owners, as after add_files. For each such directory it stores a claim,
+// which is a record that the table may need files there. The search runs before each deletion, and not at commit time, because a commit must
+// not read manifests. It is safe for concurrent use.
 type search struct {
 	catalog *catalog.Catalog
 	ledger  *ledger.Ledger
@@ -44,8 +44,8 @@ func newSearch(c *catalog.Catalog, l *ledger.Ledger) *search {
 	return &search{catalog: c, ledger: l, warehouses: map[string]*warehouseSearch{}}
 }
 
-// beforeDeletion searches all commits so far, in all warehouses, for new claims (see package claims). It returns errDeletionHeld if
-// an unreadable table may need any file.
+// beforeDeletion brings the claims of all warehouses up to date with all commits so far; see package claims. If a table is unreadable and may
+// use the files of other tables, beforeDeletion returns errDeletionHeld.
 func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) error {
 	v, err := attempt.View()
 	if err != nil {
@@ -132,8 +132,8 @@ func warehouseNames(v *state.View) (names []string, _ error) {
 	return names, nil
 }
 
-// warehouseSearch is the search state of one warehouse. It has its own lock, so that a store that hangs delays no
-// expiry in other warehouses.
+// warehouseSearch is the search state of one warehouse. Each warehouse has its own lock, so that a hanging store in one warehouse does not
+// delay snapshot expiry in the others.
 type warehouseSearch struct {
 	*search
 	name string
@@ -145,14 +145,14 @@ type warehouseSearch struct {
 	restore uint64
 	// nextRetry is the time from which unreadable tables are read again.
 	nextRetry time.Time
-	// covered is the start time of the last complete search, and holders is the result of that search. Tasks that were already
-	// waiting when the search began reuse its result.
+	// The field covered is the start time of the last complete search, and the field holders lists the blocking tables that this search found.
+	// If a task was already waiting when the search began, the task reuses this result.
 	covered time.Time
 	holders []holder
 }
 
-// run searches the warehouse's changed tables, and returns the tables that block deletions. If needsStore is true and the store is
-// down, run fails, because the caller could not work anyway.
+// run searches the warehouse's changed tables, and returns the tables that block deletions. The parameter needsStore is true if the caller
+// can't work without this warehouse's store. In that case, run returns an error if the store is down.
 func (w *warehouseSearch) run(ctx context.Context, logger *slog.Logger, needsStore bool) ([]holder, error) {
 	asked := time.Now()
 	select {
@@ -232,8 +232,8 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	})
 }
 
-// anyHasEnded reports whether one of the tables is now gone for good, for example because it was unregistered or overwritten. It ignores
-// tables that had already left the catalog when UnsearchedTables returned them.
+// anyHasEnded reports whether any of the given tables has left the catalog for good, for example because it was unregistered or overwritten.
+// It ignores tables that had already left the catalog when UnsearchedTables returned them.
 func anyHasEnded(tx *catalog.Tx, tables []*catalog.Unsearched) (bool, error) {
 	for _, t := range tables {
 		table, err := catalog.LocateTable(tx.View, tx.Warehouse.Name, t.Record.Id, t.Name.Path())

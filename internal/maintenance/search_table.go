@@ -30,7 +30,8 @@ type usedFiles struct {
 	// directories lists the used directories. The value is true if the entry also covers all subdirectories.
 	directories map[string]bool
 	example     string
-	// failure is the reason why the table may use further files.
+	// failure is the error that kept the search from reading the whole table, or nil. After a failure, the table may use more files than the
+	// search has found.
 	failure error
 }
 
@@ -38,8 +39,8 @@ func newUsedFiles(t *catalog.Unsearched, warehouse string, since uint64) *usedFi
 	return &usedFiles{Unsearched: t, warehouse: warehouse, since: since, directories: map[string]bool{}}
 }
 
-// read finds the files that a table uses outside of its own directories. If the table is unreadable, read records that in found and
-// returns no error.
+// read finds the files that a table uses outside of its own directories, and records them in the parameter found. If the table is unreadable,
+// read sets found.failure and returns no error.
 func (s *search) read(ctx context.Context, found *usedFiles) error {
 	since := found.since
 	if found.Whole {
@@ -58,8 +59,8 @@ func (s *search) read(ctx context.Context, found *usedFiles) error {
 	return ctx.Err()
 }
 
-// fail records err as the failure.
-// It ignores a missing file of a table that has left the catalog, because Spark and other catalogs delete such files themselves.
+// fail stores err in u.failure. If the table has left the catalog, fail ignores an error about a missing file, because Spark and other
+// catalogs delete such files themselves.
 func (u *usedFiles) fail(err error) {
 	if u.Left == nil || !errors.Is(err, storage.ErrNotFound) {
 		u.failure = err
@@ -147,8 +148,8 @@ func (u *usedFiles) store(tx *catalog.Tx) error {
 	return s.save(tx.Plan, s.schedule.DueMs)
 }
 
-// storeOutcome records in a key of the state whether the table is unreadable. Each failure on new snapshots writes the key again.
-// The key's new revision keeps a concurrent search of an older table version from deleting the key.
+// storeOutcome records under state.UnsearchedKey whether the table is unreadable. If the search fails on new snapshots, storeOutcome writes
+// the key again, which gives the key a new revision. A concurrent search of an older table version then can't delete the key.
 func (u *usedFiles) storeOutcome(tx *catalog.Tx, hasMetadata bool) error {
 	key := state.UnsearchedKey(u.warehouse, u.Record.Id)
 	value, exists, err := tx.View.Get(key)
@@ -174,9 +175,9 @@ func (u *usedFiles) storeOutcome(tx *catalog.Tx, hasMetadata bool) error {
 	return nil
 }
 
-// rewindForOlderNodes resets the warehouse's search if a newly registered table has snapshots that were stored before the last
-// search. This can happen with a large table. Without the reset, a node of release 0.6 would assume that those snapshots have been
-// searched.
+// rewindForOlderNodes handles a newly registered table that the search could not read. If the table is large, some of its snapshots may have
+// been stored before the warehouse's last search. A node of release 0.6 would wrongly assume that the last search has covered those snapshots.
+// So if the table has such snapshots, rewindForOlderNodes makes the warehouse's search start over.
 func (u *usedFiles) rewindForOlderNodes(tx *catalog.Tx) error {
 	id, kind := u.Record.Id, uint8(iceberg.Snapshots)
 	hasOlder := false

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// clusterSettings are the settings of the cluster with their defaults.
+// clusterSettings are the cluster's maintenance settings, with the defaults filled in.
 type clusterSettings struct {
 	// paused is the reason why nothing runs, or "".
 	paused     string

@@ -33,7 +33,7 @@ type Status struct {
 	Index           uint64
 }
 
-// TableRun has the last result of each part of a table.
+// TableRun holds the latest result of each maintenance part for one table.
 type TableRun struct {
 	Warehouse string
 	Table     catalog.Identifier
@@ -55,7 +55,7 @@ func (s *Selection) includes(task *state.Task) (bool, error) {
 	return s.wants(catalog.Identifier{Namespace: task.GetNamespace(), Name: task.GetName()}.Path(), nil)
 }
 
-// Status describes the selected tables, or all tables of all warehouses if only is nil.
+// Status returns the maintenance status of the selected tables. If the selection is nil, the status covers all tables of all warehouses.
 func (s *Schedule) Status(ctx context.Context, read ledger.Read, only *Selection) (*Status, error) {
 	v, err := s.Ledger.View(ctx, read)
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *Status) addAll(ctx context.Context, v *state.View, nowMs uint64) error 
 			return err
 		}
 	}
-	// Like the metric, the cluster's backlog includes dropped tables.
+	// The backlog of the whole cluster includes dropped tables, so that it matches the backlog metric.
 	due, err := v.Count(ctx, state.MaintenanceDueBy(nowMs))
 	s.Backlog = waiting + due
 	if err != nil {
@@ -148,7 +148,7 @@ func hasSkippedPart(rec *state.TableMaintenance) bool {
 	return slices.ContainsFunc(rec.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
 }
 
-// insertRun adds a run to a list of the newest ones.
+// insertRun inserts a run into a list that is sorted newest first. If the list grows beyond the given length, insertRun drops the oldest run.
 func insertRun(runs []TableRun, run TableRun, most int) []TableRun {
 	if len(runs) == most && !run.At.After(runs[most-1].At) {
 		return runs

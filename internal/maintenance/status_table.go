@@ -24,7 +24,7 @@ type TableStatus struct {
 	MisplacedRows bool
 }
 
-// TableStatus reads only the records of one table.
+// TableStatus returns the maintenance status of one table. It reads no records of other tables.
 func (s *Schedule) TableStatus(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (status TableStatus, err error) {
 	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
 		m := &maintained{tx: tx}

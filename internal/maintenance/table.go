@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// maintained is a table with its maintenance record, within one attempt at a change or one read.
+// maintained is a table together with its maintenance record. It is valid only during one read, or during one attempt at a change.
 type maintained struct {
 	tx *catalog.Tx
 	*catalog.StoredTable
@@ -28,7 +28,7 @@ func (m *maintained) metadata() (*iceberg.Table, error) {
 	return m.withoutReaderHold(t), nil
 }
 
-// scheduled is a table's maintenance record in one state. Its revision is 0 if the table has none yet.
+// scheduled is a table's maintenance record, as read from one view of the state. If the table has no record yet, the field revision is 0.
 type scheduled struct {
 	id       []byte
 	schedule *state.TableMaintenance
@@ -122,8 +122,8 @@ func (m *maintained) refusal(t *iceberg.Table, cleanup bool) error {
 	}
 }
 
-// wasRegistered reports whether a table was registered rather than created in this catalog. If an older version wrote
-// the record, the only sign is a snapshot that is older than the record.
+// wasRegistered reports whether a table was registered rather than created in this catalog. Older versions of floeberg did not record a
+// table's origin. If the origin is missing, the table counts as registered if a snapshot is older than the table's record in the catalog.
 func wasRegistered(rec *state.Table, t *iceberg.Table) bool {
 	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_UNSPECIFIED {
 		return rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED
@@ -134,8 +134,8 @@ func wasRegistered(rec *state.Table, t *iceberg.Table) bool {
 	return false
 }
 
-// soleFolders returns the table's own folders, in which maintenance may read, write and delete. It returns a refusal if
-// another table shares the table's location.
+// soleFolders returns the table's own directories, in which maintenance may read, write and delete. It returns a refusal if another table
+// shares the table's location.
 func (m *maintained) soleFolders() ([]string, error) {
 	rec := m.Record
 	switch shared, err := m.tx.Folders.IsShared(rec.Location, rec.Id); {

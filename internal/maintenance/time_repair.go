@@ -32,7 +32,8 @@ func (s *Schedule) RepairTimes(ctx context.Context) (int, error) {
 	})
 }
 
-// repairUnused restarts the delete delay of a table's unused files at nowMs, if its recorded start is in the future.
+// repairUnused corrects the records of a table's unused files. If a record says that its delete delay starts in the future, repairUnused
+// restarts the delay at nowMs.
 func repairUnused(p *ledger.Plan, id []byte, nowMs uint64) error {
 	for e, err := range state.All[state.ExpiredFiles](p.View, state.ExpiredFilesOf(id)) {
 		if err != nil {

@@ -22,8 +22,9 @@ type SnapshotSummary struct {
 	Summary      map[string]string
 }
 
-// CompleteTotals recomputes the totals from the manifests, for each summary that has no total size. DuckDB records no size, and
-// keeps counting deletion vectors that it has replaced. A summary stays unchanged if its snapshot's manifests can't be read in time.
+// CompleteTotals fills in the snapshot summaries that have no total size. It recomputes all totals of such a summary from the manifests,
+// because DuckDB, which omits the size, also keeps counting deletion vectors that it has replaced. If a snapshot's manifests can't be read in
+// time, the summary stays unchanged.
 func (s *Schedule) CompleteTotals(ctx context.Context, read ledger.Read, warehouse string, snapshots ...SnapshotSummary) {
 	incomplete := slices.DeleteFunc(slices.Clone(snapshots), func(snapshot SnapshotSummary) bool {
 		return snapshot.Summary == nil || snapshot.Summary["total-files-size"] != ""

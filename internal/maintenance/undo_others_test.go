@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// An expired snapshot can cut off older ancestors from main. Before Iceberg 1.10, Java's expiry treats such an ancestor as rolled
-// back, and deletes the files that the ancestor has added.
+// An undo must not leave an ancestor of main in the table if a snapshot between that ancestor and main has expired. Before Iceberg 1.10,
+// Java's expiry treats such an ancestor as rolled back, and deletes the files that the ancestor has added.
 func TestUndoLeavesNoAncestorBehindAGap(t *testing.T) {
 	t.Parallel()
 	for name, afterExpiry := range map[string]bool{"to a moment before the expiry": false, "to a moment after it": true} {

@@ -79,7 +79,8 @@ func TestPositionOfAWriterReturnsWithItsBranch(t *testing.T) {
 	})
 }
 
-// An engine's own expiry or orphan removal may have deleted any file.
+// An undo must refuse to restore an expired snapshot if the snapshot's manifest list, manifest or data file is missing. An engine's own expiry
+// or orphan removal may have deleted any of these files.
 func TestExpiredSnapshotWithoutAFileStaysAway(t *testing.T) {
 	t.Parallel()
 	for i := range 3 {
@@ -113,8 +114,8 @@ func TestMissingFileAmongManyIsFound(t *testing.T) {
 	})
 }
 
-// The undo is planned while all its files exist. It is committed during the maintenance run that deletes these files, either before
-// or during the deletion.
+// An undo is planned while all the files that it needs still exist. A maintenance run then starts to delete these files. If the undo commits
+// before the deletion begins, the files must stay. If the undo comes during the deletion, it must be refused.
 func TestUndoBesideTheDeletionOfItsFiles(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -15,10 +15,11 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// A listing tracks the sizes of at most maxListedPrefixes unowned prefixes, and stores the largest maxStoredPrefixes of them.
+// An unowned prefix is a directory or file in the warehouse that belongs to no table or view. A listing tracks the sizes of at most
+// maxListedPrefixes such prefixes, and stores the largest maxStoredPrefixes of them.
 const maxListedPrefixes, maxStoredPrefixes = 100_000, 100
 
-// ownedTree maps each directory of a table or view to true, and its ancestors to false. Keys end in a slash.
+// ownedTree maps each directory of a table or view to true, and each ancestor of such a directory to false. Keys end in a slash.
 type ownedTree map[string]bool
 
 // readOwnedTree returns the directories of a warehouse's tables and views, including dropped tables that the catalog
@@ -207,9 +208,9 @@ func originKind(v *state.View, c claims.Claim) (string, error) {
 	}
 }
 
-// readUnowned reads the stored unowned prefixes. Users delete the reported prefixes, so it omits a prefix in which a table has
-// appeared since the listing began. It also omits the prefixes that a purge has emptied. u.Tables must have all tables of the
-// warehouse.
+// readUnowned reads the stored list of unowned prefixes. If a table has appeared in a prefix since the listing began, readUnowned omits that
+// prefix, because users delete the reported prefixes. It also omits the prefixes that a purge has emptied. u.Tables must contain all tables of
+// the warehouse.
 func (u *Usage) readUnowned(tx *catalog.Tx) error {
 	rec, err := tx.View.UnownedFiles(tx.Warehouse.Name)
 	if err != nil {

@@ -37,8 +37,8 @@ type leftDirectory struct {
 	bytes int64
 }
 
-// readClaimListing reads a warehouse's claims and tombstones. It also adds the claims to tree: a directory that a table
-// uses counts as owned, and a table's former directory is reported as a separate prefix.
+// readClaimListing reads a warehouse's claims and tombstones. It also updates the parameter tree from the claims. If a table uses files in a
+// directory, the directory counts as owned. If a table has left a directory, the directory will be reported as a separate prefix.
 func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListing, error) {
 	l := &claimListing{root: claims.Indexed(root), users: map[string]bool{}, directories: map[string]*leftDirectory{}}
 	all, err := claims.In(tx.View, state.SpaceRange(state.SpaceClaim))
@@ -75,7 +75,7 @@ func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListin
 	})
 }
 
-// isStaleUse reports whether the table of a claim no longer exists and has no tombstone. Such a table can never be
+// isStaleUse reports whether a claim is obsolete because the claiming table no longer exists and has no tombstone. Such a table can never be
 // restored.
 func isStaleUse(v *state.View, c claims.Claim) (bool, error) {
 	tombstone, _, err := v.Tombstone(c.Warehouse, c.TableID)
@@ -104,8 +104,8 @@ func (l *claimListing) add(directory string, tableID []byte) bool {
 	return true
 }
 
-// count adds a listed file to the tables' former directories that contain the file. It reports whether there is any such directory.
-// The argument owned is true if another table now owns the file's location.
+// count adds a listed file to each directory that contains the file and that a table used to own. It reports whether there is any such
+// directory. The parameter owned is true if another table now owns the file's location.
 func (l *claimListing) count(o storage.Object, owned bool) bool {
 	var above []*leftDirectory
 	location, shared := claims.Indexed(o.Location), owned
@@ -160,9 +160,8 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 	return nil
 }
 
-// sizeOf returns the total size of the files that the listing found in a tombstone's directories. It excludes
-// directories from which the table only added files, because purges don't touch those. known is false if a directory
-// was not listed, or is shared.
+// sizeOf returns the total size of the files that the listing found in a tombstone's directories. It excludes directories from which the table
+// only imported files, because purges don't touch those directories. If a directory was not listed or is shared, sizeOf returns known=false.
 func (l *claimListing) sizeOf(tombstone *state.Tombstone) (size int64, empty, known bool) {
 	counted := map[*leftDirectory]bool{}
 	empty = true

@@ -21,8 +21,8 @@ import (
 // maxExpired and maxExpiredRefs limit the snapshots and the references that one transaction expires.
 const maxExpired, maxExpiredRefs = 5000, 1000
 
-// expire plans the removal of a table's expired snapshots and references, together with the record of their files. It
-// returns the number of snapshots.
+// expire plans a transaction that removes a table's expired snapshots and references. The same transaction stores a record of the snapshots'
+// files, for later deletion. expire returns the number of removed snapshots.
 func (m *maintained) expire(ctx context.Context, t *iceberg.Table) (int, error) {
 	if !t.OwnsFiles() {
 		return 0, skip("the property gc.enabled is not true")
@@ -75,7 +75,8 @@ func removedStatistics(before, after *iceberg.Table) ([]string, error) {
 	return slices.DeleteFunc(removed, func(location string) bool { _, found := slices.BinarySearch(kept, location); return found }), nil
 }
 
-// beginDeletion marks the records of the snapshots that expired up to throughMs as being deleted, so that no undo can restore them.
+// beginDeletion handles the ExpiredFiles records with an expiry time up to throughMs. It marks the files in these records as being deleted, so
+// that no undo can restore their snapshots.
 func (m *maintained) beginDeletion(throughMs uint64) error {
 	for e, err := range state.All[state.ExpiredFiles](m.tx.View, state.ExpiredFilesOf(m.id)) {
 		if err != nil {
@@ -93,7 +94,7 @@ func (m *maintained) beginDeletion(throughMs uint64) error {
 	return nil
 }
 
-// forgetExpired plans the deletion of the records of expired files up to a time.
+// forgetExpired plans to delete the table's ExpiredFiles records with an expiry time up to throughMs.
 func (m *maintained) forgetExpired(throughMs uint64) {
 	m.tx.Write(command.DeleteKeys(state.ExpiredFilesOf(m.id).Start, state.ExpiredFilesKey(m.id, throughMs+1, 0)))
 }
@@ -128,7 +129,7 @@ type unusedFiles struct {
 	*clusterSettings
 }
 
-// dueMs returns when the delay ends for files that became unused at a time.
+// dueMs returns when the delete delay ends for files that became unused at sinceMs.
 func (u *unusedFiles) dueMs(sinceMs uint64) uint64 { return u.gaps.End(sinceMs, u.delayMs) }
 
 func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
@@ -143,8 +144,8 @@ func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
 	return u, err
 }
 
-// gatherMs is the extra time that scheduled runs wait after the delete delay, to delete files in batches. Each deletion reads all
-// manifests of the table.
+// gatherMs is the extra time that scheduled runs wait after the delete delay, so that files are deleted in larger batches. Batching saves
+// work, because each deletion must read all manifests of the table.
 func (s *clusterSettings) gatherMs() uint64 { return s.delayMs / inherit.GatherShare }
 
 // horizon is a cutoff for deletions. A file may be deleted if it has been unused since timeMs or earlier. A file counts as unused from the
@@ -155,7 +156,8 @@ type horizon struct {
 	backups string
 }
 
-// deletable returns the horizon for a table's unused files. It asks the backup store only if a delay is over.
+// deletable returns the cutoff time that decides which of a table's unused files may be deleted. It asks the backup store only if the delete
+// delay of some files is over.
 func (m Maintain) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) horizon {
 	h := horizon{timeMs: u.gaps.Before(nowMs, u.delayMs)}
 	over := len(u.expired) > 0 && u.expired[0].ExpiredMs <= h.timeMs || u.orphans.FoundMs != 0 && u.orphans.FoundMs <= h.timeMs
@@ -171,7 +173,7 @@ func (m Maintain) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) h
 	return h
 }
 
-// describe adds the unused files to a worker's table.
+// describe fills in the fields of t that describe the unused files and when they may be deleted.
 func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
 	now := uint64(t.NowMs)
 	backupsHold := func(sinceMs uint64) bool { return h.backups != "" && u.dueMs(sinceMs) <= now }

@@ -18,10 +18,11 @@ import (
 // Usage has the stored statistics of the tables in a warehouse or below a namespace.
 type Usage struct {
 	Tables []*TableUsage
-	// Reclaimable lists the tables that History.ListReclaimable returns. They carry no statistics. Their files are
-	// already counted in Tables or Unowned.
+	// Reclaimable lists the tables that were dropped without a purge and still have files; see History.ListReclaimable. These entries carry no
+	// statistics, because their files are already counted in Tables or Unowned.
 	Reclaimable []*TableUsage
-	// Unowned is set only if Tables has all tables of the warehouse. Origins maps the location of each unowned prefix to its origin.
+	// Unowned describes the files that belong to no table. It is set only if Tables contains all tables of the warehouse. Origins maps each
+	// unowned prefix to the table that left files there, if that table is known.
 	Unowned *state.UnownedFiles
 	Origins map[string]Origin
 	// Measuring is true while the warehouse has an unfinished measurement.
@@ -29,13 +30,13 @@ type Usage struct {
 	// FirstRun is when runs would begin if maintenance were switched on now, and FirstDeletion when the delete delay of
 	// those runs would end.
 	FirstRun, FirstDeletion time.Time
-	// Paused and FixedDelay have the same meaning as in Status.
+	// Paused is the reason why no maintenance runs, or "". FixedDelay is true if the delete delay is configured explicitly.
 	Paused     string
 	FixedDelay bool
 	Index      uint64
 }
 
-// TableUsage is the last measurement of a table. Requests share it, so it must not be changed.
+// TableUsage is the last measurement of a table. Concurrent requests share one TableUsage, so callers must not modify it.
 type TableUsage struct {
 	Name catalog.Identifier
 	Path catalog.Path
@@ -53,8 +54,8 @@ type TableUsage struct {
 	skipped bool
 }
 
-// Usage returns the stored statistics of the tables below a namespace. It reads only the state, and no table's metadata. If the
-// permissions in the argument "may" are not nil, Usage leaves out the tables that their Prefilter rules out.
+// Usage returns the stored statistics of the tables below a namespace. It reads only the replicated state, and decodes no table's metadata. If
+// the caller's permissions are given, Usage omits each table that the caller certainly can't see; see catalog.Prefilter.
 func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace, may catalog.Permissions) (*Usage, error) {
 	out := &Usage{}
 	return out, readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error {
@@ -132,8 +133,8 @@ type Removal struct {
 	Skipped string
 }
 
-// Removal forecasts the table's next run if the warehouse had the given parts enabled. ok is false if the table has no
-// stored forecast.
+// Removal forecasts what the table's next run would remove if the given parts were enabled for the warehouse. The result ok is false if the
+// table has neither a stored forecast nor a problem to report.
 func (t *TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
 	f := t.Stats.Forecast
 	if f == nil {

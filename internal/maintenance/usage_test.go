@@ -239,7 +239,8 @@ func TestOneWorkerMeasuresManyTables(t *testing.T) {
 	})
 }
 
-// A worker of an older release runs the maintenance parts that its worker.Order lists, and ignores the newer fields of the Order.
+// A worker of an older release ignores Order.Measure, and only runs the listed maintenance parts. The table must still get measured, by the
+// node's own worker.
 func TestMeasurementBesideAnOlderWorker(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -21,7 +21,8 @@ const (
 	maxDefects = 20
 	// pastSearchTime limits the check of a table's older snapshots, and the search for an intact state.
 	pastSearchTime = time.Minute
-	// recordTime limits the wait for the log, so that a check also works without a leader.
+	// recordTime is the timeout for storing the result of a check in the replicated log. With this timeout, a check also completes when there is
+	// no leader.
 	recordTime = 5 * time.Second
 )
 
@@ -41,8 +42,8 @@ type FileReport struct {
 	Warnings []string
 }
 
-// VerifyFiles checks that the store has the files of a table. It records whether the table is damaged, for the cluster's status.
-// The argument compared is the result of Catalog.VerifyTable, or nil.
+// VerifyFiles checks that the store has the files of a table. It records whether the table is damaged, for the cluster's status. The parameter
+// compared is optional. It holds the result of Catalog.VerifyTable, which compares the table's metadata with the metadata file.
 func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, compared *metadata.Verification) (*FileReport, error) {
 	report := &FileReport{}
 	warn := func(format string, args ...any) {
@@ -188,7 +189,8 @@ func (c *fileCheck) record(ctx context.Context, l *ledger.Ledger) error {
 	return applyProblems(ctx, l, p)
 }
 
-// applyProblems proposes changes of TableProblem records. It ignores a conflict, because the other writer's result is as recent.
+// applyProblems proposes changes of TableProblem records. It ignores a conflict, because the conflicting writer has stored an equally recent
+// result.
 func applyProblems(ctx context.Context, l *ledger.Ledger, p *ledger.Plan) error {
 	if len(p.Writes) == 0 {
 		return nil

@@ -44,7 +44,7 @@ func NewWorkers(local func(context.Context, worker.Node) error, yields func() bo
 	return &Workers{local: local, yields: yields, busy: make(chan struct{}, 1), offers: make(chan *session)}
 }
 
-// takes implements tasks.Kind.Takes.
+// takes reports whether this node should acquire a task of the given age. It implements tasks.Kind.Takes.
 func (w *Workers) takes(age time.Duration) bool {
 	return w.hasRemote() || w.local != nil && len(w.busy) == 0 && (age >= leaderWaits || !w.yields())
 }

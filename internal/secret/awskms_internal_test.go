@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/awskms"
 )
 
-// TestAWSServer runs against a third-party implementation of AWS KMS. It covers keys by id and by alias, and checks
-// that an Encrypter works without the service once it has its data keys.
+// TestAWSServer runs against a third-party implementation of AWS KMS. It wraps and unwraps a data key, and checks that an unknown alias fails.
+// It also checks that an Encrypter with loaded data keys can still decrypt after the service has stopped.
 func TestAWSServer(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "the-secret")

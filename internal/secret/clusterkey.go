@@ -33,7 +33,7 @@ type service struct {
 	open func(*url.URL, Cloud) (keyWrapper, error)
 }
 
-// settingPrefix is the prefix of environment variables that are settings.
+// settingPrefix is the prefix of the environment variables that configure floeberg.
 const settingPrefix = "FLOEBERG_"
 
 // CheckURL validates the URL of a secret key. It reads a key from a file or the
@@ -43,7 +43,7 @@ func CheckURL(address string) error {
 	return err
 }
 
-// clusterKey encrypts ("wraps") data keys.
+// clusterKey is a secret key: a key that encrypts ("wraps") data keys.
 type clusterKey struct {
 	// name identifies the key in status and logs; it is not secret.
 	name string

@@ -39,7 +39,7 @@ type Options struct {
 	Cloud Cloud
 	// Owners are the components that store encrypted secrets.
 	Owners []Owner
-	// Peers reaches the Handle method of each node's Encrypter. Default: only this node.
+	// Peers sends requests to Encrypter.Handle on each node. By default, the Encrypter knows only this node.
 	Peers peers.Peers
 
 	// Poll is how often the state is checked for new data keys. Default 1 s.
@@ -284,7 +284,7 @@ func (b *Encrypter) loop(ctx context.Context) {
 	}
 }
 
-// pause waits and returns false if the Encrypter was closed.
+// pause waits until d has passed or kick receives a value. If the Encrypter is closed first, pause returns false.
 func (b *Encrypter) pause(d time.Duration, kick <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -327,8 +327,8 @@ func (b *Encrypter) poll(ctx context.Context) {
 // checkInterval is how often the secret keys are checked.
 const checkInterval = time.Hour
 
-// checkKeys reloads and tests the secret keys, so that a lost key is noticed before the next restart. It also renews
-// Vault's token.
+// checkKeys reloads and tests the secret keys, so that a lost key is noticed before the next restart. If a secret key is in Vault, checkKeys
+// also renews this node's Vault token.
 func (b *Encrypter) checkKeys(ctx context.Context, known *state.DataKeys) {
 	if _, shut := b.Counts(); shut > 0 || known.Seals == nil || time.Now().Before(b.checkAt) {
 		return
@@ -370,7 +370,7 @@ func (b *Encrypter) forgetOthers(known *state.DataKeys) {
 	}
 }
 
-// unwrap decrypts a data key with the secret key and keeps it in memory.
+// unwrap decrypts a data key with the secret key, and keeps the decrypted data key in memory.
 func (b *Encrypter) unwrap(ctx context.Context, rec *state.DataKey) {
 	id, err := readID(rec.GetId())
 	if err != nil {

@@ -49,7 +49,7 @@ func TestSealAndOpen(t *testing.T) {
 	is(t, "what is not sealed", err, ErrDamaged)
 }
 
-// A follower creates the first data key only if a caller is waiting for it.
+// A follower creates the first data key only if a caller is waiting for that key.
 func TestFirstDataKey(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)

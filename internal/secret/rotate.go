@@ -16,7 +16,7 @@ import (
 
 // Rotation is the result of Rotate.
 type Rotation struct {
-	// DataKey is the new data key, and ClusterKey the key that wraps it.
+	// DataKey is the id of the new data key. ClusterKey is the name of the secret key that wraps the new data key.
 	DataKey, ClusterKey string
 	// Secrets is how many secrets are encrypted with the new data key.
 	Secrets int
@@ -84,7 +84,7 @@ func (b *Encrypter) checkDataKeys(ctx context.Context) error {
 	return nil
 }
 
-// checkNodes refuses if a node can't unwrap a data key.
+// checkNodes returns an error if any node can't unwrap the data key in rec, or does not respond.
 func (b *Encrypter) checkNodes(ctx context.Context, rec *state.DataKey) error {
 	var behind []string
 	for _, a := range b.askAll(ctx, request{Try: &trial{ClusterKey: rec.GetClusterKey(), Wrapped: rec.GetWrapped()}}) {
@@ -145,8 +145,7 @@ func (b *Encrypter) reencryptAll(ctx context.Context, out *Rotation) error {
 			return b.forgetUnused(ctx, r, out)
 		}
 		for _, tx := range r.changes {
-			// A rejected transaction means that another writer was first; the next plan
-			// has the new value.
+			// If the transaction is rejected, another writer has changed the secret first. The next iteration reads the new value and plans again.
 			if _, err := b.opts.Ledger.Apply(ctx, tx); err != nil {
 				return err
 			}
@@ -154,7 +153,7 @@ func (b *Encrypter) reencryptAll(ctx context.Context, out *Rotation) error {
 	}
 }
 
-// errStateChanged is returned when another rotation completed while this one was planned.
+// errStateChanged is returned if another rotation completes while planRotation is running.
 var errStateChanged = errors.New("the state has changed")
 
 // rotationPlan lists the secrets to encrypt again, as found in one state.

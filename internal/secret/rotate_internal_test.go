@@ -193,7 +193,7 @@ func (o others) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 	return o[node].Handle(ctx, request)
 }
 
-// A rotation is refused if a node could not use the new key, unless it is forced.
+// If a node is unable to use the new key, a rotation is refused. A forced rotation skips this check.
 func TestRotationLeavesNobodyBehind(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

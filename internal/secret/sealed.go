@@ -60,7 +60,7 @@ func sealWith(id keyID, key cipher.AEAD, purpose string, plain []byte) []byte {
 	return key.Seal(out, nonce, plain, associatedData(out[:headerBytes], purpose))
 }
 
-// openWith decrypts a secret with its data key; see sealedBy.
+// openWith decrypts a secret. The parameter key must be the data key that encrypted the secret; sealedBy returns that key's id.
 func openWith(key cipher.AEAD, purpose string, sealed []byte) ([]byte, error) {
 	nonce := sealed[headerBytes : headerBytes+chacha20poly1305.NonceSizeX]
 	plain, err := key.Open(nil, nonce, sealed[headerBytes+len(nonce):], associatedData(sealed[:headerBytes], purpose))

@@ -41,8 +41,8 @@ func loopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// postJSON sends a request, after sign has set its headers. If the status is not 200, the
-// error has the service's own message.
+// postJSON posts a value as JSON, and decodes the response into out. Before sending, it calls sign to add authentication headers to the
+// request. If the status is not 200, the error includes the service's own message.
 func postJSON(ctx context.Context, address string, in, out any, sign func(req *http.Request, body []byte) error) error {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -78,7 +78,7 @@ func postJSON(ctx context.Context, address string, in, out any, sign func(req *h
 // maxReason bounds how much of a service's message is quoted.
 const maxReason = 300
 
-// serviceMessage extracts the error message from the forms that the services use.
+// serviceMessage extracts the error message from the JSON response of a key management service. Each cloud has its own format.
 func serviceMessage(raw []byte) string {
 	var said struct {
 		Type    string          `json:"__type"`  // AWS

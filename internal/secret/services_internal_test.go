@@ -92,8 +92,8 @@ func keyWrapperAt(t *testing.T, address string, cloud Cloud) keyWrapper {
 	return k.keyWrapper
 }
 
-// wraps checks that k can unwrap a key that it has wrapped. It then makes the service respond with refusal, and checks that the
-// error contains the string in the parameter says.
+// wraps checks that k can unwrap a key that k has wrapped. It then makes the service respond with the given refusal, and checks that the
+// resulting error contains the text in the last argument.
 func wraps(t *testing.T, k keyWrapper, f *fakeService, refusal, says string) {
 	t.Helper()
 	key := bytes.Repeat([]byte{7}, keyBytes)
@@ -164,7 +164,8 @@ func TestAWS(t *testing.T) {
 	}
 }
 
-// The data key was wrapped in another region, by a key of the same name.
+// A data key was wrapped in another region, by a secret key with the same name as the current secret key. The keyring must fall back to the
+// previous secret key to unwrap the data key.
 func TestPreviousKeyOfSameName(t *testing.T) {
 	t.Parallel()
 	region := func() *fakeService {

@@ -20,7 +20,7 @@ type Status struct {
 // DataKeyStatus describes a data key.
 type DataKeyStatus struct {
 	ID string
-	// ClusterKey is the name of the key that wraps it.
+	// ClusterKey is the name of the secret key that wraps this data key.
 	ClusterKey string
 	Created    time.Time
 	// Seals is set for the active data key, which encrypts new secrets.

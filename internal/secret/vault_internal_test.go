@@ -106,7 +106,8 @@ func TestVaultTokenIsRenewed(t *testing.T) {
 	await.True(t, "a second renewal", func() bool { return f.count("/v1/auth/token/renew-self") > 1 })
 }
 
-// Vault refuses to renew some tokens, such as root tokens, which never expire.
+// A token is renewed after half of its lease, or after an hour at most. Vault refuses to renew some tokens, such as root tokens, which never
+// expire. Such a refusal is not an error, but "permission denied" is.
 func TestVaultRenewals(t *testing.T) {
 	f := newFakeVault(t)
 	t.Setenv("VAULT_ADDR", f.URL)

@@ -100,7 +100,7 @@ func (d *failoverDialer) dialOthers(ctx context.Context, network, host string) (
 	return conn, avoided, err
 }
 
-// addressObserver records the address that an attempt uses. After an address has failed, it closes the idle connections. Otherwise
+// addressObserver records the address that an attempt uses. After an address has failed, the observer closes the idle connections. Otherwise
 // each retry would take another idle connection to the failed address.
 type addressObserver struct {
 	http.RoundTripper

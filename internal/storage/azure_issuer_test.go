@@ -157,7 +157,7 @@ func TestStoresWithoutIssuer(t *testing.T) {
 	}
 }
 
-// Azure authorizes each request in a batch separately.
+// Each request in a batch must carry credentials, because Azure authorizes these requests separately.
 func TestAzureBatchesCarryCredentials(t *testing.T) {
 	clearClouds(t)
 	t.Setenv("AZURE_CLIENT_ID", "app")

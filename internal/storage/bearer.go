@@ -71,8 +71,8 @@ func UnfetchedToken(err error) error {
 	return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("no credentials: %w could be fetched: %w", ErrNoToken, err), Retry: true}
 }
 
-// RefusedToken returns the error for an issuer's response without a token. The error is retryable if status is 408, 429 or 5xx, or
-// is listed in the parameter transient.
+// RefusedToken returns the error for a token request that the issuer has refused. The error is retryable if status is 408, 429 or 5xx, or is
+// listed in the parameter transient.
 func RefusedToken(status int, body []byte, transient ...int) error {
 	kind, retry := ErrDenied, false
 	if status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || slices.Contains(transient, status) {

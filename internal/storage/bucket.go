@@ -25,10 +25,10 @@ type Bucket struct {
 
 // Dialect is the protocol of one kind of object store. Each method makes one attempt and classifies its error.
 type Dialect interface {
-	// Create writes a new object; ErrTaken if there is one.
+	// Create writes a new object. If the object already exists, Create returns ErrTaken.
 	Create(ctx context.Context, location string, body []byte) error
 
-	// Get opens a range of an object. A folder is ErrNotFound.
+	// Get opens a range of an object. If the location is a directory, Get returns ErrNotFound.
 	Get(ctx context.Context, location string, part ByteRange) (*http.Response, error)
 
 	// Stat returns nil if there is an object, otherwise ErrNotFound.
@@ -37,8 +37,7 @@ type Dialect interface {
 	// Remove removes an object. It may return ErrNotFound if there is none.
 	Remove(ctx context.Context, location string) error
 
-	// RemoveBatch removes up to batchSize objects of one bucket, and returns those whose removal the store did not
-	// confirm.
+	// RemoveBatch removes up to BatchSize objects of one bucket. It returns the objects that the store did not confirm as removed.
 	RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error)
 	BatchSize() int
 
@@ -47,7 +46,7 @@ type Dialect interface {
 	// the budget for each request.
 	Page(ctx context.Context, b *Budget, location, from string) (objects []Object, next string, err error)
 
-	// StartUpload starts an object of several parts. It may return ErrTaken if there is an object.
+	// StartUpload starts a multipart upload. If an object already exists at the location, StartUpload may return ErrTaken.
 	StartUpload(ctx context.Context, location string) (Transfer, error)
 	// PartBytes is the size of the parts.
 	PartBytes() int
@@ -186,7 +185,8 @@ func (s *Bucket) RemoveMany(ctx context.Context, locations []string) error {
 	}
 	for bucket, all := range byBucket {
 		for batch := range slices.Chunk(all, s.Dialect.BatchSize()) {
-			// A store removes the objects one by one, so the time grows with their number.
+			// A store removes the objects one by one, so a larger batch needs a longer timeout. The variable size extends the timeout, as if that
+			// many bytes were transferred.
 			size := int64(4<<20) * int64(len(batch)) / int64(s.Dialect.BatchSize())
 			left, err := RetryAttempts(ctx, s, size, func(ctx context.Context, _ *Budget) ([]string, error) {
 				return s.Dialect.RemoveBatch(ctx, bucket, batch)

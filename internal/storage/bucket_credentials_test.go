@@ -113,7 +113,8 @@ func (d *tokenServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return respond(r, http.StatusNotFound, "")
 }
 
-// token returns a response with the next token. Some issuers send expires_in as a number, and others in quotes.
+// token returns a response with the next token. Some issuers send expires_in as a number, and others send it as a string. The parameter quote
+// is put around the value, and is either empty or a quotation mark.
 func (d *tokenServer) token(quote string) (int, string) {
 	return 200, fmt.Sprintf(`{"access_token":"token-%d","token_type":"Bearer","expires_in":%s3600%s}`, d.issued, quote, quote)
 }
@@ -240,7 +241,7 @@ func TestAzureCredentials(t *testing.T) {
 		t.Setenv("AZURE_AUTHORITY_HOST", "https://login.other/")
 		d := &tokenServer{t: t}
 		d.issue = func(r *http.Request, form url.Values) (int, string) {
-			// The assertion is rotated, so each request must have the current one.
+			// The test rewrites the token file after each request. The next request must send the file's new content as its client assertion.
 			if form.Get("client_assertion") != fmt.Sprintf("assertion-%d", d.issued) || form.Get("client_id") != "app" ||
 				r.URL.String() != "https://login.other/tenant/oauth2/v2.0/token" {
 				t.Errorf("a token is asked for at %s with %v", r.URL, form)

@@ -38,7 +38,8 @@ func mockStores(t *testing.T, handler http.HandlerFunc) map[string]func() (root 
 	return stores
 }
 
-// A store may ignore the range in a request, and send the whole object without stating its size.
+// A store may ignore the range in a request, and send the whole object without stating the object's size. Get must still succeed. Download
+// must succeed if the object fits into one block, and must otherwise fail with ErrUnavailable.
 func TestDownloadOfUnknownSize(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

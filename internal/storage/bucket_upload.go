@@ -14,8 +14,8 @@ import (
 // Transfer is an upload of more than one part. Each method makes one attempt; the parameter again is true if an earlier attempt
 // may have succeeded without a response. An abandoned attempt may still be running during the next attempt.
 type Transfer interface {
-	// Send sends a part and returns the store's tag for it. If the last part completes the object, Send returns
-	// ErrTaken if an object with that name already exists.
+	// Send sends a part and returns the store's tag for that part. In some stores, the last part completes the object. In such a store, Send
+	// returns ErrTaken if an object with the same name already exists.
 	Send(ctx context.Context, part UploadPart, again bool) (tag string, err error)
 
 	// Complete makes the object visible after the last part. It returns ErrTaken if an object with that name already
@@ -62,7 +62,7 @@ func (s *Bucket) PutMultipart(ctx context.Context, location string, body []byte)
 	return nil, nil
 }
 
-// Unfinished returns the upload of a transfer that was started elsewhere. It can only be aborted.
+// Unfinished returns an Upload for a transfer that was started elsewhere. The Upload supports only Abort.
 func (s *Bucket) Unfinished(t Transfer) Upload { return &bucketUpload{store: s, transfer: t} }
 
 func (u *bucketUpload) PartBytes() int { return u.store.Dialect.PartBytes() }

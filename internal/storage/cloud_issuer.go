@@ -17,11 +17,10 @@ import (
 // issuePause is how long cloudIssuer waits before it retries a store that has never issued working credentials.
 const issuePause = time.Minute
 
-// cloudIssuer vends credentials with the node's own identity. It is on without any setting, so it is also used with stores that
-// don't support vending at all. Until it has issued working credentials once, cloudIssuer therefore reports each failure as
-// ErrNotIssued.
+// cloudIssuer vends credentials with the node's own identity. It is enabled by default, so it is also used with stores that don't support
+// vending at all. For this reason, it reports each failure as ErrNotIssued until it has issued working credentials once.
 type cloudIssuer struct {
-	// store is the catalog's own access.
+	// store accesses the object store with the node's own credentials.
 	store    *Bucket
 	dialect  IssuingDialect
 	lifetime time.Duration

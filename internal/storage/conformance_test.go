@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	if runChild() {
 		return
 	}
-	// Ignore the goroutine that is already running to start servers; see test/helpers/process.
+	// Ignore the goroutine that starts server processes, which is already running; see test/helpers/process.
 	goleak.VerifyTestMain(m, goleak.IgnoreCurrent())
 }
 
@@ -45,7 +45,7 @@ var conformance = map[string]func(t *testing.T, store storage.Store, root string
 	"download of what changes": testDownloadOfWhatChanges,
 }
 
-// TestConformance runs the same tests over both kinds of local directory.
+// TestConformance runs the conformance tests against a local directory, with and without Config.InPlace.
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	checkConformance(t, storeMakers{
@@ -58,7 +58,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-// storeMakers has a function for each kind of store, which starts it.
+// storeMakers maps each kind of store to a function that starts such a store.
 type storeMakers map[string]func(t *testing.T) (root string, cfg storage.Config)
 
 func checkConformance(t *testing.T, stores storeMakers) {

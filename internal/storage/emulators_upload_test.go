@@ -98,7 +98,8 @@ func (g *googleSessions) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// In each case, one request of an upload fails once.
+// If one request of an upload fails once, the upload must still succeed. If another writer's object already exists, the upload must return
+// ErrExists and leave that object unchanged.
 func TestWebUploadFaults(t *testing.T) {
 	t.Parallel()
 	body := noise(20 << 20)

@@ -65,7 +65,8 @@ type UnfitLocationError struct {
 // Error returns the reason.
 func (e *UnfitLocationError) Error() string { return e.Reason }
 
-// TooManyLocations returns the error for a grant whose last location does not fit.
+// TooManyLocations returns the error for a grant that has more locations than one set of credentials can cover. The error names the grant's
+// last location.
 func TooManyLocations(g Grant, format string, args ...any) error {
 	return &UnfitLocationError{Location: g.Locations[len(g.Locations)-1], Reason: fmt.Sprintf(format, args...)}
 }
@@ -112,6 +113,6 @@ func Retryable(err error) bool {
 	return errors.As(err, &f) && f.Retry
 }
 
-// ErrNoCredentials is the cause if no source of the chain has credentials.
+// ErrNoCredentials is the cause of a failure if none of the sources of S3 credentials provides any.
 var ErrNoCredentials = errors.New("no credentials: none were configured, and there are none in the environment, " +
 	"in AWS's credentials file or from the machine's role")

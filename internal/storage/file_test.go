@@ -250,7 +250,8 @@ func TestRootGoesAwayAndComesBack(t *testing.T) {
 	}
 }
 
-// The test replaces a directory with a symbolic link after the store has written to that directory.
+// The test replaces a directory with a symbolic link after the store has written to that directory. The link leads outside of the root, so the
+// next Put must fail with ErrOutside.
 func TestFolderBecomesALinkOut(t *testing.T) {
 	t.Parallel()
 	_, root, path := openFolder(t)
@@ -301,7 +302,8 @@ func TestManyWritersInNewFolders(t *testing.T) {
 	}
 }
 
-// childVariable makes the test binary write objects until it is killed.
+// childVariable is the environment variable that makes the test binary run a task instead of the tests. One such task writes objects until the
+// process is killed.
 const childVariable = "STORAGE_TEST_CHILD"
 
 // runChild runs the task that childVariable names, and reports whether this process is such a child process.

@@ -156,8 +156,8 @@ func TestGoogleTokensAreLimitedToTheGrant(t *testing.T) {
 	}
 }
 
-// Nobody has explicitly configured vended credentials for this store. So if the store can't issue them, clients must still get
-// access to their tables.
+// Vending is on by default for this store, and nobody has configured it. If the store can't issue tokens, clients must still be able to load
+// their tables. So the issuer returns ErrNotIssued, and does not count the refusal as a failure of the store.
 func TestGoogleStoreThatMakesNoTokens(t *testing.T) {
 	t.Parallel()
 	grant := storage.Grant{Locations: []string{"gs://lake/t"}}

@@ -86,7 +86,7 @@ func (r ErrorResponse) Classify() error {
 	}
 }
 
-// Cause returns the response as an error without a class.
+// Cause returns a plain error that describes the response. Unlike the result of Classify, this error wraps no error class such as ErrDenied.
 func (r ErrorResponse) Cause() error {
 	return fmt.Errorf("the store responded with %s", DescribeResponse(r.Status, r.Code, r.Message))
 }

@@ -47,7 +47,8 @@ func identityOf(t *testing.T, cfg storage.Config) *provider.Identity {
 	return i
 }
 
-// Tokens are requested for key management services rather than for stores, and are reused.
+// The node's identity must request tokens with the scope or audience of the key management service, not of the object store. It must also
+// reuse these tokens.
 func TestIdentity(t *testing.T) {
 	clearClouds(t)
 	file := filepath.Join(t.TempDir(), "key.json")

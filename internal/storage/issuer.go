@@ -25,7 +25,7 @@ type Grant struct {
 	// Write allows the client to write and delete, besides reading and listing.
 	Write bool
 
-	// Session names the clients in the store's own log.
+	// Session is the name under which the store logs the requests that use the credentials.
 	Session string
 }
 
@@ -45,7 +45,7 @@ type Issued struct {
 // Format prints the public part only, so that no log shows the rest.
 func (i Issued) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "credentials "+i.ID) }
 
-// As returns the configuration of a client that has the credentials.
+// As returns a copy of c that accesses S3 with the issued credentials in i, as a client of the catalog would.
 func (c Config) As(i Issued) Config {
 	c.S3.AccessKeyID, c.S3.SecretAccessKey = i.Settings["s3.access-key-id"], i.Settings["s3.secret-access-key"]
 	c.S3.SessionToken, c.S3.STS = i.Settings["s3.session-token"], STSConfig{}

@@ -461,7 +461,7 @@ func TestListEndsWithTheError(t *testing.T) {
 
 func TestListInAnotherOrder(t *testing.T) {
 	t.Parallel()
-	// SeaweedFS lists folder by folder, so en-US follows en although it sorts before it.
+	// SeaweedFS lists one directory after another. So it lists "en-US/" after "en/", although "en-US/" sorts first.
 	var keys, want []string
 	for _, folder := range []string{"en", "en-US", "fr"} {
 		for i := range 1200 {

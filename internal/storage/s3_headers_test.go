@@ -45,8 +45,8 @@ func TestS3Encryption(t *testing.T) {
 	}
 }
 
-// If a store rejects a conditional write because of its condition, all later writes to that store are unconditional. A rejection
-// for another reason has no such effect.
+// If a store rejects a write because the store does not support conditional writes, all later writes to that store are unconditional. A
+// rejection for another reason has no such effect.
 func TestS3RejectedHeaders(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -56,7 +56,7 @@ func TestS3RejectedHeaders(t *testing.T) {
 		seen   string
 	}{
 		"no conditional writes": {"If-None-Match", true, nil, "PUT x, HEAD x, PUT x, HEAD y, PUT y"},
-		// MinIO returns this until it has a key management service.
+		// MinIO rejects the encryption header with NotImplemented until it has a key management service.
 		"no encryption": {encryptionHeader, false, storage.ErrDenied, "PUT x, HEAD x, PUT x, PUT y"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -130,7 +130,8 @@ func TestUploadFaults(t *testing.T) {
 			if there != (tc.want == nil || tc.there) || tc.want == nil && got != string(body) {
 				t.Errorf("there is an object: %v, of %d bytes", there, len(got))
 			}
-			// A request to start an upload may have started one even though its response was an error.
+			// Check for unfinished uploads only if no fault was injected. A request to start an upload may take effect even though the response is
+			// an error.
 			if tc.fault == nil && f.unfinished() != 0 {
 				t.Errorf("%d uploads are unfinished", f.unfinished())
 			}

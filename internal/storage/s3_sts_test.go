@@ -235,7 +235,8 @@ func TestResponsesOfOtherStores(t *testing.T) {
 	}
 }
 
-// ARNs differ between AWS partitions, and other stores know only the default partition.
+// The issuer must choose the correct STS host, and the correct AWS partition for the ARNs in the policy. Stores other than AWS know only the
+// default partition.
 func TestWhereCredentialsAreIssued(t *testing.T) {
 	clearAWS(t)
 	for _, tc := range []struct{ endpoint, region, sts, host, partition string }{

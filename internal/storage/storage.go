@@ -52,8 +52,8 @@ type Store interface {
 	// themselves.
 	AbortUploads(ctx context.Context, location string, before time.Time) (int, error)
 
-	// Download returns a reader of the object and its size, or ErrNotFound. The reader holds a few megabytes at a
-	// time and no open connection, and resumes a broken transfer. ctx must last as long as the reader is used.
+	// Download returns the object's size and a reader of its content, or ErrNotFound. The reader buffers a few megabytes at a time, keeps no
+	// connection open, and resumes a broken transfer. ctx must last as long as the reader is used.
 	Download(ctx context.Context, location string) (body io.Reader, size int64, err error)
 
 	// ReadRange returns exactly length bytes of the object, starting at offset, or ErrNotFound. It is an error if the object ends
@@ -126,7 +126,8 @@ type mount struct {
 	backend Backend
 }
 
-// router checks locations, picks the store of each, and reports the calls to observe.
+// router implements Store. It checks the location in each call, passes the call to the backend for that location, and reports the call to
+// Config.Observe.
 type router struct {
 	mounts   []mount
 	observe  func(string, time.Duration, error)

@@ -15,7 +15,7 @@ const blockBytes = 4 << 20
 type Upload interface {
 	// PartBytes returns the size of each part except the last one.
 	PartBytes() int
-	// Part sends the next part. body stays unchanged even after the call has returned.
+	// Part sends the next part. The caller must not change body, even after the call has returned.
 	Part(ctx context.Context, body []byte) error
 	// Finish makes the object visible and durable. It never replaces an object (ErrExists).
 	Finish(ctx context.Context) error
@@ -88,7 +88,7 @@ func AbortAfter(ctx context.Context, u Upload, err error) error {
 // Block is a part of an object.
 type Block struct {
 	Body []byte
-	// Size is the whole object's. tag identifies the object's version, if the store has such tags.
+	// Size is the size of the whole object. Tag identifies the object's version, if the store has such tags.
 	Size int64
 	Tag  string
 }

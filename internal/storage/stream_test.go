@@ -23,7 +23,7 @@ func noise(size int) []byte {
 	return out
 }
 
-// dribble gives a reader's bytes in pieces of odd sizes, then an error.
+// dribble returns the bytes of r in pieces of irregular sizes. If the field end is set, dribble returns that error instead of io.EOF.
 type dribble struct {
 	r     io.Reader
 	end   error
@@ -54,7 +54,7 @@ func download(ctx context.Context, store storage.Store, location string) ([]byte
 func testStreams(t *testing.T, store storage.Store, root string) {
 	ctx := t.Context()
 	all := noise(17<<20 + 5)
-	// On and around the borders of parts and blocks.
+	// The sizes lie at and near the boundaries of upload parts and download blocks.
 	for _, size := range []int{0, 1, 1 << 20, 4 << 20, 4<<20 + 1, 5 << 20, 5<<20 + 1, 8 << 20, 8<<20 + 1, 10 << 20, 16 << 20, len(all)} {
 		location := fmt.Sprintf("%s/new folder/%d", root, size)
 		n, err := store.Upload(ctx, location, &dribble{r: bytes.NewReader(all[:size])})

@@ -26,7 +26,8 @@ const leaseMargin = 2 * time.Second
 // changed for that task afterwards.
 var errLost = errors.New("this node has lost the task")
 
-// IsInterruption reports whether an error comes from the lease or the cluster, as during an election, and not from the task's work.
+// IsInterruption reports whether err means that the lease was lost or that the cluster was unavailable, for example during an election. Such
+// an error does not come from the task's own work.
 func IsInterruption(err error) bool {
 	causes := []error{errLost, cluster.ErrUnavailable, cluster.ErrUnknown, cluster.ErrBusy, cluster.ErrDisk, cluster.ErrUnsettled, cluster.ErrRemoved, cluster.ErrClosed}
 	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })

@@ -20,7 +20,8 @@ const (
 	maxRepairs = 500
 )
 
-// finder finds tasks that are due, and repairs the index. Only the runner's loop uses it.
+// finder finds tasks that are due. It also repairs the index that sorts unfinished tasks by kind and due time. Only the runner's loop uses a
+// finder.
 type finder struct {
 	queue    *Queue
 	logger   *slog.Logger
@@ -39,7 +40,8 @@ type candidate struct {
 	dueMs uint64
 }
 
-// search replaces the candidates. It scans the state only if the state has changed or a task has become due, so an idle cluster costs nothing.
+// search replaces f.candidates with the tasks that may be due. It scans the state only if the state has changed or a task has become due, so
+// an idle cluster costs nothing.
 func (f *finder) search(ctx context.Context) error {
 	v, err := f.queue.ledger.Local()
 	if err != nil {
@@ -75,7 +77,7 @@ func (f *finder) search(ctx context.Context) error {
 	return err
 }
 
-// repair reports whether a change of the index was applied.
+// repair proposes tx, which corrects the index, and reports whether tx was applied.
 func (f *finder) repair(ctx context.Context, tx *command.Transaction) bool {
 	f.reset()
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
@@ -110,8 +112,8 @@ func (f *finder) readFronts(v *state.View, now uint64, stale *command.Transactio
 	}
 }
 
-// readFront adds the due tasks of one kind to the candidates. If it finds an incorrect index entry, it adds a repair to the
-// transaction stale. If it can't read a record, it continues with the next entry.
+// readFront adds the due tasks of one kind to the candidates. If it finds an incorrect index entry, it adds a repair to the given transaction.
+// If it can't read a record, it continues with the next entry.
 func (f *finder) readFront(v *state.View, entries state.KeyRange, now uint64, stale *command.Transaction) (failed error) {
 	limit := len(f.candidates) + maxCandidates
 	err := v.Scan(entries, func(key []byte, _ state.Value) bool {

@@ -67,7 +67,7 @@ func (s *site) node(name string, kinds ...tasks.Kind) *node {
 	return n
 }
 
-// start starts the node's runner; the test stops it.
+// start starts the node's runner. The runner is stopped when the test ends.
 func (n *node) start() *node {
 	n.t.Helper()
 	r, err := n.queue.Start(tasks.Options{
@@ -203,7 +203,7 @@ func (s *site) entries() int {
 	return n
 }
 
-// change changes the state, but no task. Replicated time advances only with the log.
+// change writes a key that is unrelated to tasks. Tests need such a write because replicated time advances only with new log entries.
 func (s *site) change() { s.log.PutBytes(s.t, state.WarehousesChangedKey(), nil) }
 
 // settle advances time beyond the period in which runners still expect writes from older binaries.

@@ -19,7 +19,8 @@ func dueKey(task *state.Task) []byte {
 	return state.TaskDueKey(task.Kind, cmp.Or(task.RetryMs, task.CreatedMs), task.Id)
 }
 
-// save returns the writes of a task's record and of its entry in the index. oldEntry is the dueKey before the change.
+// save returns the writes that store a task's record and update the task's entry in the index. oldEntry is the key that dueKey returned before
+// the task was changed.
 func (q *Queue) save(oldEntry []byte, task *state.Task) ([]*command.Write, error) {
 	data, err := state.Encode(task)
 	if err != nil {

@@ -165,7 +165,7 @@ func wantRunAfter(t *testing.T, s *site, n *node, id string, wait time.Duration)
 	}
 }
 
-// Long after the upgrade, restoring an older backup adds tasks that have old revisions and no index entries.
+// Long after the upgrade, an older backup is restored. Its tasks have old revisions and no index entries, but must still run on time.
 func TestRestoreOfAnOlderBackup(t *testing.T) {
 	t.Parallel()
 	for name, change := range olderWrites {

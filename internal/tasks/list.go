@@ -91,7 +91,7 @@ func Count(v *state.View) (map[Status]int, error) {
 	return counts, nil
 }
 
-// List returns the tasks of a status; "" is all.
+// List returns the tasks that have the given status. If status is "", List returns all tasks.
 func (q *Queue) List(ctx context.Context, read ledger.Read, status Status, page ledger.Page) (*List, error) {
 	v, err := q.ledger.View(ctx, read)
 	if err != nil {

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// leaseDuration is how long a task belongs to a node that does not renew its lease.
+	// leaseDuration is how long a node's lease on a task lasts without a renewal.
 	leaseDuration = 15 * time.Second
 	// keepFinished is how long a finished task is kept.
 	keepFinished = 7 * 24 * time.Hour
-	// keepScheduled is like keepFinished, for tasks that nobody has requested. Each table may have one such task per hour.
+	// keepScheduled replaces keepFinished for tasks that a schedule has started. Each table may have one such task per hour.
 	keepScheduled = time.Hour
 )
 
@@ -43,8 +43,8 @@ type Kind struct {
 	Takes func(age time.Duration) bool
 }
 
-// Queue is one node's access to the tasks of the cluster: it creates, lists and cancels them.
-// Start runs them. It is safe for concurrent use.
+// Queue gives one node access to the tasks of the cluster. Its methods create, list and cancel tasks, and Start runs them. A Queue is safe for
+// concurrent use.
 type Queue struct {
 	ledger *ledger.Ledger
 	node   string
@@ -67,8 +67,8 @@ func (q *Queue) Register(kinds ...Kind) {
 	}
 }
 
-// Add adds writes to the plan p that create a task, and sets the task's Id. The caller sets Kind, Principal, the names of the
-// object that the task works on, and the task's input. If RetryMs is set, the task does not begin before that time.
+// Add plans the creation of a task: it adds the necessary writes to p, and sets the task's Id. The caller sets Kind, Principal, the names of
+// the object that the task works on, and the task's input. If RetryMs is set, the task does not begin before that time.
 func (q *Queue) Add(p *ledger.Plan, task *state.Task) error {
 	kind, known := q.kinds[task.Kind]
 	if !known {
@@ -77,7 +77,7 @@ func (q *Queue) Add(p *ledger.Plan, task *state.Task) error {
 	now := q.ledger.NowMs()
 	task.Id, task.CreatedMs, task.Status = newID(now), now, state.TaskStatus_TASK_STATUS_WAITING
 	if q.node != "" && task.RetryMs <= now && kind.Takes == nil {
-		// Lease the task to this node now, so that it starts at once without a separate transaction.
+		// Lease the task to this node now, so that the task starts at once, without a separate transaction.
 		lease := uuid.New()
 		task.Lease = &state.TaskLease{Node: q.node, Id: lease[:], UntilMs: now + milliseconds(leaseDuration)}
 		p.OnApplied(func(ledger.Result) {

@@ -30,7 +30,7 @@ const (
 
 // Options configure a Runner.
 type Options struct {
-	// After delays all tasks until it is closed. Optional.
+	// After, if set, delays the start. The runner starts no task until this channel is closed.
 	After <-chan struct{}
 	// Logger defaults to slog.Default().
 	Logger *slog.Logger
@@ -54,7 +54,7 @@ type Runner struct {
 	finder finder
 }
 
-// Start starts the runner of the queue's node. A node has one at a time.
+// Start starts a Runner, which runs tasks on the queue's node. A node must have only one Runner at a time.
 func (q *Queue) Start(opts Options) (*Runner, error) {
 	if q.node == "" {
 		return nil, errors.New("tasks: a runner needs the id of its node")
@@ -67,7 +67,7 @@ func (q *Queue) Start(opts Options) (*Runner, error) {
 	return r, nil
 }
 
-// Stop interrupts the running tasks and releases their leases, so that other nodes continue them at once.
+// Stop interrupts the running tasks and releases their leases, so that other nodes can continue the tasks at once.
 func (r *Runner) Stop(ctx context.Context) error {
 	r.close()
 	stopped := make(chan struct{})
@@ -103,7 +103,7 @@ func (r *Runner) loop(ctx context.Context) {
 		case id := <-r.queue.added:
 			r.finder.candidates = append(r.finder.candidates, candidate{id: id})
 		case <-r.ended:
-			// Force a new search. The last search may have seen this task while it was still running, and so skipped it.
+			// An attempt has ended, so force a new search. The last search may have skipped that attempt's task because the task was still running.
 			r.finder.reset()
 			if r.finder.declined { // Declined tasks may have waited for the worker that is now free.
 				err = r.finder.search(ctx)

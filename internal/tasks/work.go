@@ -168,7 +168,7 @@ func pauseAfter(failures uint32) (pause time.Duration) {
 	return pause
 }
 
-// Shorten returns text that a record can hold: valid UTF-8 of about maxBytes at most.
+// Shorten converts text to valid UTF-8, so that a record can hold it. If the text exceeds maxBytes, Shorten truncates it and appends "…".
 func Shorten(text string, maxBytes int) string {
 	text = strings.ToValidUTF8(text, "?")
 	if len(text) > maxBytes {

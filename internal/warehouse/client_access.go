@@ -16,7 +16,8 @@ func (s *Store) Choose(asked ...Delegation) Delegation {
 		asked = []Delegation{usual}
 	}
 	signs := slices.Contains(asked, DelegateSigning) ||
-		// Clients request vended credentials by default. If the store can't vend any, use the warehouse's default mode.
+		// Clients request vended credentials by default, but the store may be unable to vend any. If the warehouse's default mode is remote
+		// signing, allow signing as a fallback, even if the client has not requested signing.
 		usual == DelegateSigning && !slices.Contains(asked, DelegateNothing)
 	switch {
 	case s.Issuer != nil && slices.Contains(asked, DelegateCredentials):
@@ -27,8 +28,8 @@ func (s *Store) Choose(asked ...Delegation) Delegation {
 	return DelegateNothing
 }
 
-// ClientAccess describes how a client can access a table's files if it is configured with only the catalog's address
-// and an API key.
+// ClientAccess describes how a client can access a table's files. It assumes that the client is configured with only the catalog's address and
+// an API key.
 type ClientAccess string
 
 // The kinds of access.

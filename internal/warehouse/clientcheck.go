@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/s3"
 )
 
-// ClientFaults has the results of requests that clients make, but the catalog does not.
+// ClientFaults describes which requests of clients fail at a store. The catalog itself does not depend on these requests.
 type ClientFaults struct {
 	// Trailer is the error of an upload with a checksum in a trailer.
 	Trailer error

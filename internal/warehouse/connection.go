@@ -15,7 +15,8 @@ type Connection struct {
 	// Credentials is the kind of store credentials that clients can get: AccessTemporary, AccessShared or AccessNone.
 	Credentials ClientAccess
 	Delegation  Delegation
-	// Settings merges the warehouse's defaults, the store's settings and the overrides. If a value is empty, the client chooses it.
+	// Settings merges the warehouse's defaults, the store's settings and the overrides. An empty value means that the client chooses that
+	// setting itself.
 	Settings map[string]string
 }
 

@@ -26,7 +26,7 @@ type Create struct {
 	PathStyle        *bool
 	// STS makes temporary credentials for clients.
 	STS storage.STSConfig
-	// Credentials are the warehouse's own. If nil, nodes use theirs.
+	// Credentials are the warehouse's own credentials for the object store. If the field is nil, the nodes use their own credentials.
 	Credentials *Credentials
 	// Clients configures the settings and access that clients get.
 	Clients Clients

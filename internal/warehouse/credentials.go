@@ -29,10 +29,10 @@ const hidden = "(credentials)"
 // String hides the credentials from fmt.
 func (Credentials) String() string { return hidden }
 
-// GoString hides them from %#v.
+// GoString hides the credentials from %#v.
 func (Credentials) GoString() string { return hidden }
 
-// LogValue hides them from slog.
+// LogValue hides the credentials from slog.
 func (Credentials) LogValue() slog.Value { return slog.StringValue(hidden) }
 
 // maxCredentialBytes bounds each field; a service account's key has about 2,400 bytes.
@@ -110,7 +110,7 @@ func (c *Credentials) serviceAccount() (name string, err error) {
 	return "service account " + key.Email, nil
 }
 
-// kind is the secret.Owner kind of warehouses' credentials.
+// The constant kind identifies warehouses' credentials among the encrypted secrets; see secret.Owner.
 const kind = "warehouse"
 
 // purpose returns the encryption purpose of a warehouse's credentials.

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// checkWaitingPurges refuses a change that would cancel pending purges below the roots that it removes from a warehouse. The error
-// names no table, because the tables may be hidden from the caller.
+// checkWaitingPurges refuses to remove roots from a warehouse if that would cancel pending purges below these roots. The error names no table,
+// because the tables may be hidden from the caller.
 func checkWaitingPurges(v *state.View, name string, removed, kept []string) error {
 	if len(removed) == 0 {
 		return nil

@@ -121,14 +121,14 @@ func newFakeS3(t *testing.T, key string) *fakeS3 {
 	return f
 }
 
-// takes replaces the access key that the server accepts.
+// takes replaces the access key that the server accepts. The parameter refuse is an HTTP method that the server must deny, or "".
 func (f *fakeS3) takes(key, refuse string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.key, f.refuse = key, refuse
 }
 
-// left returns the remaining objects and the number of requests so far.
+// The method left returns the number of stored objects and the number of requests so far.
 func (f *fakeS3) left() (objects, requests int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

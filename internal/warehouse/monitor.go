@@ -19,11 +19,11 @@ import (
 const (
 	// monitorPoll is how often the Monitor searches the state for warehouses to check.
 	monitorPoll = 2 * time.Second
-	// suspectPoll replaces monitorPoll between a failed call and the result of the check.
+	// suspectPoll replaces monitorPoll after a call to a store has failed, until a check of that store has ended.
 	suspectPoll = 250 * time.Millisecond
-	// checksAtOnce limits the concurrent checks and pings of working stores, and separately those of failing stores.
+	// checksAtOnce limits how many checks and pings run concurrently. The limit applies separately to working stores and to failing stores.
 	checksAtOnce = 8
-	// problemsTimeout limits the request to the other nodes.
+	// problemsTimeout limits how long ProblemsOf waits for the other nodes.
 	problemsTimeout = time.Second
 )
 
@@ -137,7 +137,7 @@ func (m *Monitor) start(ctx context.Context, h *storeHealth, work func()) {
 	})
 }
 
-// records returns the encoded records of all warehouses by name, and forgets deleted ones.
+// records returns the encoded records of all warehouses by name. It also removes deleted warehouses from m.health.
 func (m *Monitor) records() (map[string]string, error) {
 	v, err := m.opts.Stores.opts.Latest()
 	if err != nil {
@@ -256,7 +256,7 @@ func (m *Monitor) lacks(name string) bool {
 	return h != nil && h.problem() != nil
 }
 
-// Unreachable returns the reason for each warehouse whose store this node can't use.
+// Unreachable returns the warehouses for which this node can't use the store. The result maps each warehouse's name to the reason.
 func (m *Monitor) Unreachable() map[string]string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -274,7 +274,7 @@ func (m *Monitor) Handle(context.Context, []byte) ([]byte, error) {
 	return json.Marshal(m.Unreachable())
 }
 
-// ProblemsOf returns the reason for each node that can't use the warehouse's store.
+// ProblemsOf returns the nodes that can't use the warehouse's store. The result maps each node's id to the reason.
 func (m *Monitor) ProblemsOf(ctx context.Context, warehouse string) map[string]string {
 	out := make(map[string]string)
 	for _, reply := range peers.Ask[map[string]string](ctx, problemsTimeout, m.opts.Peers, m.opts.Peers.Nodes(), nil) {

@@ -37,7 +37,8 @@ func invalid(format string, args ...any) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid warehouse: "+format, args...)
 }
 
-// checkName refuses names that look alike or need escaping in a URL path.
+// checkName validates a warehouse's name. It allows only ASCII letters, digits, ".", "_" and "-". Other characters could make two names look
+// alike, or need escaping in a URL path.
 func (w *Warehouses) checkName(name string) error {
 	if name == "" || len(name) > maxNameBytes {
 		return invalid("name must have 1 to %d characters, not %d", maxNameBytes, len(name))

@@ -108,8 +108,8 @@ func (t *storeCheck) try(ctx context.Context, rec *state.Warehouse, own *Credent
 		_, err := store.Exists(ctx, t.probeName(store.Root))
 		return err
 	}
-	// Check vending only for S3. Google and Azure always enforce the scope of vended credentials, and a store there
-	// need not vend any.
+	// Check vending only for S3. Google and Azure always enforce the scope of vended credentials, and their stores are not required to support
+	// vending.
 	vends := store.Issuer != nil && schemeOf(rec.GetRoot()) == "s3"
 	for _, root := range rootsOf(rec) {
 		temporary := vends && schemeOf(root) == "s3" && store.Issuer.Lifetime() > 0
@@ -156,7 +156,7 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 	return t.probeDenied(ctx, client, store, t.probeName(parent+strings.ToUpper(name)), ErrIgnoresCase)
 }
 
-// probeDenied checks that a client can't write to a location. If the write succeeds, it returns the error ifAllowed.
+// probeDenied checks that a client can't write to a location. If the write succeeds, probeDenied returns the error in the parameter ifAllowed.
 func (t *storeCheck) probeDenied(ctx context.Context, client storage.Store, own *Store, location string, ifAllowed error) error {
 	switch err := client.Put(ctx, location, slices.Clone(probeContent)); {
 	case err == nil:

@@ -183,7 +183,8 @@ func (s *Stores) closeChanged(v *state.View, changed uint64) error {
 	return nil
 }
 
-// keep stores an open store and closes the one that it replaces.
+// keep caches an open store under its warehouse's name, and returns the store to use. If the cache already has a store for the same warehouse
+// record, keep returns the cached store and closes the new one. Otherwise keep closes the store that it replaces.
 func (s *Stores) keep(name string, k kept) (*Store, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -201,7 +202,7 @@ func (s *Stores) keep(name string, k kept) (*Store, error) {
 	return k.store, nil
 }
 
-// open opens the store of a record; see openWith.
+// open decrypts the credentials in a warehouse's record, if there are any, and then opens the warehouse's store with openWith.
 func (s *Stores) open(ctx context.Context, rec *state.Warehouse, timeouts storage.Timeouts) (*Store, error) {
 	var own *Credentials
 	if sealed := rec.GetStore().GetCredentials(); len(sealed) > 0 {

@@ -76,7 +76,8 @@ func TestStoresWithoutTheSecret(t *testing.T) {
 	}
 }
 
-// An unset path style differs from an explicit false. Older nodes would ignore the explicit false.
+// An unset PathStyle differs from an explicit false, which selects host-style addressing. Older nodes would ignore an explicit false, so it is
+// refused until the cluster is upgraded.
 func TestPathStyle(t *testing.T) {
 	t.Parallel()
 	y, q := newYardAt(t, command.HostStyleVersion-1), newFakeS3(t, "k").bucket("w", "k")

@@ -44,7 +44,8 @@ type Update struct {
 	PurgeDelay *time.Duration
 	// Maintenance is the validated list of maintenance parts that are scheduled for the warehouse's tables; "" disables maintenance.
 	Maintenance *string
-	// MaintenanceEngine is a validated URL; "" removes the engine.
+	// MaintenanceEngine is the validated URL of a Spark or Trino server. If a worker can't compact a table, this engine compacts the table
+	// instead. The value "" removes the engine.
 	MaintenanceEngine *string
 	// Properties lists the properties to set, and RemoveProperties those to remove. All others are unchanged.
 	Properties       map[string]string
@@ -159,8 +160,8 @@ func updateMaintenance(p *ledger.Plan, q Update, next *state.Warehouse) error {
 			return err
 		}
 	}
-	// The tables of a read-only warehouse are removed from the maintenance schedule, so reschedule them when it becomes
-	// writable.
+	// The tables of a read-only warehouse are removed from the maintenance schedule. If the warehouse becomes writable, its tables must be
+	// scheduled again.
 	reopens := next.ReadOnly && q.ReadOnly != nil && !*q.ReadOnly && p.View.CommandVersion >= command.HistoryVersion
 	parts, engine := next.Maintenance, next.MaintenanceEngine
 	set(&next.Maintenance, q.Maintenance)

@@ -72,7 +72,7 @@ type Info struct {
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
-	// Properties are inherited by its tables.
+	// Properties are inherited by the warehouse's tables.
 	Properties map[string]string
 	// Maintenance lists the maintenance parts that are scheduled for the warehouse's tables; "" disables maintenance.
 	// MaintenanceEngine is a URL, or "".
@@ -98,7 +98,7 @@ func newInfo(rec *state.Warehouse, generation, index uint64) *Info {
 	}
 }
 
-// hasOwn reports whether a warehouse has credentials of its own, already encrypted or not.
+// hasOwn reports whether a warehouse has its own credentials. It also returns true for new credentials that are not encrypted yet.
 func hasOwn(rec *state.Warehouse) bool { return rec.GetStore().GetCredentialsName() != "" }
 
 // fromSettings reports whether the nodes' settings define a warehouse.

@@ -25,7 +25,7 @@ type Store interface {
 
 // Keys encrypt and decrypt segments.
 type Keys interface {
-	// Encrypt returns a writer that encrypts to w. Its Close writes the end.
+	// Encrypt returns a writer that encrypts data and writes the result to w. Closing the returned writer writes the end of the encrypted data.
 	Encrypt(w io.Writer) (io.WriteCloser, error)
 	// Decrypt returns a reader that decrypts r.
 	Decrypt(r io.Reader) (io.Reader, error)
@@ -33,12 +33,12 @@ type Keys interface {
 
 // Options configure an Archive.
 type Options struct {
-	// Store and Folder are the location of the archive: the cluster's folder. Required.
+	// Store and Folder locate the archive. Folder is the cluster's directory in Store, and the segments are in a subdirectory. Required.
 	Store  Store
 	Folder string
 	// ClusterID is the id of the cluster. Required.
 	ClusterID string
-	// Keys encrypt the segments unless they are nil.
+	// Keys encrypt the segments. If Keys is nil, the segments are not encrypted.
 	Keys Keys
 }
 
@@ -140,7 +140,8 @@ func (a *Archive) Read(ctx context.Context, s Segment) (Header, []fsm.Entry, err
 	return h, entries, nil
 }
 
-// decrypt returns ErrDamaged for damaged data. Errors about keys keep their class.
+// decrypt decrypts a segment, and returns ErrDamaged if the encrypted data is damaged. It returns an error of Keys.Decrypt unchanged, so that
+// a wrong key is not reported as damage.
 func (a *Archive) decrypt(data []byte) ([]byte, error) {
 	if a.opts.Keys == nil {
 		return nil, errors.New("it is encrypted and there is no key for it")

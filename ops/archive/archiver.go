@@ -38,7 +38,7 @@ type ArchiverOptions struct {
 	Archive func(context.Context) (*Archive, error)
 	// Log is this node's log. Required.
 	Log Entries
-	// Bases are the snapshots beside the archive. Required.
+	// Bases lists and requests the snapshots that are stored next to the archive. Required.
 	Bases Bases
 	// LogCut is the error that Log returns for entries that it no longer has. Required.
 	LogCut error
@@ -68,7 +68,7 @@ type Status struct {
 	// Failures is the number of consecutive failed attempts, LastError the error of the last one.
 	Failures  int
 	LastError error
-	// Gap is the range of missing entries until a newer snapshot closes it; otherwise nil.
+	// Gap is a range of entries that the archive lacks, or nil. It is cleared once there is a snapshot from after the gap.
 	Gap *Gap
 	// Entries and Bytes count the entries and bytes that this node has archived since it started. Failed counts the failed attempts.
 	Entries, Bytes, Failed uint64
@@ -179,7 +179,7 @@ func (a *Archiver) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		// A failure is in the status, and the next tick tries again.
+		// Flush records a failure in the status, and the next tick tries again.
 		if err := a.Flush(ctx); err == nil && time.Since(a.pruned) >= a.opts.PruneInterval {
 			a.prune(ctx)
 		}
@@ -328,7 +328,7 @@ func findGap(segments []Segment, snapshot, next uint64) (gap *Gap) {
 	return gap
 }
 
-// logContains reports whether this node's log has an entry.
+// logContains reports whether this node's log has an entry with the index and term in p.
 func (a *Archiver) logContains(p Position) (bool, error) {
 	entries, err := a.opts.Log.Committed(p.Index, 1, 0)
 	if errors.Is(err, a.opts.LogCut) {

@@ -66,7 +66,7 @@ func (f *flaky) Put(ctx context.Context, location string, body ...[]byte) error 
 	return f.Store.Put(ctx, location, body...)
 }
 
-// running keeps the archivers of the nodes that run.
+// The type running holds the Archiver of each running node.
 type running struct {
 	t       *testing.T
 	c       *clustertest.Cluster

@@ -28,9 +28,9 @@ const (
 	headBytes   = len(segmentMagic) + 2 + 4
 	fixedFields = 7 * 8
 	sumBytes    = 16
-	// maxFields is larger than any header.
+	// maxFields limits the length of a header's fields, in bytes. No valid header reaches this limit.
 	maxFields = 4 << 10
-	// maxRawBytes is larger than any segment: a single entry may exceed segmentBytes.
+	// maxRawBytes limits a segment's uncompressed payload. It is much larger than segmentBytes, because a single entry may exceed segmentBytes.
 	maxRawBytes = 160 << 20
 )
 

@@ -14,12 +14,12 @@ import (
 // Hash is the SHA-256 of a line without its line break.
 type Hash [sha256.Size]byte
 
-// String returns the hash in the spelling of the lines.
+// String returns the hash in hexadecimal, as it appears in the lines of the audit log.
 func (h Hash) String() string { return hex.EncodeToString(h[:]) }
 
 func hashLine(line []byte) Hash { return sha256.Sum256(line) }
 
-// ParseHash parses a hash from a line.
+// ParseHash parses a hash in hexadecimal, as it appears in the lines of the audit log.
 func ParseHash(text string) (Hash, error) {
 	var h Hash
 	raw, err := hex.DecodeString(text)
@@ -101,7 +101,7 @@ func newChain() (chain, error) {
 	return chain{run: hex.EncodeToString(id[:])}, nil
 }
 
-// link appends the line of a record from appendRecord, with its line break.
+// link appends a record to lines as the next line of the chain, including the line break. The parameter record must come from appendRecord.
 func (c *chain) link(lines, record []byte) []byte {
 	start := len(lines)
 	c.seq++

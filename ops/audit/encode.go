@@ -24,7 +24,8 @@ const (
 	listCut = "… "
 )
 
-// MaxLine is larger than any line can be with all its texts and lists escaped.
+// MaxLine limits the length of a line, in bytes. No valid line reaches this limit, even if every character in its texts and lists needs
+// escaping.
 const MaxLine = 256 << 10
 
 // appendRecord writes a record as a JSON object without its opening brace, so that a chain can put its own fields before the record's fields.

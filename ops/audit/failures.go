@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// failureWindow is how long equal failures are counted together.
+	// failureWindow is the period over which authentication failures of the same kind are counted and combined.
 	failureWindow = time.Minute
 	// maxSingle is how many failures with the same address and reason get their own records within one window. maxSingles is the
 	// same limit for all addresses together.

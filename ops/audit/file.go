@@ -119,7 +119,7 @@ func (f *File) Write(lines []byte) error {
 	return nil
 }
 
-// advance updates the position after lines were written.
+// advance updates the file's size, line numbers and last hash after the given lines were written.
 func (f *File) advance(lines []byte) {
 	f.size += int64(len(lines))
 	if f.start == 0 {

@@ -139,8 +139,8 @@ func endBefore(ctx context.Context, file io.ReaderAt, size int64, until time.Tim
 	return begin, nil
 }
 
-// lineFrom returns the first valid line that starts within a part of a file, and the start of the next line. It skips
-// invalid lines, and returns nil if there is none.
+// lineFrom returns the first valid line that starts in the byte range [from, to), and the offset of the following line. If no valid line
+// starts in that range, it returns a nil line.
 func lineFrom(ctx context.Context, file io.ReaderAt, from, to int64) (line *Line, next int64, err error) {
 	at := max(0, from-1)
 	counted := &counter{in: io.NewSectionReader(file, at, math.MaxInt64-at)}

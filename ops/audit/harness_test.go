@@ -150,7 +150,7 @@ func writeLog(t testing.TB, dir string, c *clock, n int, adjust ...func(*audit.F
 	return log.Marks()
 }
 
-// files returns the contents of a directory's files, in the order of their names.
+// files returns the paths of the audit log's files in a directory, the oldest first.
 func files(t testing.TB, dir string) []string {
 	t.Helper()
 	paths, err := audit.Files(filepath.Join(dir, "audit.jsonl"))

@@ -199,7 +199,7 @@ func (l *Log) refuse(err error) error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, err)
 }
 
-// put passes a record to all writers, in the same order.
+// put passes a record to all writers. It holds l.mu meanwhile, so that all writers receive the records in the same order.
 func (l *Log) put(r Record, written chan<- error) error {
 	l.opts.Observer.recorded(r.Event)
 	l.mu.Lock()
@@ -217,7 +217,8 @@ func (l *Log) put(r Record, written chan<- error) error {
 	return errors.Join(errs...)
 }
 
-// stamp sets the time and the node of a record and keeps it in memory. l.mu is held.
+// stamp sets the time and the node of a record, and adds the record to the recent records in memory. It returns the encoded record without its
+// opening brace. The caller must hold l.mu.
 func (l *Log) stamp(r *Record) []byte {
 	now := l.opts.Now().UTC().Round(0)
 	if !now.After(l.last) {

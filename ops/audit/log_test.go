@@ -318,7 +318,7 @@ func BenchmarkEnsure(b *testing.B) {
 	}
 }
 
-// A combined record counts only the failures of the key that it names.
+// The log combines authentication failures by API key. A combined record counts only the failures of its own key.
 func TestFailuresAreCombinedByKey(t *testing.T) {
 	t.Parallel()
 	log, err := audit.Open(audit.Options{Node: "n1"})

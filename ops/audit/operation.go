@@ -16,8 +16,8 @@ const (
 	Staged Mode = "staged"
 )
 
-// changeActions lists the actions that indicate a change. It classifies records of older binaries, which have no
-// Operation.
+// changeActions lists the actions that indicate a change. Records from older binaries have no Operation, so they are classified with this
+// list.
 var changeActions = strings.Fields(`
 	CreateNamespace UpdateNamespace DropNamespace
 	CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable

@@ -67,11 +67,11 @@ type Options struct {
 	// Timeout is how long a change waits for its record, and how long a write may take before its sink counts as failed.
 	// Default 10 s, because a busy disk can take seconds for one sync.
 	Timeout time.Duration
-	// Withdrawn returns an error if this node has withdrawn from service. A change then stops waiting for its record.
+	// Withdrawn returns an error if this node has stopped serving requests. If it returns an error, a change stops waiting for its audit record.
 	// Optional.
 	Withdrawn func() error
-	// Recent is how many records are kept in memory for queries, in at most 16 MiB. Default 16384, or 2048 if older
-	// records can be read back from a sink.
+	// Recent is the number of records that are kept in memory for queries. These records use at most 16 MiB. Default 16384. If older records can
+	// be read back from a sink, the default is 2048.
 	Recent int
 	// Now returns the current time. Default time.Now.
 	Now func() time.Time

@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// Query selects records. An empty field matches all. Older binaries ignore fields that they don't know, so Trail.Find filters their
-// responses again. Filtering can only remove records, so each new field must narrow the selection.
+// Query selects records. An empty field matches all records. A node with an older binary ignores unknown fields, so Trail.Find filters that
+// node's response again. Filtering can only remove records, so each new field must narrow the selection.
 type Query struct {
 	// Principal selects records by the id of their principal. Older binaries use this field instead of Caller.
 	Principal string `json:"principal,omitempty"`
-	// Caller is the id or the name of a principal, or the id of an API key. If Caller is the id of an API key, KeyOwner holds the
-	// key's principal. A record that has no KeyID then matches if its principal equals KeyOwner.
+	// Caller is the id or the name of a principal, or the id of an API key. If Caller is the id of an API key, KeyOwner holds the key's
+	// principal. In that case, a record without a KeyID matches if the record's principal equals KeyOwner.
 	Caller   string `json:"caller,omitempty"`
 	KeyOwner string `json:"key_owner,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
@@ -140,7 +140,8 @@ const maxSkipped, skipDiscount = 64 << 10, 8
 type Found struct {
 	// Records are sorted, the newest first.
 	Records []Record
-	// Stopped is the position of the last record searched, or nil if there are no older records.
+	// Stopped is set only if the search ended because it reached the limit of bytes to search. It is the position of the last record that was
+	// searched.
 	Stopped *Position
 }
 

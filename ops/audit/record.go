@@ -87,7 +87,7 @@ type Record struct {
 	Policies      []string `json:"policies,omitempty" doc:"The policies that determined the decision."`
 	PolicyVersion string   `json:"policy_version,omitempty" doc:"The versions of the policy sets."`
 	Restrictions  []string `json:"restrictions,omitempty" doc:"The policies that restrict which rows and columns are read."`
-	// Context is a JSON object; for a decision, its Circumstances.
+	// Context is a JSON object. In a decision record, it holds the encoded Circumstances.
 	Context json.RawMessage `json:"context,omitempty" doc:"Other circumstances that policies can depend on."`
 
 	Status int    `json:"status,omitempty" doc:"The HTTP status of the response."`
@@ -126,7 +126,7 @@ func (r *Record) HasOtherRight() bool {
 	return r.Action != r.Operation || !slices.Equal(r.Resource.Path(), r.Object.Path())
 }
 
-// Result describes the decision, the status and the reasons of a record to people.
+// Result returns a display text with the record's decision, status and reasons.
 func (r *Record) Result() string {
 	var parts []string
 	if r.Decision != "" {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Resource is the resource of an action or the object of a change, with its names kept separate.
+// Resource identifies the target of an action or of a change. Its warehouse, namespace and name are separate fields.
 type Resource struct {
 	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, JoinToken, Login, DataKey, Backup or Task; for the holder of a grant Group, Key or User; for a mask or filter Column."`
 	Warehouse string   `json:"warehouse,omitempty"`

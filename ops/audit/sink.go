@@ -25,7 +25,7 @@ type history interface {
 	last() (seq uint64, prev Hash)
 	// first returns the number of the oldest line that the next rotation keeps, or 0 if that is unknown.
 	first() uint64
-	// began returns when the chain began in an empty data folder, or the zero time if that is unknown.
+	// began returns the time at which the hash chain was started in an empty data directory. It returns the zero time if that time is unknown.
 	began() time.Time
 	// tail returns the last lines, the oldest first. The parameter bytes is an approximate limit for their total size.
 	tail(bytes int64) ([][]byte, error)

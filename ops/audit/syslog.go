@@ -24,7 +24,7 @@ type Syslog struct {
 	network, address string
 	now              func() time.Time
 	host             string
-	// certificate is the client certificate, if any, and files are its files.
+	// certificate is the client certificate, if any. The field files holds the paths of the certificate's files.
 	certificate *tls.Certificate
 	files       tlsfiles.Files
 
@@ -44,8 +44,8 @@ const (
 	syslogPriority = 13*8 + 6
 )
 
-// ParseSyslog parses syslog://HOST[:PORT] (UDP), syslog+tcp://HOST[:PORT], syslog+tls://HOST[:PORT], or syslog+unix:///PATH of a
-// local socket. The result network is a network name as in package net, or "tls".
+// ParseSyslog parses the URL of a collector: syslog://HOST[:PORT] for UDP, syslog+tcp://HOST[:PORT], syslog+tls://HOST[:PORT], or
+// syslog+unix:///PATH for a local socket. The result network is "tls", or a network name as in package net.
 func ParseSyslog(text string) (network, address string, err error) {
 	u, err := url.Parse(text)
 	if err != nil || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
@@ -153,7 +153,8 @@ func (s *Syslog) Write(lines []byte) error {
 	return nil
 }
 
-// checkStream closes a stream that the collector has closed. A write to such a stream would succeed, but the lines would be lost.
+// checkStream closes the connection if the collector has closed the other end. A write to such a connection would succeed, but the lines would
+// be lost.
 func (s *Syslog) checkStream() error {
 	if s.conn == nil || s.datagrams() {
 		return nil
@@ -178,7 +179,7 @@ func (s *Syslog) datagrams() bool {
 	return network == "udp" || network == "unixgram"
 }
 
-// message returns a line with its header. The record's own time is in the line.
+// message puts a syslog header before a line. The header has the current time, and the line has the time of the record.
 func (s *Syslog) message(line []byte) []byte {
 	out := fmt.Appendf(make([]byte, 0, len(line)+128), "<%d>1 %s %s floeberg %d audit - ",
 		syslogPriority, s.now().UTC().Format("2006-01-02T15:04:05.000000Z"), s.host, os.Getpid())

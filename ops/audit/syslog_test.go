@@ -183,7 +183,7 @@ func restartCollector(t *testing.T, scheme string, read int, start func(address 
 	}
 	collector = start(address)
 	ensure(t, log, 3)
-	// The first four records are resent, because the connection was not idle.
+	// The sink resends the first four records, because the collector closed the connection soon after they were written.
 	wantMessages(t, receive(t, accept(t, collector), 7))
 	if err := log.Close(t.Context()); err != nil {
 		t.Error(err)
@@ -223,8 +223,8 @@ func TestSyslogOverTLS(t *testing.T) {
 	}
 }
 
-// requireCertificate sends a record to a collector that requires a client certificate, with and without one. The client
-// uses the collector's own certificate.
+// requireCertificate starts a collector that requires a client certificate. It sends a record once with a certificate and once without. The
+// client reuses the collector's certificate.
 func requireCertificate(t *testing.T, server *httptest.Server, version uint16) {
 	config := server.TLS.Clone()
 	config.MaxVersion, config.ClientAuth, config.ClientCAs = version, tls.RequireAnyClientCert, x509.NewCertPool()

@@ -42,13 +42,14 @@ type request struct {
 	Most  int      `json:"most,omitempty"`
 	// Trouble requests the problems of the node's sinks.
 	Trouble bool `json:"trouble,omitempty"`
-	// Verify asks the node to check its files against these hash chain positions from the replicated state.
+	// Verify asks the node to check its audit files against these hash chain positions. The positions come from the replicated state.
 	Verify *[]Head `json:"verify,omitempty"`
 }
 
 type response struct {
 	Records []Record `json:"records,omitempty"`
-	// Stopped is the position of the last record searched, or nil if there are no older records.
+	// Stopped is set only if the search ended because it reached the limit of bytes to search. It is the position of the last record that was
+	// searched.
 	Stopped *Position `json:"stopped,omitempty"`
 	Trouble []string  `json:"trouble,omitempty"`
 
@@ -91,7 +92,7 @@ func (l *Log) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 // limit, a page may be short or empty even though another page follows.
 func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*Page, error) {
 	most = min(most, maxFound-1)
-	// One more record than requested shows whether there is another page.
+	// Ask each node for one extra record, to learn whether there is another page.
 	page := &Page{Records: []Record{}, Missing: []MissingNode{}}
 	for _, a := range t.ask(ctx, t.timeout(), q.Node, request{Find: &q, After: after, Most: most + 1}) {
 		if a.Err != nil {

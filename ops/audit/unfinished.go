@@ -7,12 +7,13 @@ import (
 	"time"
 )
 
-// longestChange limits how far back unfinishedChanges searches, counted from the last record of the killed process.
+// longestChange limits how far back unfinishedChanges searches. The period is measured from the last record that the previous process wrote
+// before it was killed.
 const longestChange = 15 * time.Minute
 
-// unfinishedChanges returns a synthetic Outcome record for each change that the previous process authorized but did not finish
-// because it was killed. Such a change may have been applied, so it must appear in lists of changes. The parameter records holds
-// the end of the log, the oldest record first.
+// unfinishedChanges returns a synthetic Outcome record for each unfinished change. A change is unfinished if the previous process authorized
+// it and was killed before recording an outcome. Such a change may have been applied, so it must appear in lists of changes. The parameter
+// records holds the end of the log, the oldest record first.
 func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 	finished := make(map[string]bool)
 	var last time.Time
@@ -48,8 +49,8 @@ func changeOf(r *Record, path []string) string {
 	return fmt.Sprintf("%q %q %q %q", r.RequestID, r.Principal, r.Operation, path)
 }
 
-// catalogPath returns the path of the record's object if that is a namespace, table or view. It returns nil for other
-// objects, whose names may be unknown until the outcome.
+// catalogPath returns the path of the record's object if the object is a namespace, table or view. For other objects it returns nil, because
+// their names may be unknown until the change has finished.
 func catalogPath(r *Record) []string {
 	if r.Object == nil || len(r.Object.Namespace) == 0 {
 		return nil

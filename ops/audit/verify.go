@@ -79,7 +79,7 @@ func newVerifier(heads []Head) *verifier {
 	return v
 }
 
-// result compares the records with the positions that the cluster remembers.
+// result completes and returns the report. It first compares the records with heads, the hash chain positions that the cluster has stored.
 func (v *verifier) result(heads []Head) *Verification {
 	if v.report.Records == 0 {
 		v.addFinding(Finding{Problem: "there are no records"})
@@ -154,12 +154,13 @@ func readLine(in *bufio.Reader) (line []byte, whole bool, err error) {
 	}
 }
 
-// knownRun is a process whose position the cluster remembers.
+// knownRun is one run of a node's process. The cluster has stored the position that this run reached in the hash chain.
 type knownRun struct {
 	run  *RunHead
 	sink string
-	// last is the number of the last record read, or 0 if there is none. The cluster has stored the position and hash of one
-	// record. Once the verifier has read that record, matched is true if the hashes are equal, and wrong is true if they differ.
+	// last is the number of the last record that the verifier has read from this run, or 0. The cluster has stored the number and the hash of
+	// one record. When the verifier reads that record, it compares the hashes. If the hashes are equal, the verifier sets the field "matched".
+	// Otherwise it sets the field "wrong".
 	last    uint64
 	matched bool
 	wrong   bool
@@ -276,9 +277,8 @@ func (v *verifier) checkLine(path string, number uint64, raw []byte) {
 	}
 }
 
-// checkNewChain checks the first line of a process that starts a new chain, if records of another process precede that line. It
-// returns the problem, or "". A new chain is normal at a collector, where each process starts one. In a node's own file, the chain
-// always continues.
+// checkNewChain checks a line that starts a new hash chain after the records of another process. It returns a description of the problem, or
+// "". A new chain is normal at a log collector, where each process starts one. In a node's own file, the chain always continues.
 func (c *nodeChain) checkNewChain(path string, line *Line) string {
 	var begin beginContext
 	_ = json.Unmarshal(line.Context, &begin) // without a file or in earlier releases there is none
@@ -296,7 +296,7 @@ func (c *nodeChain) checkNewChain(path string, line *Line) string {
 	return ""
 }
 
-// checkNextLine returns the problem between the last line and the next one, or "" if there is none.
+// checkNextLine checks that a line correctly follows the last line that was read. It returns a description of the problem, or "".
 func (c *nodeChain) checkNextLine(line *Line) string {
 	follows := line.Prev == c.hash.String()
 	switch {

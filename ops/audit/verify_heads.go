@@ -40,7 +40,8 @@ func (v *verifier) findLastConfirmed(c *nodeChain) {
 	}
 }
 
-// compareHead looks for the records that a node's sink should have.
+// compareHead checks the files against h. The cluster has stored in h how far one node has written to one sink. compareHead reports the
+// records that are missing from the files.
 func (v *verifier) compareHead(h *Head) {
 	c := v.nodes[h.Node]
 	if c == nil {

@@ -44,7 +44,7 @@ func (l *Log) verify(ctx context.Context, heads []Head) (*Verification, error) {
 	return nil, errNoFile
 }
 
-// verifyTimeout allows for gigabytes of records.
+// verifyTimeout is long enough for a node to verify gigabytes of records.
 const verifyTimeout = 10 * time.Minute
 
 // VerifyAll makes every node check its audit files against heads, the hash chain positions stored in the replicated

@@ -101,7 +101,7 @@ func wantFinding(t *testing.T, v *audit.Verification, want string) {
 	}
 }
 
-// forge writes a log anew with one record altered and all hashes right.
+// forge rewrites a log: it alters one record and recomputes the hashes, so that the chain looks valid.
 func forge(t *testing.T, all []string, run string) []string {
 	t.Helper()
 	prev := regexp.MustCompile(`"prev":"[0-9a-f]+"`)

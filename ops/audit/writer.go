@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// maxQueued and maxQueuedBytes limit the queue of a sink: to some seconds of a busy catalog.
+	// maxQueued and maxQueuedBytes limit the queue of a sink. The queue can hold a few seconds of records from a busy catalog.
 	maxQueued      = 8192
 	maxQueuedBytes = 16 << 20
 	// maxBatch is how many records are written at a time.
 	maxBatch = 256
-	// keptBytes limits the memory that is kept from one batch to the next.
+	// keptBytes is the maximum size of a buffer that is reused for the next batch.
 	keptBytes = 256 << 10
 	// The pause before a failed sink is tried again grows from firstPause to longestPause.
 	firstPause, longestPause = 100 * time.Millisecond, 2 * time.Second
@@ -75,13 +75,13 @@ type Mark struct {
 	// Run identifies the process that wrote the lines. First is the number of that process's first line.
 	Run   string
 	First uint64
-	// Seq and Hash are those of the last line that is certainly written.
+	// Seq and Hash are the number and the hash of the last line that is known to be written.
 	Seq  uint64
 	Hash Hash
 	// Kept is the number of the oldest existing line, which an earlier process may have written; 0 if it is unknown. Older lines
 	// were deleted according to the settings.
 	Kept uint64
-	// Began is when the chain began in an empty data folder; zero if that is unknown.
+	// Began is the time at which the hash chain was started in an empty data directory. It is zero if that time is unknown.
 	Began time.Time
 }
 
@@ -110,7 +110,7 @@ func (w *writer) add(e entry) error {
 	return nil
 }
 
-// countLost counts records that no line will contain. w.mu is held.
+// countLost counts records that will never be written to the sink. The caller must hold w.mu.
 func (w *writer) countLost(n uint64) {
 	w.lost += n
 	w.health.lost += n
@@ -137,7 +137,7 @@ func (w *writer) checkHealth(now time.Time, stuckAfter time.Duration) error {
 	return nil
 }
 
-// run writes until the log is closed and the queue is empty or given up.
+// run writes the queued records to the sink. It returns once the log is closed and each queued record was written or dropped.
 func (w *writer) run(c *chain) {
 	defer close(w.done)
 	syncDue := tick.After(syncEvery)
@@ -204,7 +204,7 @@ func (w *writer) nextBatch() (batch []entry, closed bool) {
 	return batch, w.closed
 }
 
-// write writes a batch and retries until it succeeds or is given up.
+// write writes a batch, and retries after a failure. Once w.givenUp is closed, it stops retrying and counts the batch as lost.
 func (w *writer) write(c *chain, batch []entry) {
 	lines := w.lines[:0]
 	for _, e := range batch {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// longestComparison is how long file deletions are blocked while the check for a Revert keeps failing.
+// longestComparison limits how long file deletions stay blocked if the check for a Revert keeps failing.
 const longestComparison = 10 * time.Minute
 
 // comparisons tracks the leader's periodic check for a Revert. Only poll changes it.
@@ -17,8 +17,8 @@ type comparisons struct {
 	end   func()
 }
 
-// compare checks the backup store for a Revert if this node leads. It checks right after an election and then periodically. Writing
-// a backup also makes this check, but an idle cluster writes no backups. It reports whether the newest known snapshot belongs to an
+// compare checks the backup store for a Revert if this node is the leader. The check runs right after an election and then periodically. Each
+// backup includes the same check, but an idle cluster writes no backups. compare reports whether the newest known snapshot belongs to an
 // earlier series of backups (see Revert).
 func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	c := &k.comparisons
@@ -47,7 +47,7 @@ func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	return k.newest != nil && k.newest.Line != line
 }
 
-// Compared returns a channel that is closed once this node, as leader, has checked for a Revert, or the check has failed for ten
-// minutes. A leader deletes no files until the channel is closed. The leader may have been started from an old disk image, and all
-// deletion delays would then appear to be over.
+// Compared returns a channel that is closed once this node, as leader, has checked for a Revert. If the check keeps failing, the channel is
+// closed after ten minutes. A leader deletes no files until the channel is closed. Without this wait, a leader that was started from an old
+// disk image would assume that all delete delays are over.
 func (k *Scheduler) Compared() <-chan struct{} { return k.comparisons.ended }

@@ -18,7 +18,7 @@ type Source interface {
 	WriteSnapshot(w io.Writer) (fsm.Header, error)
 }
 
-// About describes the origin of a snapshot in its manifest.
+// About describes where a snapshot comes from. It is stored in the snapshot's manifest.
 type About struct {
 	// Node is the id of the node that writes the snapshot. Version is the version of its binary.
 	Node, Version string
@@ -40,8 +40,8 @@ const (
 	PhaseRestoring Phase = "restoring"
 )
 
-// Progress is called during long work with the number of processed bytes of the object. total is 0 if it is unknown.
-// Progress may be nil.
+// Progress is a callback for long operations on a snapshot. The parameter done is the number of bytes processed so far. The parameter total is
+// the snapshot's size, or 0 if that is unknown. A Progress may be nil.
 type Progress func(phase Phase, done, total int64)
 
 func (w Progress) report(phase Phase, done, total int64) {
@@ -86,7 +86,7 @@ func (v *Repository) Create(ctx context.Context, from Source, about About, progr
 		return nil, err
 	}
 	if err := v.opts.Store.Put(ctx, v.manifestAt(m.ID), data); err != nil {
-		// The manifest may have been written all the same, so keep the object.
+		// Put may have written the manifest despite the error, so keep the snapshot's object.
 		return nil, err
 	}
 	v.cacheManifest(m)

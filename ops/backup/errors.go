@@ -3,7 +3,7 @@ package backup
 import "errors"
 
 var (
-	// ErrNoSnapshot is returned when there is no snapshot with that id, or none at all.
+	// ErrNoSnapshot is returned when the requested snapshot does not exist, or when there are no snapshots at all.
 	ErrNoSnapshot = errors.New("no such backup")
 	// ErrDamaged is returned if a snapshot or its manifest was changed or truncated after it was written.
 	ErrDamaged = errors.New("damaged backup")
@@ -15,7 +15,7 @@ var (
 	ErrKey = errors.New("backup key")
 	// ErrNoStore is returned when a node has no snapshot store.
 	ErrNoStore = errors.New("there is no backup store: run floeberg config set backup-store=URL")
-	// ErrNotNow is returned when nothing was started and a retry may succeed.
+	// ErrNotNow is returned when a request can't be served at this time. No operation was started, and a retry may succeed.
 	ErrNotNow = errors.New("not now")
 	// ErrKeyReused is returned when an earlier, different request had the same Idempotency-Key.
 	ErrKeyReused = errors.New("the Idempotency-Key was used for another request")

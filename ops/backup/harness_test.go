@@ -21,7 +21,7 @@ import (
 
 const clusterID = "7d5c6a1e-0000-4000-8000-000000000001"
 
-// harness is a state and a store for its snapshots, a local folder.
+// harness holds a catalog state, and a local directory that stores the state's snapshots.
 type harness struct {
 	t      testing.TB
 	log    *fsmtest.Log
@@ -67,7 +67,7 @@ func (s *harness) addRows(rows int) {
 	}
 }
 
-// repository returns the cluster's repository; change adjusts its options.
+// repository returns the cluster's repository. The functions in the parameter change adjust the repository's options.
 func (s *harness) repository(change ...func(*backup.Options)) *backup.Repository {
 	s.t.Helper()
 	opts := backup.Options{Store: s.store, Root: s.root, ClusterID: clusterID, FullSpeed: true}
@@ -92,7 +92,7 @@ func (s *harness) create(v *backup.Repository) *backup.Manifest {
 	return m
 }
 
-// files are the names in the cluster's folder of snapshots.
+// files returns the file names in the cluster's snapshot directory.
 func (s *harness) files() []string {
 	s.t.Helper()
 	entries, err := os.ReadDir(s.folder)
@@ -199,7 +199,7 @@ func (s *faultyStore) List(ctx context.Context, location string) iter.Seq2[stora
 	return s.Store.List(ctx, location)
 }
 
-// faultyReader is the body of an upload into which the store injects its faults.
+// faultyReader wraps the body of an upload and injects the faults that are set in faultyStore.
 type faultyReader struct {
 	s         *faultyStore
 	r         io.Reader

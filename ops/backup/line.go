@@ -28,7 +28,8 @@ type Log interface {
 // Revert reports that the backup store has log entries which the cluster lacks, for example because the nodes were
 // started from old disk images. Later backups then begin a new line, a separately numbered series.
 type Revert struct {
-	// Finding is the name of the mark that revealed the revert. It stays the same until the new line has begun.
+	// Finding is the name of the mark that revealed the revert. A mark is an object in the backup store that records a log entry. Repeated
+	// checks report the same Finding until the new line has begun.
 	Finding string
 	// Index is an entry that the store has and the cluster lacks.
 	Index uint64
@@ -125,7 +126,7 @@ func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 	if err := v.opts.Store.Put(ctx, storepath.Join(v.marksFolder(), own.name()), []byte("\n")); err != nil && !errors.Is(err, storage.ErrExists) {
 		return 0, err
 	}
-	// Delete the earlier marks except the newest, so that a concurrent listing always finds a mark.
+	// Delete the earlier marks, but keep the newest of them, so that a concurrent listing always finds a mark.
 	var old []string
 	for _, m := range stored[:max(0, len(stored)-1)] {
 		old = append(old, storepath.Join(v.marksFolder(), m.name()))
@@ -182,7 +183,8 @@ func (v *Repository) Archive(line uint64) (*archive.Archive, error) {
 	return archive.Open(opts)
 }
 
-// LastWrite returns when the cluster last stored a snapshot or a log segment, by the store's clock.
+// LastWrite returns approximately when the cluster last wrote to the store, by the store's clock. It uses the time of the newest mark, because
+// the cluster updates its mark with each snapshot and log segment.
 func (v *Repository) LastWrite(ctx context.Context) (last time.Time, _ error) {
 	for object, err := range v.opts.Store.List(ctx, v.marksFolder()) {
 		if err != nil {

@@ -32,7 +32,7 @@ const (
 	methodAge       = "age"
 )
 
-// copyHeader copies the fields of a snapshot's header.
+// copyHeader copies the fields of a snapshot's header into the manifest m.
 func copyHeader(m *Manifest, h fsm.Header) {
 	m.ClusterID, m.Index, m.Term, m.Revision = h.ClusterID, h.Index, h.Term, h.Revision
 	m.Time = time.UnixMilli(int64(h.TimeMs)).UTC()

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// movedMark returns the location of the marker that SetMoved writes. The marker is stored below the prefix that successorsOf
-// returns. Older versions ignore it there.
+// movedMark returns the location of the marker that SetMoved writes. The marker is stored in the same directory as the records of the
+// cluster's successors. Older versions ignore the marker there.
 func movedMark(root, clusterID string) string {
 	return storepath.Join(successorsOf(root, clusterID), "moved")
 }

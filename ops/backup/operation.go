@@ -34,7 +34,7 @@ const (
 	maxWaiting = 16
 )
 
-// operations runs long operations one at a time, so that their loads never add up.
+// operations runs long operations one at a time, to limit the load on the node.
 type operations struct {
 	node   string
 	now    func() time.Time
@@ -114,7 +114,7 @@ func (o *operations) start(kind Kind, backup, key string, work func(context.Cont
 	return op.Operation, nil
 }
 
-// removeOld forgets operations that ended long ago.
+// removeOld forgets the oldest finished operations, so that at most keptOperations finished ones remain.
 func (o *operations) removeOld() {
 	ended := 0
 	for _, op := range o.all {
@@ -161,7 +161,7 @@ func (o *operations) exclusive(ctx context.Context, work func(context.Context) e
 	}
 }
 
-// update changes an operation.
+// update locks o.mu and calls the given function. o.mu guards the fields of all operations.
 func (o *operations) update(change func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -145,8 +145,8 @@ func (k *Scheduler) startCreate(key string) (Operation, error) {
 	})
 }
 
-// Verify starts a test restore of a snapshot into a scratch state on this node, and returns once that is started. The
-// key works as in Create.
+// Verify starts a test restore of a snapshot into a scratch state on this node. It does not wait for the restore to finish. The parameter key
+// is an optional idempotency key, as in Create.
 func (k *Scheduler) Verify(ctx context.Context, id, key string) (*Operation, error) {
 	v, err := k.Repository()
 	if err != nil {
@@ -168,8 +168,8 @@ func (k *Scheduler) Verify(ctx context.Context, id, key string) (*Operation, err
 	return &op, err
 }
 
-// A test restore requires roomFactor times the snapshot's size, because a state is up to about three times as large as
-// its snapshot. It also leaves roomKept bytes free for other users of the disk.
+// A test restore requires free disk space of roomFactor times the snapshot's size, because a state is up to about three times as large as its
+// snapshot. Another roomKept bytes must stay free for other users of the disk.
 const (
 	roomFactor = 4
 	roomKept   = 512 << 20

@@ -22,8 +22,8 @@ type Retention struct {
 	Gaps calendar.Gaps
 }
 
-// leftoverAge is the age, by the store's clock, at which Prune deletes unfinished uploads and objects that have no
-// manifest. No upload takes that long.
+// leftoverAge is the age at which Prune deletes unfinished uploads, and snapshot objects without a manifest. No upload takes that long. The
+// age is computed from the store's timestamps.
 const leftoverAge = 24 * time.Hour
 
 // Prune deletes the snapshots that are not to be kept and returns their ids. It also deletes leftovers of failed or

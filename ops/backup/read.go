@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Read returns the decrypted stream of a snapshot, as the state machine restores it. It checks the object's size and
-// hash while reading; if they differ, the stream ends with ErrDamaged instead of io.EOF. Don't rely on the content
-// before io.EOF. ctx must last as long as the reader is used.
+// Read returns the decrypted stream of a snapshot, in the form that the state machine restores. The reader compares the object's size and hash
+// with the manifest. If either does not match, the stream ends with ErrDamaged instead of io.EOF. Don't rely on the content before io.EOF. ctx
+// must last as long as the reader is used.
 func (v *Repository) Read(ctx context.Context, m *Manifest) (io.Reader, error) {
 	stored, err := v.open(ctx, m)
 	if err != nil {
@@ -50,7 +50,8 @@ type storedReader struct {
 	m    *Manifest
 	hash hash.Hash
 	read int64
-	// failed is the store's error. It takes precedence over later errors that it causes.
+	// failed is the error from reading or checking the stored object. It is reported in place of any resulting error, such as a failed
+	// decryption.
 	failed error
 }
 
@@ -80,7 +81,9 @@ func (s *storedReader) atEnd() error {
 	return io.EOF
 }
 
-// contentError returns the cause of an error in the object's content: the store's own error, or ErrDamaged.
+// contentError looks for the root cause of err, an error from decoding the object's content. If reading from the store has failed, the result
+// is the store's error. If the object does not match its manifest, the result is ErrDamaged, unless err is ErrKey. Otherwise the result is
+// err.
 func (s *storedReader) contentError(err error) error {
 	if s.failed != nil {
 		return s.failed
@@ -94,7 +97,7 @@ func (s *storedReader) contentError(err error) error {
 	return err
 }
 
-// snapshotReader reads the stream inside an object.
+// snapshotReader reads the decrypted snapshot stream from a stored object.
 type snapshotReader struct {
 	stored *storedReader
 	plain  io.Reader

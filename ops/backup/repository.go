@@ -42,8 +42,8 @@ type Options struct {
 	Keys *Keys
 	// Log is used to check for a Revert before each write. If it is nil, all snapshots belong to backup line 0.
 	Log Log
-	// Reverted is called before a new backup line begins. If it returns an error, the line does not begin. Required
-	// with Log.
+	// Reverted is called before a new series of backups begins (see Revert). If Reverted returns an error, the new series does not begin.
+	// Required if Log is set.
 	Reverted func(context.Context, Revert) error
 	// FullSpeed disables throttling, for machines that have nothing else to do.
 	FullSpeed bool
@@ -101,7 +101,7 @@ func Clusters(ctx context.Context, store Store, root string) ([]string, error) {
 	return slices.Sorted(maps.Keys(found)), nil
 }
 
-// Damage is an unusable snapshot and the reason.
+// Damage identifies an unusable snapshot, and says why it is unusable.
 type Damage struct {
 	ID  string
 	Err error
@@ -109,8 +109,8 @@ type Damage struct {
 
 // Listing is the content of a repository.
 type Listing struct {
-	// Snapshots lists the snapshots whose objects have the expected sizes. They are sorted newest first: by series of backups (see
-	// Revert), and within a series by log position.
+	// Snapshots lists each snapshot that is stored with the expected size. The list is sorted newest first: by series of backups (see Revert),
+	// and within a series by log position.
 	Snapshots []*Manifest
 	// Line is the current backup line (see Revert) of the repository's own cluster.
 	Line uint64
@@ -255,8 +255,8 @@ func newestFirst(a, b *Manifest) int {
 // NewestID can be used as the id of the newest snapshot.
 const NewestID = "newest"
 
-// Find returns a snapshot by its id, or ErrNoSnapshot. For NewestID it prefers this cluster's snapshots to those of
-// Options.Others, because the old cluster may still be writing newer snapshots after a recovery.
+// Find returns the snapshot with the given id, or ErrNoSnapshot. If id is NewestID, Find prefers this cluster's snapshots to those of
+// Options.Others. The reason is that after a recovery, the original cluster may still be running and writing newer snapshots.
 func (v *Repository) Find(ctx context.Context, id string) (*Manifest, error) {
 	if id == NewestID {
 		l, err := v.List(ctx)

@@ -222,8 +222,8 @@ func TestForeignState(t *testing.T) {
 	}
 }
 
-// A quorum of the old cluster may still be running after a recovery, and write later snapshots than the recovered cluster.
-// NewestID must still select the recovered cluster's own snapshot.
+// After a recovery, a quorum of the old cluster may still be running. The old cluster may then write newer snapshots than the recovered
+// cluster. NewestID must still select the recovered cluster's own snapshot.
 func TestNewestIsTheClustersOwn(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t)

@@ -49,7 +49,7 @@ type SchedulerOptions struct {
 	Interval time.Duration
 	// Retention selects the snapshots to keep.
 	Retention Retention
-	// Scratch is the folder in which snapshots are test-restored. Required.
+	// Scratch is the directory for test restores of snapshots. Required.
 	Scratch string
 	// Room returns the free bytes in Scratch. Verify refuses a test restore that could fill the disk, because the node needs disk
 	// space for its log. If Room is nil, there is no such check.
@@ -81,8 +81,8 @@ const (
 	maxRetry     = 5 * time.Minute
 )
 
-// Scheduler manages the backup snapshots on one node. The leader's scheduler writes one at each interval; the others
-// only observe the store. A scheduler never delays the log: it works in goroutines of its own, on a snapshot of the
+// Scheduler manages the backup snapshots on one node. The leader's scheduler writes a snapshot at each interval. The schedulers of the other
+// nodes only observe the store. A scheduler never delays the Raft log, because it runs in its own goroutines and reads a snapshot of the
 // state.
 type Scheduler struct {
 	opts SchedulerOptions
@@ -148,8 +148,8 @@ func (k *Scheduler) poll(ctx context.Context) {
 	}
 	newLine := k.compare(ctx, v)
 	k.mu.Lock()
-	// Keep listing until a snapshot is known. If the store becomes unreachable later, the node needs a known snapshot to report the
-	// age of the last backup.
+	// While no snapshot is known, list the store more often. If the store becomes unreachable later, the node needs a known snapshot to report
+	// the age of the last backup.
 	unknown := k.listFailed != nil || k.newest == nil
 	stale := newLine || time.Since(k.listed) >= refreshEvery || unknown && time.Since(k.listed) >= k.opts.RetryAfter
 	k.mu.Unlock()
@@ -282,7 +282,7 @@ func (k *Scheduler) write(ctx context.Context, v *Repository, progress Progress)
 	keep.Abandoned = k.opts.KeepsAbandoned != nil && k.opts.KeepsAbandoned()
 	gone, err := v.Prune(ctx, keep)
 	if err != nil && ctx.Err() == nil {
-		// The next snapshot triggers another attempt.
+		// Only log the error, because the deletion is retried after the next snapshot.
 		k.opts.Logger.Warn("deleting old backups failed; the next backup triggers a retry", "error", err)
 	}
 	if len(gone) > 0 {

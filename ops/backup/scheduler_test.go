@@ -237,7 +237,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 	})
 }
 
-// end waits for the end of an operation, as seen by a node.
+// end polls an operation through the given node until the operation has ended.
 func (c *crew) end(node, id string) *backup.Operation {
 	c.t.Helper()
 	var op *backup.Operation
@@ -326,7 +326,7 @@ func TestOperations(t *testing.T) {
 	})
 }
 
-// A snapshot whose upload conflicts with another write is uploaded again at once.
+// If an upload conflicts with another write, the snapshot is uploaded again at once.
 func TestUploadConflict(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

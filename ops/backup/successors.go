@@ -12,8 +12,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// successorsOf returns the prefix that has one object for each successor of a cluster. These objects are kept apart from the
-// cluster's backups, because operators may delete the whole prefix that holds those backups.
+// successorsOf returns the prefix that holds one object for each successor of a cluster. A successor is a cluster that has replaced the
+// original after a restore or a recovery. These objects are kept apart from the original's backups, because operators may delete the whole
+// prefix that holds those backups.
 func successorsOf(root, clusterID string) string {
 	return storepath.Join(root, "successors", clusterID)
 }

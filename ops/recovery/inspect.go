@@ -21,7 +21,7 @@ type FolderInfo struct {
 	// NodeID is empty if no node has claimed the directory.
 	NodeID    string `json:"node_id"`
 	ClusterID string `json:"cluster_id"`
-	// CommandVersion is the version in use, as far as this node knew.
+	// CommandVersion is the cluster's command version, as last known to this node.
 	CommandVersion uint32 `json:"command_version"`
 	Term           uint64 `json:"term"`
 	// LastTerm and LastIndex are those of the last log entry.
@@ -54,8 +54,8 @@ func (f *FolderInfo) member(id string) (Peer, bool) {
 // ErrOtherCluster is returned if directories belong to different clusters.
 var ErrOtherCluster = errors.New("the directories belong to different clusters")
 
-// Inspect describes the data directories of stopped nodes and returns the one with the most entries. It returns
-// ErrOtherCluster if they belong to different clusters. It only reads the directories.
+// Inspect describes the data directories of stopped nodes. The result best is the directory with the most up-to-date log. If the directories
+// belong to different clusters, Inspect returns ErrOtherCluster. It does not change the directories.
 func Inspect(dirs []string, version string, logger *slog.Logger) (all []*FolderInfo, best *FolderInfo, err error) {
 	for _, dir := range dirs {
 		f, err := inspectDirectory(dir, version, logger)
@@ -116,7 +116,7 @@ type folder struct {
 	*datadir.Dir
 	raft    *cluster.RaftFiles
 	machine *fsm.Machine
-	// stopped is the reason if the node was stopped permanently.
+	// stopped is set if the node was stopped permanently, and holds the reason.
 	stopped error
 }
 
@@ -141,7 +141,7 @@ func findFolder(dir string) (string, error) {
 	return dir, nil
 }
 
-// openFolder locks a data directory and opens its log and its state. It changes no more than the start of a node does.
+// openFolder locks a data directory and opens its log and its state. It makes only the changes that starting a node would also make.
 func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error) {
 	// datadir.Open would create the directory if the name is misspelled.
 	if dir, err = findFolder(dir); err != nil {
@@ -176,8 +176,8 @@ func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
 		f.stopped = lost
 		return nil, nil
 	}
-	// Starting a node after an interrupted recovery creates an empty log. Don't recover from that log: the original,
-	// which was moved aside, has entries that the state lacks.
+	// If a node is started after an interrupted recovery, it creates an empty log. Don't recover from the empty log. The interrupted recovery
+	// has moved the original log aside, and that log has entries that are missing from the state.
 	_, missing := os.Stat(filepath.Join(f.Join(datadir.Recovering), datadir.Raft))
 	if hint := interruptedHint(f.Path()); lost != nil && missing == nil && hint != "" && len(f.raft.Facts().Servers) == 0 {
 		return nil, fmt.Errorf("data-dir: %w: %s has no entries, so remove it%s", datadir.ErrNoDataFolder, f.Join(datadir.Raft), hint)

@@ -22,9 +22,9 @@ import (
 
 // Options are the settings of a recovery.
 type Options struct {
-	// DataDir is the data folder of a stopped node. Required.
+	// DataDir is the data directory of a stopped node. Required.
 	DataDir string
-	// NodeID is the node's id. Required if the folder does not record it.
+	// NodeID is the node's id. Required if the data directory does not record it.
 	NodeID string
 	// Peers are the members of the new cluster. The node must be one of its voters.
 	// Default: the node alone.
@@ -35,9 +35,9 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// Recovery starts a new cluster from one data folder, which it locks until Close.
+// Recovery starts a new cluster from one data directory. The directory stays locked until Close is called.
 type Recovery struct {
-	// Folder describes the data folder before the recovery.
+	// Folder describes the data directory before the recovery.
 	Folder *FolderInfo
 	// Peers are the members of the new cluster.
 	Peers []Peer
@@ -48,10 +48,10 @@ type Recovery struct {
 	folder *folder
 }
 
-// ErrRefused is returned if a data folder can't be recovered with the given options.
+// ErrRefused is returned if a data directory can't be recovered with the given options.
 var ErrRefused = errors.New("this recovery is not possible")
 
-// Open opens the data folder and checks the options. It changes nothing; Run does.
+// Open opens the data directory and checks the options. The recovery itself begins only when Run is called.
 func Open(opts Options) (_ *Recovery, err error) {
 	f, err := openFolder(opts.DataDir, opts.Version, opts.Logger)
 	if err != nil {
@@ -107,13 +107,12 @@ func (r *Recovery) peers() ([]Peer, error) {
 	return nil, fmt.Errorf("%w: the list lacks %s, the node of this data directory", ErrPeers, id)
 }
 
-// Close unlocks the data folder.
+// Close unlocks the data directory.
 func (r *Recovery) Close() error { return r.folder.closeAll() }
 
-// Run writes the log and the state of the new cluster, and returns the directory to which it has moved the old log and state. It
-// reports its progress with printf. The old files remain in place until the new ones are complete. If Run is interrupted before
-// that, the node starts as before. If Run is interrupted later, the node either starts as the recovered cluster or prints how to
-// continue.
+// Run writes the log and the state of the new cluster. It moves the old log and state to another directory, and returns that directory. It
+// reports its progress with printf. The old files remain in place until the new ones are complete. If Run is interrupted before that point,
+// the node starts as before. If Run is interrupted later, the node either starts as the recovered cluster or prints how to continue.
 func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...any)) (backup string, err error) {
 	build := r.folder.Join(datadir.Recovering)
 	if err := os.RemoveAll(build); err != nil {
@@ -211,7 +210,8 @@ func copyState(from, to *fsm.Machine) error {
 	return errors.Join(to.Restore(out), <-written)
 }
 
-// interruptedHint says how to continue if an interrupted recovery left a folder without a log.
+// interruptedHint returns advice on how to continue after an interrupted recovery has left a data directory without a log. It returns "" if
+// dir shows no sign of a recovery.
 func interruptedHint(dir string) string {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -19,8 +19,8 @@ func checkDrill(v *state.View, q Request) error {
 	return ledger.RequireRelease(v, command.HoldsVersion, "A restore drill")
 }
 
-// checkDrillTarget refuses a drill in the cluster that wrote the backup. It also refuses a drill in a recovered cluster, because a
-// recovered cluster supersedes the cluster that it was recovered from, and a drill must not supersede any cluster.
+// checkDrillTarget refuses a drill in the cluster that wrote the backup. It also refuses a drill in a recovered cluster. A recovered cluster
+// replaces its predecessor, and a drill must not replace any cluster.
 func (p *plan) checkDrillTarget(own *state.Cluster) error {
 	if p.request.Drill && (p.snapshot.ClusterID == own.GetId() || len(own.GetPredecessors()) > 0) {
 		return fmt.Errorf("%w: a drill makes this cluster permanently read only; start a new cluster for it, and name the original with --cluster-id", ErrBadRequest)

@@ -101,7 +101,7 @@ func newSource(t *testing.T, keys *backup.Keys) *source {
 // oldDataKey belongs to the lost cluster, and newDataKey to the cluster into which it is restored.
 var oldDataKey, newDataKey = []byte("old data key 123"), []byte("new data key 123")
 
-// single is a cluster of one node, with an identity.
+// single starts a cluster of one node, and waits until the cluster has an id.
 func single(t *testing.T) *clustertest.Cluster {
 	t.Helper()
 	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.GossipListen = "" }})
@@ -118,7 +118,7 @@ func identity(c *clustertest.Cluster, i int) {
 	})
 }
 
-// tables makes tables whose metadata files are there.
+// tables creates tables and writes a metadata file for each.
 func (o *source) tables(from, to int) {
 	o.t.Helper()
 	for i := from; i < to; i++ {

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// Commits made while the clocks were ahead have timestamps after the requested time, even if they really happened before that
-// time. So a restore to such a time is refused.
+// If the clocks were ahead for a while, commits from that period have timestamps that are too late. A restore to a time within that period
+// would omit commits that really happened earlier, so it is refused.
 func TestTimeWithinALeapIsRefused(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

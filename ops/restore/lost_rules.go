@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// maxLostRules bounds the masks and filters that a restore names.
+// maxLostRules limits how many lost masks and filters a restore reports by name.
 const maxLostRules = 100
 
 // lostChanges describes the masks, filters and settings that the restore loses. They exist in the newest state that the backup
@@ -69,7 +69,7 @@ func describeRule(scope state.RuleScope, r *state.Rule) string {
 	return fmt.Sprintf("the %s of column %s on %s", kind, r.GetColumn(), on)
 }
 
-// ruleStep returns the instruction for the operator to create the lost masks and filters again.
+// ruleStep returns a text that instructs the operator to recreate the lost masks and filters.
 func ruleStep(lost []string) string {
 	step := "masks and filters that were created after the restored time are gone, so readers see those values: create them again"
 	if len(lost) > 0 {

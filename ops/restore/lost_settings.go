@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// settingTag marks an entry in a record's LostRules as a setting. The entry starts with this text. Release 0.6 prints these entries
-// among the masks and filters.
+// settingTag is the prefix of an entry in state.Restore.LostRules that names a setting. The other entries name masks and filters. Release 0.6
+// does not know the prefix, and prints all entries together.
 const settingTag = "another value of "
 
 // lostSettings returns the names of the settings that were changed after the restored version. Both lists have the newest version first.

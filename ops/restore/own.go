@@ -7,9 +7,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// ownSpaces are the key spaces that describe this cluster and its nodes: the cluster's identity, decisions about its members, and
-// the positions of their audit logs. A restore does not replace these records. The backup's records could be mistaken for this
-// cluster's, because the lost cluster's nodes may have had the same names.
+// ownSpaces are the key spaces that describe this cluster and its nodes: the cluster's identity, decisions about members, and the positions of
+// the members' audit logs. A restore does not replace these records. The lost cluster's nodes may have had the same names, so records from the
+// backup could be mistaken for this cluster's records.
 var ownSpaces = []state.Space{state.SpaceCluster, state.SpaceMember, state.SpaceAudit}
 
 // preserve returns the writes that put back this cluster's own records after the state was replaced:
@@ -57,7 +57,7 @@ func preserve(v *state.View, restored map[string]*state.Warehouse) ([]*command.W
 		}
 		writes = append(writes, command.PutValue(state.DataKeyKey(rec.GetId()), data))
 	}
-	// Request a time repair, because the backup may contain timestamps that are ahead of this cluster's clocks.
+	// Ask the leader to repair timestamps that lie in the future. The backup may contain timestamps that are ahead of this cluster's clocks.
 	writes = append(writes, command.PutValue(state.TimeRepairKey(), nil))
 	// This write invalidates concurrent changes that depend on the list of warehouses.
 	writes = append(writes, command.PutValue(state.WarehousesChangedKey(), nil))

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-// Place is a folder with backups in an object store.
+// Place is a directory with backups in an object store.
 type Place struct {
 	// Store holds the backups below the prefix Root.
 	Store interface {
@@ -41,8 +41,8 @@ type plan struct {
 	backups  *backup.Repository
 	archive  *archive.Archive
 	snapshot *backup.Manifest
-	// line lists the series of backups (see backup.Revert) that the field snapshot belongs to, the newest first. It is set only for
-	// a point-in-time restore.
+	// line lists the snapshots that are in the same series of backups (see backup.Revert) as the starting snapshot, the newest first. It is set
+	// only for a point-in-time restore.
 	line    []*backup.Manifest
 	request Request
 	// olderRecoveries are clusters that were restored or recovered from the source cluster, but ended before the source
@@ -53,13 +53,11 @@ type plan struct {
 	activated, copies []string
 }
 
-// newPlan finds the snapshot to begin with. It refuses impossible requests now, since the
-// restore itself runs in the background.
+// newPlan finds the snapshot to begin with. It refuses impossible requests now, because the restore itself runs in the background.
 //
-// If the request names no cluster, newPlan looks for the restore point in the backups of this cluster and of the clusters from
-// which this cluster was recovered. The request must name a cluster if several clusters have that point, or if the store has
-// backups of unrelated clusters. Otherwise a new cluster could restore an unrelated cluster's state by accident, and write to its
-// tables.
+// If the request names no cluster, newPlan looks for the restore point in the backups of this cluster and its predecessors. If several
+// clusters have that point, the request must name one of them. If the store has backups of unrelated clusters, the request must also name a
+// cluster. Otherwise a new cluster could restore an unrelated cluster's state by accident, and write to the unrelated cluster's tables.
 func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (*plan, error) {
 	found, err := backup.Clusters(ctx, place.Store, place.Root)
 	switch {
@@ -112,7 +110,7 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 	return nil, fmt.Errorf("%w: this cluster is %s; name the one to restore: %s", ErrForeign, own.GetId(), strings.Join(choices, " or "))
 }
 
-// planFrom plans a restore from the backups of the cluster whose id is source. It selects the starting snapshot.
+// planFrom plans a restore from the backups of one cluster, and selects the starting snapshot. The parameter source is that cluster's id.
 func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *plan, err error) {
 	p := &plan{place: place, request: r}
 	if p.backups, err = backup.Open(backup.Options{
@@ -242,7 +240,7 @@ func (c *coverage) check(ctx context.Context) error {
 	return nil
 }
 
-// lastTime returns the last known replicated time between a snapshot and an entry.
+// lastTime returns the latest replicated time that the backups record for the log entries from the snapshot m up to the index end.
 func (c *coverage) lastTime(ctx context.Context, m *backup.Manifest, end uint64) (time.Time, error) {
 	latest := m.Time
 	for _, s := range slices.Backward(c.segments) {

@@ -50,8 +50,8 @@ type step struct {
 	giveBack bool
 }
 
-// update commits the step s and the restore's record in one transaction. The function change modifies the record first, and may be
-// called twice.
+// update commits the step s and the restore's record in one transaction. The parameter change is a function that modifies the record before
+// the commit. It may be called twice.
 func (r *record) update(ctx context.Context, s step, change func(*state.Restore)) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,7 +90,7 @@ func (r *record) try(ctx context.Context, s step, change func(*state.Restore)) e
 	key := state.RestoreKey()
 	result, err := r.ledger.Propose(ctx, &command.Transaction{
 		Preconditions: append([]*command.Precondition{command.KeyUnchanged(key, r.revision)}, s.preconditions...),
-		// The record comes last, since other writes may delete it.
+		// Write the restore's record last, because the other writes may delete that record.
 		Writes:  slices.Concat(s.writes, []*command.Write{command.PutValue(key, value)}),
 		Restore: s.restore,
 	})
@@ -130,7 +130,8 @@ func (r *record) reload(ctx context.Context) error {
 	return nil
 }
 
-// replaced reports whether the last step, whose outcome was unknown, did replace the state.
+// replaced resolves a last step with an unknown outcome. It reloads the record, and reports whether that step has replaced the state. If the
+// outcome was already known, it returns false.
 func (r *record) replaced(ctx context.Context) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

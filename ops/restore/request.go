@@ -22,7 +22,7 @@ type Request struct {
 	ToIndex uint64
 	ToTime  time.Time
 	ToEnd   bool
-	// Drill makes the cluster a read-only copy, for good.
+	// Drill makes the cluster a permanently read-only copy.
 	Drill bool
 }
 

@@ -189,7 +189,8 @@ func TestEveryPoint(t *testing.T) {
 	})
 }
 
-// After a recovery, two clusters may have an entry with the same index, if the old cluster was still running.
+// A recovered cluster can restore its own backups and those of its predecessor. If the predecessor was still running after the recovery, both
+// clusters may have an entry with the same index. A restore to such an index must name the cluster.
 func TestPredecessor(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -239,7 +240,7 @@ func TestPredecessor(t *testing.T) {
 	})
 }
 
-// If the archive has a gap, a restore can still reach the points before the gap. After the gap, it can reach the points starting at
+// If the archived log has a gap, the points before the gap can still be restored. After the gap, the earliest point that can be restored is
 // the next snapshot.
 func TestGapsAndDamage(t *testing.T) {
 	t.Parallel()
@@ -284,7 +285,7 @@ func TestGapsAndDamage(t *testing.T) {
 	})
 }
 
-// flip damages the first file in a directory that has the given suffix.
+// flip damages a file in dir. It skips the first n files with the given suffix, and damages the next such file.
 func flip(t *testing.T, dir, suffix string, n int) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -509,8 +510,8 @@ func (l *late) Propose(ctx context.Context, tx *command.Transaction) (command.Re
 	return command.Result{}, context.Canceled
 }
 
-// A stopping node releases the restore, even if its last heartbeat has an unknown outcome and is applied just before the
-// release.
+// A stopping node releases its lease on the restore. This must work even if the node's last lease renewal had an unknown outcome and is
+// applied just before the release.
 func TestStopsAmongBeats(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -30,18 +30,18 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Options configure a Restorer. All without a default are required.
+// Options configure a Restorer. Each field without a default is required.
 type Options struct {
 	Ledger *ledger.Ledger
 	// Open opens a snapshot store by its URL; "" is the cluster's own.
 	Open func(ctx context.Context, url string) (*Place, error)
 	// Exists reports whether a warehouse's store has a file.
 	Exists func(ctx context.Context, warehouse, location string) (bool, error)
-	// Restored is called on this node after the state was replaced, before Exists.
+	// Restored is called on this node after the state was replaced, and before the first call of Exists.
 	Restored func() error
 	// Node is this node's id.
 	Node string
-	// Scratch is a folder for replayed states. Its content is deleted.
+	// Scratch is a directory in which the archived log is replayed. The directory's content is deleted.
 	Scratch string
 	// Renew is how often the lease is renewed and the progress recorded. Default: 1 s.
 	Renew time.Duration
@@ -86,7 +86,7 @@ func (r *Restorer) Stop(context.Context) error {
 	return nil
 }
 
-// Get returns a restore by its id; "" is the last one.
+// Get returns the restore with the given id. If id is "", Get returns the most recent restore.
 func (r *Restorer) Get(ctx context.Context, id string) (*Restore, error) {
 	v, err := r.opts.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
@@ -103,8 +103,8 @@ func (r *Restorer) Get(ctx context.Context, id string) (*Restore, error) {
 	return reportWithSteps(v, rec, r.opts.Ledger.NowMs())
 }
 
-// Start starts a restore on this node and returns its status. If the last restore has the same id, Start continues that restore
-// if it was interrupted, and otherwise only returns its status.
+// Start starts a restore on this node and returns its status. If the most recent restore has the same id, Start begins no new one. If that
+// restore was interrupted, Start continues it. Otherwise Start only returns its status.
 func (r *Restorer) Start(ctx context.Context, q Request) (*Restore, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -158,8 +158,8 @@ func justStarted(err error) error {
 	return err
 }
 
-// prepare decides whether a restore can start. It returns the record to start from and this cluster's identity. If a restore with
-// the same id is running or has ended, prepare returns only its status, in known.
+// prepare decides whether a restore can start. It returns the record to start from and this cluster's identity. If a restore with the same id
+// is running or has ended, prepare returns only the status of that restore.
 func (r *Restorer) prepare(ctx context.Context, q Request) (rec *record, own *state.Cluster, known *Restore, err error) {
 	v, err := r.opts.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
@@ -326,7 +326,8 @@ func (r *Restorer) replaceState(ctx context.Context, rec *record, c *content, dr
 	return rec.update(ctx, step{
 		preconditions: stillEmpty(),
 		refused:       fmt.Errorf("%w any more: something was created in it while the backup was read", ErrNotEmpty),
-		// The restored state may itself have pieces, if a restore was running in its cluster.
+		// A restore first copies the backup into the state in pieces. Delete all pieces here. If a restore was running when the backup was
+		// written, the restored state contains pieces too.
 		writes:  append(own, deletePieces()),
 		restore: command.RestoreFrom(stream.Start, stream.End),
 		timeout: replaceTimeout,

@@ -181,8 +181,8 @@ func (p *plan) advance(ctx context.Context, machine *fsm.Machine, observe observ
 	return fmt.Errorf("%w: the archived log ends at index %d", ErrOutOfRange, index)
 }
 
-// requireRightTime checks the entry next, which is the first entry after the requested time. It refuses that time if the entry got
-// its timestamp while the clocks were ahead, because the entry may really have been committed before the requested time.
+// requireRightTime checks the parameter next, which is the first log entry after the requested time. If the entry got its timestamp while the
+// clocks were ahead, requireRightTime returns an error. Such an entry may really have been committed before the requested time.
 func (p *plan) requireRightTime(next fsm.Entry) error {
 	ms, err := next.TimeMs()
 	for _, m := range slices.Backward(p.line) {

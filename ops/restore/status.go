@@ -41,7 +41,7 @@ type Restore struct {
 	// archived log is replayed, Index is the last applied entry.
 	Index, Term uint64
 	Time        time.Time
-	// Checksum is the checksum of the restored state, which all nodes have compared.
+	// Checksum is the checksum of the restored state. Each node has verified it.
 	Checksum string
 	// BytesRead is how much of the snapshot has been read, out of BytesTotal. Entries counts the replayed log entries.
 	// BytesWritten counts the bytes copied into this cluster's log.
@@ -58,7 +58,7 @@ type Restore struct {
 	Error string
 	// LeftToDo lists the steps that the operator must still take once the restore is Done.
 	LeftToDo []string
-	// LogIndex is the entry of this cluster's log that the status reflects.
+	// LogIndex is the index in this cluster's log at which this status was read.
 	LogIndex uint64
 }
 

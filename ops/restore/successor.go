@@ -11,13 +11,13 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-// checkNoSuccessor refuses to restore the source cluster's newest state if that cluster has a successor, because the state lacks
-// the successor's changes. A successor is one of the given clusters that was recovered from the source cluster, or was activated as
-// its replacement.
+// checkNoSuccessor refuses to restore the source cluster's newest state if the source cluster has a successor. Such a state lacks the
+// successor's changes. A successor is a cluster that was recovered from the source cluster, or was activated as its replacement. The parameter
+// clusters lists the candidates.
 //
-// There are two exceptions. If a successor ended before the requested state, it counts as a rehearsal and does not block the
-// restore, although checkNotSuperseded may refuse the restore later. If the request names a backup, an index or a time, it is not
-// checked, because it deliberately asks for a past state.
+// There are two exceptions. If a successor's backups end before the requested state, the successor counts as a rehearsal and does not block
+// the restore. Even so, checkNotSuperseded may refuse the restore later. If the request names a backup, an index or a time, the check is
+// skipped, because the request deliberately asks for a past state.
 func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	if q := p.request; q.Snapshot != "" || q.ToIndex > 0 || !q.ToTime.IsZero() {
 		return nil
@@ -58,9 +58,9 @@ func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	return p.offerSuccessors(choices)
 }
 
-// checkNotSuperseded refuses a restored state whose cluster was replaced by a successor. There are two cases:
-//   - The old machines came back after a recovery, and found the successor. Their state only seems newer than the successor's.
-//   - A successor was activated, and "cluster keep" has not dismissed it.
+// checkNotSuperseded refuses the restored state if the source cluster was replaced by a successor. There are two cases:
+//   - The old machines came back after a recovery and detected the successor. The old cluster's state only seems newer than the successor's.
+//   - A successor was activated, and no operator has dismissed it with "cluster keep".
 func (p *plan) checkNotSuperseded(restored *state.Cluster) error {
 	var choices []string
 	for _, id := range p.activated {
@@ -99,7 +99,7 @@ func (p *plan) outlasts(ctx context.Context, clusterID string) bool {
 	return err == nil && ours.After(theirs)
 }
 
-// endTime returns the time of the last change that a plan for the newest state restores.
+// endTime returns the time of the last change that the plan restores. The plan must be for a cluster's newest state.
 func (p *plan) endTime(ctx context.Context) (time.Time, error) {
 	if !p.request.ToEnd {
 		return p.snapshot.Time, nil

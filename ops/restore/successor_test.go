@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// An operator may know only the cluster id from before a recovery. The newest state of that cluster lacks all changes made after the recovery.
+// An operator may know only the cluster id from before a recovery. A restore of that cluster's newest state is refused, because the state
+// lacks all changes made after the recovery.
 func TestIDFromBeforeARecovery(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -59,8 +60,8 @@ func TestIDFromBeforeARecovery(t *testing.T) {
 	})
 }
 
-// Production continues after a rehearsed recovery, so its newer backups must be restorable. But a superseded cluster whose
-// machines come back also writes newer backups, and those must be refused.
+// After a rehearsed recovery, the production cluster keeps running, so its newer backups must be restorable. After a real recovery, the old
+// machines may come back and also write newer backups. A restore of those backups must be refused.
 func TestRecoveryThatEndedEarlier(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -108,7 +109,8 @@ func TestRecoveryThatEndedEarlier(t *testing.T) {
 	})
 }
 
-// An operator may have kept only the id from before a restore.
+// After a restored cluster was activated, an operator may know only the original cluster's id. A restore of the original's newest state is
+// refused, unless "cluster keep" has dismissed the successor.
 func TestIDFromBeforeAnActivatedRestore(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -32,7 +32,8 @@ type History struct {
 	intervals []Interval
 }
 
-// NewHistory returns a history of the counts that read returns. These counts must never decrease.
+// NewHistory returns an empty History. The parameter read is a function that returns the current request counts. These counts must never
+// decrease.
 func NewHistory(read func() Counts) *History {
 	return &History{read: read, intervals: []Interval{{Start: currentStart()}}}
 }
@@ -67,5 +68,5 @@ func (h *History) sample() []Interval {
 	return slices.Clone(h.intervals)
 }
 
-// Handle returns this node's intervals to Gather on any node.
+// Handle serves a request that Gather sends from any node. The response lists this node's intervals.
 func (h *History) Handle(context.Context, []byte) ([]byte, error) { return json.Marshal(h.sample()) }

@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestBench measures all operations of the reference server, which has no metrics of its own.
+// TestBench runs "floeberg bench" against the reference server, and checks that the supported operations are measured. Unlike floeberg, the
+// reference server has no metrics endpoint.
 func TestBench(t *testing.T) {
 	t.Parallel()
 	ref := startReference(t)

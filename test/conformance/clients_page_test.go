@@ -20,7 +20,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestClientsPage runs the examples of docs/clients.md with a writer's key, against a node with its own CA and MinIO.
+// TestClientsPage runs the examples of docs/clients.md with a writer's key. The node has a certificate from a private CA, and stores its
+// tables in MinIO.
 func TestClientsPage(t *testing.T) {
 	t.Parallel()
 	pyiceberg, duckdb := environment(t, "pyiceberg"), environment(t, "duckdb")
@@ -46,7 +47,8 @@ func TestClientsPage(t *testing.T) {
 	own := user.run(t, "floeberg connect duckdb --with-key --own-credentials")
 	readWithDuckDB(strings.NewReplacer("ACCESS_KEY_ID", options.S3.AccessKey, "SECRET_ACCESS_KEY", options.S3.SecretKey).Replace(own))
 
-	// Spark downloads its packages, so this also shows that it still trusts Maven Central.
+	// Spark downloads its packages from Maven Central. So this subtest also shows that Spark still trusts public CAs after the private CA was
+	// added.
 	t.Run("Spark", func(t *testing.T) {
 		long.Only(t)
 		python := newSparkTools(t).python

@@ -37,7 +37,7 @@ func newDropSite(t *testing.T) dropSite {
 	return s
 }
 
-// run runs a command as the admin, and decodes its output into the results.
+// run runs a floeberg command as the admin, and decodes the output into each value in results.
 func (s dropSite) run(t *testing.T, line string, results ...any) {
 	t.Helper()
 	binary, err := cluster.Binary()
@@ -79,7 +79,8 @@ func (s dropSite) awaitPurges(t *testing.T, ns string) {
 			}
 		}
 		for _, task := range tasks {
-			// If a purge skips files that another table uses, it leaves a second task, which remains pending.
+			// One finished task per table is enough. If a purge skips files that another table uses, the purge leaves a second task, which remains
+			// pending.
 			if !done[task.Namespace[0]+"."+task.Name] {
 				return fmt.Errorf("a task is not done: %+v", task)
 			}

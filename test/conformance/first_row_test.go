@@ -26,8 +26,8 @@ func TestFirstRowWithoutSTS(t *testing.T) {
 		t.Fatal(err)
 	}
 	blocks := manual.Blocks(t, "install.md", "## Write and read a row")
-	// Check the page's text, because the run would not reveal these omissions: s3fs is always installed here, and a single
-	// row rarely triggers PyIceberg's threading bug.
+	// Check that the page mentions s3fs and PYICEBERG_MAX_WORKERS=1. Running the example would not reveal that either is missing: s3fs is always
+	// installed here, and a single row rarely triggers PyIceberg's threading bug.
 	if !regexp.MustCompile(`(?s)pyiceberg\[\S*s3fs.*PYICEBERG_MAX_WORKERS=1`).MatchString(blocks[0].Text + blocks[1].Text) {
 		t.Error("remote signing needs s3fs and PYICEBERG_MAX_WORKERS=1")
 	}

@@ -22,7 +22,7 @@ type flink struct {
 	catalogs []string
 
 	random *rand.Rand
-	// events lists all events. latest holds the last event of each id that is not deleted.
+	// events lists all events that were sent. latest holds the last event for each id, except for deleted ids.
 	events []string
 	latest map[int]string
 }
@@ -37,7 +37,7 @@ func startFlink(t *testing.T, c *cluster.Cluster, catalogs ...string) *flink {
 	t.Helper()
 	classes := t.TempDir()
 	classPath := []string{classes, tool(t, "maven.sh", "flink/pom.xml") + "/*", printedJars(t, "Flink", "flink/iceberg.xml") + "/*"}
-	// Debian's Java runtime has the compiler's module, but no javac.
+	// Call the compiler's main class, because Debian's Java runtime has the compiler module but no javac command.
 	if printed, err := javaCommand(t, classPath, "com.sun.tools.javac.Main", "-proc:none", "-d", classes, "flink/Flink.java").CombinedOutput(); err != nil {
 		t.Fatalf("compiling flink/Flink.java: %v\n%s", err, printed)
 	}

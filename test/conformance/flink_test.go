@@ -12,14 +12,14 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestFlink runs a job that appends, upserts, and copies a table by a streaming read, while the catalog maintains the
-// tables. The job must not fail, and Flink and DuckDB must read the rows that the model predicts.
+// TestFlink runs a Flink job while the catalog maintains the job's tables. The job appends rows, upserts rows, and copies a table with a
+// streaming read. The job must not fail, and Flink and DuckDB must read the rows that follow from the events sent.
 func TestFlink(t *testing.T) {
 	t.Parallel()
 	c := withGzip(t, cluster.Start(t, onMinIO(t, 1)))
 	proxy := observe(t, c.Nodes[0].URL)
 	catalog := flinkCatalog(t, proxy.URL)
-	// The copy is written with rebased appends and signed requests.
+	// Flink writes the table "copied" through a second catalog, which uses rebased appends and remote signing.
 	withHeaders := strings.NewReplacer(
 		"floeberg WITH (", "with_headers WITH ('header.Floeberg-Rebase-Appends' = 'true',", "vended-credentials", "remote-signing",
 	).Replace(catalog)

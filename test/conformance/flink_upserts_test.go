@@ -14,17 +14,17 @@ import (
 
 const (
 	checkpointsPerMinute = 30
-	// backlog limits a table's numbers of files and snapshots, in units of checkpoints. At least once a minute, the table
-	// must have no more files and snapshots than this many checkpoints produce.
+	// backlog is a number of checkpoints. At least once a minute, a table must have no more files and snapshots than this many checkpoints
+	// produce.
 	backlog = 20
-	// killPause is the time before a leader is killed, and before it is restarted. It lets another node take over the
-	// leader's tasks between two kills.
+	// killPause is the pause before a leader is killed, and again before the killed node is restarted. The pauses give another node time to take
+	// over the leader's tasks between two kills.
 	killPause = 25 * time.Second
 )
 
-// TestFlinkUpserts lets Flink mirror changes into four tables through HAProxy, while scheduled maintenance runs and leaders
-// are killed. Halfway, the catalog is restored from a backup and the job from its checkpoint. The job must never fail, files
-// and snapshots must level off, and Spark and DuckDB must read the rows of the model. FLINK_MINUTES=30 runs longer.
+// TestFlinkUpserts lets Flink mirror changes into four tables through HAProxy, while scheduled maintenance runs and leaders are killed.
+// Halfway, the catalog is restored from a backup, and the job resumes from its checkpoint. The job must never fail. The numbers of files and
+// snapshots must stop growing. Spark and DuckDB must read the rows that follow from the events sent. Set FLINK_MINUTES=30 for a longer run.
 func TestFlinkUpserts(t *testing.T) {
 	checkpoints := checkpointsPerMinute * numberOf(t, "FLINK_MINUTES", 3)
 	options := onMinIO(t, 3, "--snapshot-store", "file://"+t.TempDir())
@@ -85,8 +85,8 @@ func TestFlinkUpserts(t *testing.T) {
 	}
 }
 
-// restoreCatalog backs up a cluster, stops it, and returns a new cluster that is restored from the backup. The writers
-// must have stopped: a restored catalog lacks later commits, and Flink does not write their rows again.
+// restoreCatalog backs up a cluster, stops it, and returns a new cluster that is restored from the backup. The writers must have stopped
+// first. A restored catalog lacks any commit made after the backup, and Flink would not write the rows of such a commit again.
 func restoreCatalog(t *testing.T, old *cluster.Cluster, options cluster.Options) *cluster.Cluster {
 	t.Helper()
 	mustCommand(t, old, "maintenance", "pause")

@@ -19,8 +19,8 @@ const (
 
 var grantLevels = []string{"", "read", "write", "own"}
 
-// heldGrant gives a holder an access level on a dotted name; "" is the warehouse. In this test, a namespace and a table
-// never share a name.
+// heldGrant gives a holder an access level on an object. The field name is the object's dotted name, or "" for the warehouse. In this test, a
+// namespace and a table never share a name.
 type heldGrant struct {
 	holder, name string
 	level        int
@@ -88,8 +88,8 @@ func (m *grantsModel) restricting(holders []string, name string) []heldRestricti
 	})
 }
 
-// lifts reports whether a rename moves a table or view out of the scope of a restriction or a forbid policy. Equal
-// restrictions have the same id.
+// lifts reports whether a rename moves a table or view out of the scope of a restriction or a forbid policy. A restriction still applies if an
+// equal restriction, which has the same id, covers the new name.
 func (m *grantsModel) lifts(from, to string) bool {
 	unforbids := func(r groupRule) bool {
 		return r.forbid && isWithin(from, r.namespace) && !m.hasRule([]string{r.group}, to, true)

@@ -79,8 +79,7 @@ type grantsRun struct {
 	principals []grantee
 	// steps logs the steps so far, for the failure message.
 	steps []string
-	// writes records whether the store accepts a write, keyed by the id of the temporary credentials and the table's
-	// folder.
+	// writes caches whether the store accepts a write. Each map key is the id of the temporary credentials, followed by the table's directory.
 	writes map[string]bool
 	counts map[string]int
 }
@@ -146,7 +145,7 @@ func (r *grantsRun) may(p grantee, level int, name string) bool {
 	return p.holders == nil || r.model.level(p.holders, name) >= level
 }
 
-// operates reports whether a principal is allowed to remove all masks and filters that restrict the principal on the named table or view.
+// operates reports whether the principal p may remove every mask and filter that applies to p on the named table or view.
 func (r *grantsRun) operates(p grantee, name string) bool {
 	return !slices.ContainsFunc(r.model.restricting(p.holders, name), func(one heldRestriction) bool { return !r.may(p, mayOwn, one.name) })
 }
@@ -395,8 +394,8 @@ func (r *grantsRun) checkLoad(p grantee, node int, name string) {
 	r.counts[map[bool]string{false: "credentials to read", true: "credentials to write"}[writes]]++
 }
 
-// tryCredentials reports whether temporary credentials can write to a table's folder. It also checks that they can read
-// that folder, and can't list any other.
+// tryCredentials reports whether temporary credentials can write to a table's directory. It also checks that the credentials can read that
+// directory, and can't list any other directory.
 func (r *grantsRun) tryCredentials(config map[string]string, folder, file string) bool {
 	id, ctx := config["s3.access-key-id"], r.t.Context()
 	if writes, tried := r.writes[id+folder]; tried {

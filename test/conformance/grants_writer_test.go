@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestRandomGrantsWithLabels lets a plain writer rebuild, rename, undrop and undo at random, while an admin adds labels and
-// masks. The catalog may refuse a request, but no request may give a reader more access; see checkAccess. Each round has its own
+// TestRandomGrantsWithLabels lets an ordinary writer rebuild, rename and undrop tables and undo changes at random. Meanwhile an admin adds
+// labels and masks. The catalog may refuse a request, but no request may give a reader more access; see checkAccess. Each round has its own
 // seed.
 func TestRandomGrantsWithLabels(t *testing.T) {
 	t.Parallel()
@@ -49,7 +49,7 @@ const managedWarehouse = "/management/v1/warehouses/default"
 
 var analystGroups = []string{"reader", "analysts"}
 
-// writerRound is one round of the test. It uses two namespaces below the namespace top.
+// writerRound is one round of the test. The field top names the round's top-level namespace, which contains two namespaces.
 type writerRound struct {
 	*grantsRun
 	writer, analyst, guest grantee
@@ -77,7 +77,8 @@ func (w *writerRound) asAdmin(method, path string, body any) {
 	w.change(grantsAdmin, true, "admin's change", method, path, body)
 }
 
-// prepare grants all access for the round. Afterwards, the admin only adds restrictions.
+// prepare creates the round's namespaces, tables and view, and gives the readers all the access that they will have in this round. Afterwards,
+// the admin only adds restrictions.
 func (w *writerRound) prepare() {
 	for _, name := range append([]string{w.top}, w.namespaces()...) {
 		w.asAdmin("POST", "/v1/default/namespaces", client.Object{"namespace": levelsOf(name)})
@@ -185,7 +186,7 @@ func (w *writerRound) try(kind, method, path string, body any) bool {
 	return true
 }
 
-// send calls a random node, which must not fail.
+// send sends a request to a random node. A network error or a 5xx status fails the test.
 func (w *writerRound) send(p grantee, request client.Request) *client.Response {
 	node := w.cluster.At(w.random.IntN(len(w.cluster.Nodes)))
 	res, err := node.With(func(o *client.Options) { o.Token = p.key }).Do(w.t.Context(), request)
@@ -231,8 +232,9 @@ func (w *writerRound) rename(from, to string) bool {
 	return w.try("rename", "POST", "/v1/default/"+w.model.entries[from]+"/rename", renameBody(from, to))
 }
 
-// swap replaces the table or view called name, using the temporary names staging and backup. It stops at the first of these steps
-// that is refused: create staging, rename name to backup, rename staging to name, drop backup.
+// swap replaces a table or view in four steps, using the temporary names in the parameters staging and backup. It creates the replacement
+// under the staging name, renames the original to the backup name, gives the replacement the original name, and drops the backup. It stops at
+// the first step that is refused.
 func (w *writerRound) swap(name, kind, staging, backup string) {
 	done := w.create(staging, kind, w.byName[name].columns) && w.rename(name, backup) && w.rename(staging, name) && w.drop(backup)
 	if done {

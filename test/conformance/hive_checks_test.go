@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// These are substrings of the errors that metastores return for dropping a fenced table.
+// These are substrings of the errors with which metastores refuse to drop a fenced table. The import fences a table to stop the metastore's
+// clients from using it.
 const (
 	guardedByKey  = "Exception thrown flushing changes"
 	guardedByView = "materialized views [moved_to_floeberg."

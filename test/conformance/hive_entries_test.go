@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// TestHiveWithoutLocks fences tables in a metastore whose database lacks the tables for locks.
+// TestHiveWithoutLocks fences Iceberg tables in a metastore that can't take locks, because its SQL database lacks Hive's lock tables.
 func TestHiveWithoutLocks(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2", "3"} {

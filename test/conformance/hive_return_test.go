@@ -85,7 +85,7 @@ func (s *hiveSite) checkReturn(t *testing.T, version string) {
 	expectRows(t, "the table that stayed", s.do(t, "rows", "old", "sales.stays"), strings.Fields(stayed[0]))
 }
 
-// fenceAsReleased fences a database with the binary of release 0.4, whose fences break listings (see hive.Table.Sealed).
+// fenceAsReleased fences a database with the binary of release 0.4. Fences from release 0.4 break table listings (see hive.Table.Sealed).
 func (s *hiveSite) fenceAsReleased(t *testing.T, database string) {
 	t.Helper()
 	release, err := cluster.FindRelease("0.4")

@@ -50,7 +50,7 @@ func (s *hiveSite) measure(t *testing.T, want string, args ...string) (peak int)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	// The peak memory that wait4 reports would include the memory of the test itself.
+	// Read the peak memory from /proc, because the value that wait4 reports would include the memory of the test itself.
 	status := fmt.Sprintf("/proc/%d/status", cmd.Process.Pid)
 	done := make(chan error)
 	go func() { done <- cmd.Wait() }()

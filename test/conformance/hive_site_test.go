@@ -60,13 +60,13 @@ func newHiveSite(t *testing.T, o hiveserver.Options, nodes int) *hiveSite {
 	return s
 }
 
-// oldCatalog returns the settings of Spark for a catalog in the metastore.
+// oldCatalog returns the Spark settings for a catalog that uses the metastore.
 func (s *hiveSite) oldCatalog(name, class string) map[string]string {
 	conf := map[string]string{"spark.sql.catalog." + name: "org.apache.iceberg.spark." + class}
 	for key, value := range map[string]string{
 		"type": "hive", "uri": s.metastore.URL, "io-impl": "org.apache.iceberg.aws.s3.S3FileIO", "client.region": s.store.Region,
 		"s3.endpoint": s.store.Endpoint, "s3.path-style-access": "true", "s3.access-key-id": s.store.AccessKey, "s3.secret-access-key": s.store.SecretKey,
-		// By default, a table leaves the cache 30 seconds after its last use.
+		// Keep tables cached forever. By default, a table leaves the cache 30 seconds after its last use.
 		"cache.expiration-interval-ms": "-1",
 	} {
 		conf["spark.sql.catalog."+name+"."+key] = value
@@ -84,7 +84,7 @@ func (s *hiveSite) startClients(t *testing.T, version string) {
 	s.startClientsWith(t, version, spark.session(t, conf))
 }
 
-// startClientsWith is like startClients, with another session of Spark.
+// startClientsWith is like startClients, but takes the settings of the Spark session as a parameter.
 func (s *hiveSite) startClientsWith(t *testing.T, version string, session map[string]any) {
 	t.Helper()
 	spark, url := newSparkTools(t), s.cluster.URLs()[0]

@@ -109,14 +109,15 @@ func (s *hiveSite) checkWriter(t *testing.T, catalog, name string) []string {
 		t.Errorf("%s has taken a commit after the move", name)
 	}
 	rows := s.do(t, "rows", catalog, name)
-	// A writer may get an error after its commit, when it loads the table again.
+	// Ignore the rows of commits that reported an error. Such a commit may have succeeded, because a writer can also fail when it reloads the
+	// table after the commit.
 	certain := slices.DeleteFunc(slices.Clone(rows), func(id string) bool { return slices.Contains(failed, id) })
 	expectRows(t, "the commits of "+name, certain, acknowledged)
 	return rows
 }
 
-// checkSparkIsFenced checks that Spark can't change fenced tables through the old catalog, both while it still has
-// them cached and after it has noticed the fence.
+// checkSparkIsFenced checks that Spark can't change fenced tables through the old catalog. It checks this while Spark still has the tables
+// cached, and again after Spark has noticed the fence.
 func (s *hiveSite) checkSparkIsFenced(t *testing.T) {
 	t.Helper()
 	s.refused(t, movedAway, "finish_commit")

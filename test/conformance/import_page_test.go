@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// reader simulates a user who follows the manual, with the binary and PyIceberg in a working directory.
+// reader simulates a user who follows the manual. The user has a working directory, the floeberg binary and PyIceberg.
 type reader struct {
 	t      *testing.T
 	folder string
@@ -67,7 +67,7 @@ func (r *reader) paste(code int, script string, args ...string) string {
 	return string(out)
 }
 
-// wantRows reads a table of hive/old_catalog.py with the settings in lake.py.
+// wantRows checks the rows of a table that hive/old_catalog.py has created. It reads the table with the catalog settings in lake.py.
 func (r *reader) wantRows(table string) {
 	r.t.Helper()
 	if rows := r.paste(0, `python -c "from lake import catalog; print(catalog.load_table('$1').scan().to_arrow().to_pydict())"`, table); rows != "{'id': [1, 2, 3]}\n" {
@@ -118,8 +118,8 @@ func TestImportPage(t *testing.T) {
 	}
 }
 
-// TestImportOfTheManualsLists runs the queries of docs/import.md in SQLite: on PyIceberg's SQL catalog, and on
-// tables like those of a metastore. It then exports the tables to another SQL catalog.
+// TestImportOfTheManualsLists runs the queries of docs/import.md that list the tables to import. It runs them in SQLite, against PyIceberg's
+// SQL catalog and against an imitation of a metastore's database. It imports the listed tables, and then exports them to another SQL catalog.
 func TestImportOfTheManualsLists(t *testing.T) {
 	t.Parallel()
 	lake := t.TempDir()

@@ -32,8 +32,8 @@ import (
 // importTables is the number of tables that TestImport imports, unless IMPORT_TABLES is set.
 const importTables = 50
 
-// newGate starts a proxy that counts table loads. When the count reaches the parameter loads, the proxy closes the returned channel
-// and stops responding to table requests.
+// newGate starts a proxy that counts table loads. The parameter loads is a limit for this count. At the limit, the proxy closes the returned
+// channel and stops responding to table requests.
 func newGate(t *testing.T, target string, loads int) (address string, closed chan struct{}) {
 	t.Helper()
 	to, err := url.Parse(target)
@@ -128,8 +128,8 @@ func TestImport(t *testing.T) {
 	}
 }
 
-// fillReference creates views, and tables in three namespaces, on the reference server. It returns them in the same format as the
-// function named contents.
+// fillReference creates views and tables on the reference server. The tables are in three namespaces. The result has the same format as the
+// result of the function contents.
 func fillReference(t *testing.T, ref *reference, tables int) map[string]string {
 	t.Helper()
 	c := connect(t, ref.URL, "")

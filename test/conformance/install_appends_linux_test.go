@@ -134,7 +134,7 @@ func (j *appendJob) checkRows(t *testing.T) {
 	expectRows(t, j.engine, got, want)
 }
 
-// checkAuditedAddress checks that the audit log has the clients' address, even if a client claims another address.
+// checkAuditedAddress checks that the audit log records the client's real address, even if the client claims another address.
 func (s *installation) checkAuditedAddress() {
 	s.t.Helper()
 	c := s.client()

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/machine"
 )
 
-// writeRow makes each engine append a row, and checks that its table then contains all rows written so far. Failed
+// writeRow makes each engine append a row to its own table, and checks that each table then contains all rows written so far. Failed
 // statements are not retried.
 func (s *installation) writeRow(row string) {
 	s.t.Helper()

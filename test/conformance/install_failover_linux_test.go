@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/network"
 )
 
-// TestInstallFailover connects four engines to an installation, and lets each machine fail. The engines start their statements
-// before the failover. Trino asks the catalog to authorize each user.
+// TestInstallFailover connects four engines to an installation, and lets each machine fail in turn. The engines start their statements right
+// after each failure, without waiting for the failover. Trino asks the catalog to authorize each user.
 func TestInstallFailover(t *testing.T) {
 	s := newInstallation(t)
 	s.install()
@@ -97,8 +97,8 @@ func (s *installation) restartNodesDuringQueries(trino trinoClient) {
 	}
 }
 
-// checkKeptConnections cuts off a node to which HAProxy has an open connection. A request on that connection gets no
-// response and no reset, and must be retried on another node.
+// checkKeptConnections cuts off a node to which HAProxy has an open connection. A request on that connection gets neither a response nor a
+// reset. HAProxy must retry the request on another node.
 func (s *installation) checkKeptConnections() {
 	s.t.Helper()
 	c, other := s.client(), (s.awaitHolder(nobody)+1)%len(s.machines)

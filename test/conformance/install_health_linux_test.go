@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// awaitNoAlarm waits until no problem would raise an alert. It can't check just once, because a busy test machine may really have a
-// slow disk for a while.
+// awaitNoAlarm waits until the cluster status has no problem that would raise an alert. A single check is not enough, because a busy test
+// machine may really have a slow disk for a while.
 func (s *installation) awaitNoAlarm() {
 	s.t.Helper()
 	s.poll("a status without an alarm", func() error {

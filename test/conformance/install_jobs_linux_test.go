@@ -72,8 +72,8 @@ func javaCannotRetry(err error) bool {
 	})
 }
 
-// keepOff cuts the power of a machine until all jobs append again. It disconnects the network first, because the kernel
-// would otherwise close the connections of killed processes.
+// keepOff powers a machine off, and keeps it off until all jobs append again. It disconnects the machine's network first, because the kernel
+// would otherwise close the connections of the killed processes.
 func (s *installation) keepOff(host int, jobs *appendJobs) {
 	s.t.Helper()
 	s.network.Isolate(host)

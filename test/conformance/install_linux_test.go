@@ -80,7 +80,8 @@ func (s *installation) initCommand(flags ...string) string {
 	return command
 }
 
-// joinCommand returns the join command from docs/install.md, filled in with the token found in the printed output.
+// joinCommand returns the join command from docs/install.md, and fills in a real token. It takes the token from the given output of an earlier
+// command.
 func (s *installation) joinCommand(printed string) string {
 	s.t.Helper()
 	found := regexp.MustCompile(`(?m)^\s*floeberg join (\S+)$`).FindStringSubmatch(printed)
@@ -196,7 +197,7 @@ done
 	s.awaitLeader()
 }
 
-// awaitLeader waits until the virtual IP leads to a cluster with a leader.
+// awaitLeader waits until a read through the virtual IP succeeds, which shows that the cluster has a leader.
 func (s *installation) awaitLeader() {
 	s.t.Helper()
 	s.poll("a read through the virtual IP", func() error { _, err := s.try("floeberg table show first.floes"); return err })

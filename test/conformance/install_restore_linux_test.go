@@ -17,7 +17,8 @@ import (
 // asAdmin is a script prefix that loads the admin's environment on the first machine.
 const asAdmin = ". /etc/floeberg/admin.env; "
 
-// TestInstallRestoresAfterAbandonedAttempts tries two points in time, and then the latest state, each on a new machine.
+// TestInstallRestoresAfterAbandonedAttempts restores a cluster to two points in time, and then to its latest state. Each restore runs on a new
+// machine.
 func TestInstallRestoresAfterAbandonedAttempts(t *testing.T) {
 	t.Parallel()
 	store := minioserver.Start(t, "lake", "lake-backups")

@@ -51,8 +51,8 @@ func (s *installation) tryWrongCertificates() {
 	s.expectFailure(`floeberg config set proxy-cert=@"$SITE/renewed.pfx"`, "openssl pkcs12")
 }
 
-// changeSignOn changes the sign-on settings as an admin who signed in through the identity provider. Every node must
-// have seen the admin's token before the call.
+// changeSignOn changes the sign-on settings as an admin who signed in through the identity provider. Before changeSignOn is called, every node
+// must have received a request with the admin's token.
 func (s *installation) changeSignOn(provider *dexserver.Server) {
 	s.expectBreaking(`floeberg config set --key "$TOKEN" oidc-groups-map=interns=reader`, "loses analysts=admin")
 	s.paste(`printf 'analysts=admin\ninterns=reader\n' | floeberg config set --key "$TOKEN" oidc-groups-map=@-`)

@@ -26,13 +26,14 @@ import (
 
 const (
 	issuer = "https://s3.example.com:8443/dex"
-	// listFiles shows the files that an operator would have to edit.
+	// listFiles prints the checksums of a node's configuration files, and the node's process id. The output changes if a file is edited or the
+	// node restarts.
 	listFiles = "find /etc/floeberg -maxdepth 1 -type f -exec md5sum {} + | sort; systemctl show --property MainPID floeberg"
 	rotateKey = `floeberg config set s3-access-key-id=second s3-secret-access-key=@- <<<second-secret`
 )
 
-// TestInstallChangesSettings changes the settings of a cluster while clients write, also during failures. Then it loses all
-// machines, and restores with the recovery file from before the changes.
+// TestInstallChangesSettings changes the settings of a cluster while clients write, and also while nodes fail. Then it destroys all machines,
+// and restores the cluster with a recovery file that was written before the changes.
 func TestInstallChangesSettings(t *testing.T) {
 	t.Parallel()
 	s := newInstallation(t)
@@ -191,7 +192,7 @@ func (s *installation) copyOf(host int) string {
 	return plain
 }
 
-// awaitSetting waits until all machines are healthy and have the same cluster settings, which contain text.
+// awaitSetting waits until all machines are healthy and have the same cluster settings. The settings must contain the given text.
 func (s *installation) awaitSetting(text string) {
 	s.t.Helper()
 	s.awaitNodes()
@@ -208,7 +209,7 @@ func (s *installation) awaitSetting(text string) {
 	})
 }
 
-// startProvider runs the Dex of docs/authentication.md as the company's issuer.
+// startProvider starts Dex as the company's identity provider, with the configuration from docs/authentication.md.
 func (s *installation) startProvider() *dexserver.Server {
 	s.t.Helper()
 	provider := dexserver.StartWith(s.t, func(_ string, port int) []byte {

@@ -33,7 +33,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// Host numbers in an installation's network. The cluster's machines use the numbers below workstation.
+// Host numbers in an installation's network. The cluster's machines use the numbers below the constant workstation.
 const (
 	workstation = 7
 	storeHost   = 8
@@ -69,12 +69,12 @@ type installation struct {
 	machines map[int]*machine.Machine
 	// key is the client's API key, created as the manual describes. It is not an admin key.
 	key string
-	// Each writer has its own table, which must have exactly the values in rows.
+	// Each writer has its own table. Each of these tables must contain exactly the values in the field rows.
 	writers map[string]appender
 	rows    []string
 }
 
-// newInstallation returns a site with three machines that have only the package.
+// newInstallation returns an installation with three machines. The floeberg package is installed on them, but not configured.
 func newInstallation(t *testing.T) *installation {
 	t.Helper()
 	store := minioserver.Start(t, "lake", "lake-backups")
@@ -236,8 +236,8 @@ func (s *installation) poll(what string, holds func() error) {
 	})
 }
 
-// awaitNodes waits until the cluster can tolerate the loss of a node, or until the node of a site with one machine is
-// healthy.
+// awaitNodes waits until the nodes are healthy and the cluster can tolerate the loss of one node. If the installation has only one machine, a
+// healthy node is enough.
 func (s *installation) awaitNodes() {
 	s.t.Helper()
 	nodes := min(len(s.machines), 3)

@@ -45,8 +45,8 @@ func TestStores(t *testing.T) {
 	})
 }
 
-// checkStore installs one machine that uses the given store, and lets the engines write and read before and after a compaction. The
-// parameter flags is appended to "floeberg init". If it lacks --sts-role, clients must get remote signing. warnings lists the
+// checkStore installs one machine that uses the given store, and lets the engines write and read before and after a compaction. The parameter
+// flags is appended to "floeberg init". Unless flags contains --sts-role, clients must get remote signing. The parameter warnings lists the
 // subjects that "config check" is expected to warn about.
 func checkStore(t *testing.T, store storage.S3Config, flags string, warnings ...string) {
 	t.Helper()

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestInstallChangesTheVirtualIP follows docs/nodes.md. Both addresses must work while DNS changes.
+// TestInstallChangesTheVirtualIP changes the virtual IP as docs/nodes.md describes. The old and the new address must both work while the DNS
+// record changes.
 func TestInstallChangesTheVirtualIP(t *testing.T) {
 	t.Parallel()
 	const newIP = "10.0.0.20"

@@ -18,10 +18,10 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// jobs runs jobs in engines that are configured with only HAProxy's address and one key.
+// jobs runs test workloads in engines. Each engine is configured with only HAProxy's address and one key.
 type jobs struct {
 	proxy *haproxy.Proxy
-	// pause is the time between two rounds.
+	// pause is the time between two rounds of a job.
 	pause time.Duration
 	// meanwhile is called in the middle of each job.
 	meanwhile func(context.Context) error
@@ -95,7 +95,8 @@ func (j *jobs) clickhouse(t *testing.T, python, pyiceberg string) {
 	newShell(t, j.proxy.URL).run(t, "floeberg table drop fleet.ships --yes")
 }
 
-// spark runs Spark, which must ask for credentials or for signatures.
+// spark runs a job in Spark. The parameter delegation is the kind of storage access that Spark must request from the catalog: vended
+// credentials or remote signing.
 func (j *jobs) spark(t *testing.T, spark sparkTools, delegation string) {
 	t.Helper()
 	conf := properties(t, snippet(t, "Spark", j.proxy.URL, cluster.Key))

@@ -20,9 +20,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestKafkaConnect runs several sinks that read one topic, while the leader is killed and maintenance runs on their tables.
-// A sink that connects through HAProxy must keep running. A sink that connects directly to the leader must fail, and resume
-// after a restart. Each table must get each event exactly once.
+// TestKafkaConnect runs several sinks that read one topic. Meanwhile the leader is killed, and maintenance runs on the sinks' tables. A sink
+// that connects through HAProxy must keep running. A sink that connects directly to the leader must fail, and must resume after the sink is
+// restarted. Each table must get each event exactly once.
 func TestKafkaConnect(t *testing.T) {
 	c := cluster.Start(t, onMinIO(t, 3))
 	url := balance(t, c).URL
@@ -107,7 +107,7 @@ func startKafka(t *testing.T) *kafka {
 			"broker.session.timeout.ms=120000"), 0o600),
 		os.WriteFile(worker, lines("bootstrap.servers="+broker, "listeners=http://"+rest, "offset.storage.file.filename="+filepath.Join(folder, "offsets"),
 			"plugin.path="+plugins, "plugin.discovery=service_load",
-			// Shorten this interval, because a sink whose topic is idle takes part in a commit only once per interval.
+			// Shorten the flush interval. While the topic is idle, a sink takes part in a commit only once per interval.
 			"offset.flush.interval.ms=200",
 			"key.converter=org.apache.kafka.connect.storage.StringConverter", "value.converter=org.apache.kafka.connect.storage.StringConverter"), 0o600),
 	); err != nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// TestHandOver has the catalog start compactions in Spark and in Trino. The compactions must keep the sort order and
-// apply deletes, and the task must report their errors.
+// TestHandOver makes the catalog start compactions in Spark and in Trino. The compactions must keep the sort order and apply deletes. If a
+// compaction fails, the maintenance task must report the engine's error.
 func TestHandOver(t *testing.T) {
 	t.Parallel()
 	spark, trino, store := newSparkTools(t), newTrinoTools(t), minioserver.Start(t, "lake")

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestMisplacedRowsWithSpark repairs DuckDB's table with Spark.
+// TestMisplacedRowsWithSpark uses Spark to repair a table in which DuckDB has put rows into the wrong partitions. It also checks that "table
+// verify" finds no misplaced rows in Spark's own files.
 func TestMisplacedRowsWithSpark(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 1})

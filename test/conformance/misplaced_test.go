@@ -70,7 +70,8 @@ func (e eventTable) misplaceAndRepair(t *testing.T, c *cluster.Cluster, duckdb *
 	expectRows(t, e.name+" after the compaction", duckdb.ask(t, selectHalves), all)
 }
 
-// TestMisplacedRows lets DuckDB write outside of UTC, with and without the settings of floeberg connect.
+// TestMisplacedRows lets DuckDB write in time zones other than UTC. With the settings from floeberg connect, all rows must be in the right
+// partitions. Without those settings, "table verify" must find the misplaced rows and print a statement that repairs them.
 func TestMisplacedRows(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 1})
@@ -105,8 +106,8 @@ var sparkPartitions = []string{
 	"INSERT INTO floeberg.edges.spark SELECT * FROM floeberg.edges.spark",
 }
 
-// checkTrinoPartitions checks that table verify reports no misplaced rows in Trino's Parquet and ORC files, and that Trino
-// repairs DuckDB's table.
+// checkTrinoPartitions checks that "table verify" reports no misplaced rows in Trino's Parquet and ORC files. It also checks that Trino can
+// repair a table in which DuckDB has misplaced rows.
 func checkTrinoPartitions(t *testing.T, c *cluster.Cluster, trinoURL, catalogURL string) {
 	t.Helper()
 	trino := trinoClient{t: t, http: http.DefaultClient, url: trinoURL}

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// largeManifests is the number of manifests in TestLargePlan, with 100 files each, unless PLANNING_MANIFESTS is set. The
-// files don't fit into one response.
+// largeManifests is the number of manifests in TestLargePlan, unless PLANNING_MANIFESTS is set. Each manifest lists 100 files. The list of all
+// files does not fit into one response.
 const largeManifests = 80
 
 // TestLargePlan plans scans of a table with many files, and logs the node's time and memory use. It logs the same measurements of
@@ -32,7 +32,7 @@ func TestLargePlan(t *testing.T) {
 		"filters": []string{"id >= 0", "id >= 0", "day = 7", "kind = 3"},
 	}
 	runJob(t, python, "planning/large.py", config)
-	// A restarted node has no manifests in memory.
+	// Restart the node, so that it has no manifests in memory.
 	if err := c.Nodes[0].Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestPlanning tests server-side scan planning, with a different node for each request. It runs random statements on random
-// tables, and Spark must get the same rows as with its own planner. Each plan must also list the same files as the
-// client-side planners of Iceberg's Java library and PyIceberg.
+// TestPlanning tests server-side scan planning, with a different node for each request. It has two parts. First Spark runs random statements
+// on random tables, and must get the same rows as with its own planner. Then each plan must list the same files as the client-side planners of
+// Iceberg's Java library and PyIceberg.
 //
-// PLANNING_STATEMENTS=2000 runs only the statements, and more of them. PLANNING_SEED selects the seed of the first table.
+// PLANNING_STATEMENTS=2000 runs that many statements, and skips the second part. PLANNING_SEED selects the seed of the first table.
 func TestPlanning(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)

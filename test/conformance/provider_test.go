@@ -20,7 +20,7 @@ type provider struct {
 	issuer, tokenURL string
 }
 
-// The service client that is registered with the provider. It requests tokens, and is also their audience.
+// The service client that is registered with the provider. This client requests tokens, and is also the audience of those tokens.
 const (
 	providedID     = "sid1"
 	providedSecret = "verysecret"

@@ -52,8 +52,8 @@ func TestPyIceberg(t *testing.T) {
 	})
 }
 
-// whileLeadersDie calls work while the leader is killed again and again. All nodes are up again
-// when it returns, even if work ends the test.
+// whileLeadersDie calls the function work, and repeatedly kills the leader meanwhile. Before whileLeadersDie returns, all nodes are running
+// again, even if work ends the test.
 func whileLeadersDie(t *testing.T, c *cluster.Cluster, pause time.Duration, work func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -78,8 +78,7 @@ func killLeaders(ctx context.Context, t *testing.T, c *cluster.Cluster, pause ti
 	return nil
 }
 
-// killLeader kills the leader, waits for a new one, and restarts the killed node after the pause. It then lets the
-// cluster run with all nodes.
+// killLeader kills the leader, waits for a new one, and restarts the killed node after the pause. It returns when all nodes are ready again.
 func killLeader(ctx context.Context, t *testing.T, c *cluster.Cluster, pause time.Duration) error {
 	leader, err := awaitLeader(c)
 	if err != nil {
@@ -93,7 +92,7 @@ func killLeader(ctx context.Context, t *testing.T, c *cluster.Cluster, pause tim
 	if _, err := awaitLeader(c); err != nil {
 		return err
 	}
-	// If the work has ended, the node restarts at once.
+	// If ctx has ended, wait returns at once, and the node is still restarted.
 	wait(ctx, pause)
 	if err := victim.Start(); err != nil {
 		return err

@@ -11,9 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestRCKWhileLeadersDie runs the kit through HAProxy, which spreads the requests over all
-// nodes, while the leader is killed again and again together with its open connections. All
-// tests must pass.
+// TestRCKWhileLeadersDie runs Iceberg's REST Compatibility Kit through HAProxy, which spreads the requests over all nodes. Meanwhile the
+// leader is killed repeatedly, which breaks its open connections. All of the kit's tests must pass.
 func TestRCKWhileLeadersDie(t *testing.T) {
 	k := openKit(t)
 	c := cluster.Start(t, k.options("--verify-metadata"))

@@ -45,9 +45,9 @@ func TestRCK(t *testing.T) {
 	}
 }
 
-// kitTests is the number of tests in the kit, in the version that rck/pom.xml names. kitNotRun of them are skipped for every
-// catalog. One is disabled. The kit has no option to enable the other nine: five about the empty namespace, two about names with
-// slashes, and two about nested namespaces.
+// kitTests is the number of tests in the kit version that rck/pom.xml names. kitNotRun is the number of tests that are skipped for every
+// catalog. One of the skipped tests is disabled. The kit has no option to enable the other nine: five about the empty namespace, two about
+// names with slashes, and two about nested namespaces.
 const (
 	kitTests  = 157
 	kitNotRun = 10
@@ -70,7 +70,7 @@ var kitFolders = []string{"/tmp/ns", "/tmp/newdb"}
 func openKit(t *testing.T) kit {
 	t.Helper()
 	k := kit{jars: tool(t, "maven.sh", "rck/pom.xml"), temp: t.TempDir()}
-	// Other versions of the kit use the same directories.
+	// All versions of the kit share one lock file, because they write to the same directories.
 	lock, err := os.OpenFile(filepath.Join(filepath.Dir(k.jars), "kit-running.lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func (k kit) run(t *testing.T, url string, want kitOutcome) {
 	reports := t.TempDir()
 	java := exec.Command("java", javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+k.temp,
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-		// These are properties of the catalog's client and of the kit.
+		// The following system properties configure the kit and its catalog client.
 		"-Drck.local=false",
 		"-Drck.requires-namespace-create=true",
 		"-Drck.supports-names-with-dot=true",

@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestReadme follows the README from "make run" on, runs the script that `floeberg dev` prints, reads the demo's tables, and stops
+// TestReadme follows the README, starting at "make run". It runs the script that `floeberg dev` prints, reads the demo's tables, and stops
 // `floeberg dev` with Ctrl-C.
 func TestReadme(t *testing.T) {
 	t.Parallel()

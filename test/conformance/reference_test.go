@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// reference is Iceberg's own REST catalog, with a database in memory and a warehouse in a
-// folder. Clients are developed against it.
+// reference is Iceberg's own REST catalog server, which clients are developed against. It runs with an in-memory database and a warehouse in a
+// local directory.
 type reference struct {
 	URL string
 	// Warehouse is the file:// location of its tables.

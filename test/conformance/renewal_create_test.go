@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestCreateTableAsOutlastsItsCredentials lets Spark stage tables, and commit them after their first credentials have expired.
+// TestCreateTableAsOutlastsItsCredentials lets Spark stage tables. Spark commits each table only after the first credentials for that table
+// have expired.
 func TestCreateTableAsOutlastsItsCredentials(t *testing.T) {
 	t.Parallel()
 	const life = 30 * time.Second

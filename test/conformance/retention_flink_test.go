@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestRetentionBesideFlink removes partitions after Flink has loaded a table, and before Flink commits upserts to those same
-// partitions. No commit may get a conflict. Row retention may delete only the expired rows of earlier commits.
+// TestRetentionBesideFlink lets row retention remove partitions after Flink has loaded a table, and before Flink commits upserts to those same
+// partitions. No commit may get a conflict. Row retention may delete only expired rows that were committed before it ran.
 func TestRetentionBesideFlink(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, onMinIO(t, 1))

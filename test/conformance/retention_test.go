@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestRetention removes old rows from two copies of a table: from one with a retention rule, and from the other with Spark's
-// DELETE. In both copies, the engines must read the rows that a model predicts. maintenance/retention.py has the cases.
+// TestRetention removes old rows from two copies of a table. A retention rule removes the rows from one copy, and Spark's DELETE removes them
+// from the other. In both copies, the engines must read the rows that a model predicts. maintenance/retention.py has the cases.
 func TestRetention(t *testing.T) {
 	t.Parallel()
 	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{Nodes: 1})

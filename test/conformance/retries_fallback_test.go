@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestPyIcebergWithoutPrivateMethod tests the snippet that floeberg connect prints, which overrides a private method of PyIceberg.
-// The test imitates a PyIceberg version that lacks this method. The snippet must also preserve the user's own configuration.
+// TestPyIcebergWithoutPrivateMethod runs the snippet that floeberg connect prints. The snippet overrides a private method of PyIceberg, and
+// must still work with a PyIceberg version that lacks this method. The snippet must also preserve the user's own configuration.
 func TestPyIcebergWithoutPrivateMethod(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")

@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// requestFault handles a request in place of the proxy. forward sends it to the catalog.
+// requestFault handles a request in place of the proxy. The parameter forward is a function that sends the request to the catalog.
 type requestFault func(w http.ResponseWriter, r *http.Request, forward func() *httptest.ResponseRecorder)
 
 // faultyProxy is a load balancer that fails the requests for which a test has queued a fault.

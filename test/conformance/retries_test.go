@@ -59,7 +59,7 @@ type retryingJob struct {
 	admin shell
 	key   management.NewKey
 	proxy *faultyProxy
-	// Both writers use the same table. direct bypasses the proxy.
+	// Both writers use the same table. The writer in the field direct bypasses the proxy.
 	proxied, direct appender
 	rows            []string
 }

@@ -24,7 +24,7 @@ func TestSchemathesis(t *testing.T) {
 	python := environment(t, "schemathesis")
 	c := cluster.Start(t, cluster.Options{Nodes: 1, Args: []string{"--snapshot-store", "file://" + t.TempDir()}})
 	ctx := t.Context()
-	// The examples in the description use this name.
+	// Create the namespace and the table that the examples in the OpenAPI description refer to.
 	if res, err := c.Client().CreateNamespace(ctx, nil, "sales"); err != nil || res.Status != http.StatusOK {
 		t.Fatalf("%s, %v", res, err)
 	}
@@ -55,7 +55,7 @@ func TestSchemathesis(t *testing.T) {
 			t.Errorf("schemathesis: %v: %.1000s\n%s", err, strings.Join(strings.Fields(strings.TrimLeft(failures, "=")), " "), printed)
 		}
 	}
-	// A forced policy change removes the test's own permissions, so those operations run last.
+	// Test putPolicies and rollbackPolicies last, because a forced policy change removes the test's own permissions.
 	run("--exclude-operation-id-regex")
 	if res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/keys"}); err != nil || res.Status != http.StatusOK {
 		t.Errorf("it has locked itself out: %s, %v", res, err)

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestApplyThroughTrino interrupts "floeberg apply" after each change that it makes. Before the next change, an analyst with a mask
-// runs a query.
+// TestApplyThroughTrino interrupts "floeberg apply" after each change. At each interruption, an analyst queries a masked column through Trino.
+// The analyst must never get an unmasked value.
 func TestApplyThroughTrino(t *testing.T) {
 	t.Parallel()
 	s := newTrinoSiteOnS3(t, nil)

@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestDbt follows docs/clients.md, and builds the dbt project three times. The analyst ann runs queries throughout. The test
-// also pauses dbt before each change and lets ann query then, so that she reaches every temporary table and view.
+// TestDbt follows docs/clients.md, and builds the dbt project three times. The analyst ann runs queries throughout. The test also pauses dbt
+// before each change, and ann runs queries during the pause. This way she queries every temporary table and view.
 func TestDbt(t *testing.T) {
 	t.Parallel()
 	dbt := dbtCommand(t)
@@ -124,7 +124,8 @@ func dbtMasked(model string, build int) string {
 // digits with "n", and the second replaces these letters with "x".
 func maskedTwice(rows string) string { return strings.ReplaceAll(rows, "n", "x") }
 
-// dbtResults returns the results that the analyst may get from an object at some time.
+// dbtResults returns all acceptable results of the analyst's query on a table or view. The actual result depends on the build that has last
+// finished.
 func dbtResults(name string) (results []string) {
 	if strings.HasPrefix(name, "products") {
 		return []string{`[1,"anchor"]`}
@@ -135,7 +136,7 @@ func dbtResults(name string) (results []string) {
 	return results
 }
 
-// dbtAnalyst compares every object that ann can list in sales with the model.
+// dbtAnalyst queries every table and view that the user ann can list in the schema sales, and compares the rows with the expected rows.
 type dbtAnalyst struct {
 	trino trinoClient
 
@@ -173,7 +174,8 @@ func (a *dbtAnalyst) readAll(paused bool) {
 	}
 }
 
-// pauseBeforeChanges returns the URL of a proxy for Trino that calls fn before each rename, insert, merge and drop.
+// pauseBeforeChanges starts a proxy in front of Trino, and returns the proxy's URL. The proxy calls fn before it forwards a rename, insert,
+// merge or drop.
 func pauseBeforeChanges(s *trinoSite, c trinoClient, fn func(statement string)) string {
 	target, err := url.Parse(c.url)
 	s.check(err)

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// fromPeople selects the source's columns in a different order in every other build.
+// fromPeople is a query on the table people. The order of its columns alternates from one dbt build to the next.
 const fromPeople = ` select {{ 'email, id' if var('build') is odd else 'id, email' }} from lake.raw.people `
 
 // labelledModel is a seed, a model or a snapshot in the schema sales.
@@ -97,7 +97,8 @@ func protectByLabels(s *trinoSite) {
 	s.shell("floeberg grant read sales --to group:analysts")
 }
 
-// checkBuilt checks that all three policies apply to the model, and that no other column is masked.
+// checkBuilt checks that the label-based policies apply to a dbt model. The user ann must get a masked email column and an unmasked id column,
+// and bob must be denied. If the model is protected, dbt must not be able to drop it.
 func (m labelledModel) checkBuilt(c trinoClient, rows int) {
 	if m.isConstant {
 		rows = 1

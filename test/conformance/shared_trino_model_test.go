@@ -43,8 +43,8 @@ type trinoModel struct {
 	random *rand.Rand
 	// grants is the set of grants, keyed by level, name and holder.
 	grants map[[3]string]bool
-	// filters holds the row filters, keyed by holder and table. masks holds the masks, keyed by user and table. The
-	// policies that define them also permit loading the table.
+	// filters holds the row filters, keyed by holder and table. masks holds the masks, keyed by user and table. A policy that defines a filter
+	// or a mask also permits loading the table.
 	filters, masks map[[2]string]string
 	rows           map[string][]trinoRow
 	// firstSnapshots maps each table to its snapshot that contains firstRows.

@@ -88,7 +88,8 @@ func (r *trinoRecorder) add(req *http.Request, body, response []byte) {
 	}
 }
 
-// withoutData returns a commit without the parts that refer to files or to earlier commits, or nil if no update is left.
+// withoutData takes the body of a commit, and removes the parts that refer to files or to earlier commits. It returns nil if no update is
+// left.
 func withoutData(body []byte) []byte {
 	var commit struct {
 		Requirements []map[string]any `json:"requirements"`

@@ -36,7 +36,7 @@ type trinoSite struct {
 	// folder has the certificates and Trino's files.
 	folder string
 	env    []string
-	// admin connects to a different node than Trino, if there are several nodes.
+	// admin is the admin's client. If there are several nodes, the admin and Trino use different nodes.
 	admin *client.Client
 	// key is Trino's API key.
 	key string
@@ -44,8 +44,8 @@ type trinoSite struct {
 	config string
 }
 
-// newTrinoSite starts the nodes. store has the storage settings for Trino's catalog file. If recorder is not nil, all
-// requests pass through it.
+// newTrinoSite starts the nodes. The parameter store holds the storage settings for Trino's catalog file. If recorder is not nil, all requests
+// pass through the recorder.
 func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *trinoRecorder) *trinoSite {
 	t.Helper()
 	s := &trinoSite{t: t, folder: t.TempDir()}
@@ -165,7 +165,7 @@ func (s *trinoSite) putPolicies(text string) {
 	s.check(s.send(http.MethodPut, "/management/v1/policies?warehouse=default", client.Object{"text": text}))
 }
 
-// startTrino runs Trino's distribution with the files in the directory.
+// startTrino runs Trino's distribution with the configuration files in s.folder.
 func (s *trinoSite) startTrino(flags ...string) trinoClient {
 	s.t.Helper()
 	java, home := tool(s.t, "java25.sh"), tool(s.t, "trino.sh")
@@ -257,8 +257,8 @@ func (c trinoClient) first(sql string) string {
 	return strings.Trim(rows[0], "[]")
 }
 
-// restricting returns a policy that lets a principal, such as Group::"etl", load a table with a row filter and masks. The
-// table name is dotted.
+// restricting returns a policy that lets a principal load a table, and applies a row filter and masks. The parameter principal has a form such
+// as Group::"etl". The parameter table is a dotted name.
 func restricting(principal, table, filter, masks string) (text string) {
 	for _, annotation := range [][2]string{{"row_filter", filter}, {"column_mask", masks}} {
 		if annotation[1] != "" {

@@ -14,7 +14,7 @@ import (
 
 var recordTrino = flag.Bool("record-trino", false, "TestSharedTrino renews the requests that CI replays")
 
-// TestSharedTrino runs Trino with its plugin for Open Policy Agent and the files of floeberg trino config. It runs fixed
+// TestSharedTrino runs Trino with its plugin for Open Policy Agent, configured by the files from "floeberg trino config". The test runs fixed
 // statements, and then random ones. TRINO_SEED and TRINO_ROUNDS control the random statements.
 func TestSharedTrino(t *testing.T) {
 	t.Parallel()

@@ -25,7 +25,8 @@ var dbtViews = map[string]string{
 	"on_raw_whole": `select id, email as contact from {{ ref('raw_whole') }}`,
 }
 
-// TestDbtViews builds views with dbt's defaults and then as docs/clients.md says, and reads each as the analyst ann.
+// TestDbtViews builds views with dbt twice: first with dbt's defaults, and then with the settings from docs/clients.md. The analyst ann reads
+// each view.
 func TestDbtViews(t *testing.T) {
 	t.Parallel()
 	dbt := dbtCommand(t)
@@ -117,8 +118,8 @@ func trinoViewOfChanges(c trinoClient) {
 	c.want("root", "ALTER TABLE raw.people EXECUTE rollback_to_snapshot("+first+")", trinoAccepts)
 }
 
-// trinoSwitchesToDefiner replaces a SECURITY INVOKER view with a SECURITY DEFINER view, as dbt does. Another definer view that
-// reads from it must work at once.
+// trinoSwitchesToDefiner replaces a SECURITY INVOKER view with a SECURITY DEFINER view, as dbt does. A second SECURITY DEFINER view reads from
+// the replaced view, and must work right after the replacement.
 func trinoSwitchesToDefiner(c trinoClient) {
 	const staging = "CREATE OR REPLACE VIEW sales_staging.ids SECURITY %s AS SELECT id FROM lake.raw.people"
 	c.want("dbt", fmt.Sprintf(staging, "INVOKER"), trinoAccepts)

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// spark3Job uses the settings that floeberg connect prints, with the jars of $ICEBERG if that is set. A second catalog
-// uses the settings for remote signing.
+// spark3Job is a script that runs Spark with the settings that floeberg connect prints. The optional variable $ICEBERG selects the version of
+// the Iceberg jars. A second catalog uses the settings for remote signing.
 const spark3Job = `
 floeberg warehouse update default --purge-delay 1d
 floeberg connect spark --version 3.5 > lake.conf

@@ -35,7 +35,7 @@ var sparkServer struct {
 	printed output.Buffer
 }
 
-// sparkExtensions can only be set for the whole JVM.
+// sparkExtensions is the value of spark.sql.extensions. This setting applies to the whole JVM, and can't be set per session.
 const sparkExtensions = "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions"
 
 func TestMain(m *testing.M) {
@@ -124,8 +124,8 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 		"spark.default.parallelism":    "2",
 		"spark.sql.shuffle.partitions": "2",
 
-		// The tables are tiny, so these features only cost time. Adaptive execution stays on, to keep runs reproducible. Without
-		// adaptive execution, the random names of the old files would determine how a rewrite distributes rows among the new files.
+		// Turn the following features off, because they only cost time on tiny tables. Adaptive execution stays on, to keep runs reproducible.
+		// Without adaptive execution, the random names of the old files would determine how a rewrite distributes rows among the new files.
 		"spark.sql.codegen.wholeStage":         "false",
 		"spark.sql.codegen.factoryMode":        "NO_CODEGEN",
 		"spark.sql.artifact.isolation.enabled": "false",

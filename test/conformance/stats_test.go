@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestStatsOfDuckDB checks the reported row counts and sizes. They must be correct, although DuckDB records no size and also counts
-// replaced deletion vectors twice.
+// TestStatsOfDuckDB checks the row counts and sizes that floeberg reports for a table that DuckDB writes. The numbers must be correct,
+// although DuckDB records no size and counts replaced deletion vectors twice.
 func TestStatsOfDuckDB(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 1})
@@ -25,7 +25,7 @@ func TestStatsOfDuckDB(t *testing.T) {
 	} {
 		duckdb.ask(t, step.statement+"; SELECT 'done'")
 		want := regexp.MustCompile(`  ` + step.rows + `\s+(size +)?[0-9.]+ kB`)
-		// A busy node may respond before it has read the manifests.
+		// Poll, because a busy node may respond before it has read the manifests.
 		await.True(t, step.rows+" rows and a size", func() bool {
 			return want.MatchString(mustCommand(t, c, "table", "list")) && want.MatchString(mustCommand(t, c, "table", "show", "shop.orders"))
 		})

@@ -66,7 +66,8 @@ func newTwoStores(t *testing.T) *twoStores {
 	return s
 }
 
-// python runs statements that append rows to the tables of the namespace sales, and compare them.
+// python runs Python statements that can call two helpers. The helper append adds a row to a table in the namespace sales, and the helper want
+// checks a table's rows.
 func (s *twoStores) python(statements string) {
 	s.t.Helper()
 	s.paste(0, `python -c "$1"`, `

@@ -66,7 +66,8 @@ func withGzip(t *testing.T, c *cluster.Cluster) *cluster.Cluster {
 	return c
 }
 
-// javaCommand returns a JVM that writes only into the test's directories, and does not search for credentials of AWS.
+// javaCommand returns a command that starts a JVM. The JVM writes only into the test's directories, and does not ask the EC2 metadata service
+// for credentials.
 func javaCommand(t *testing.T, classPath []string, args ...string) *exec.Cmd {
 	t.Helper()
 	flags := javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+t.TempDir(), "-Daws.disableEc2Metadata=true",
@@ -74,7 +75,8 @@ func javaCommand(t *testing.T, classPath []string, args ...string) *exec.Cmd {
 	return exec.Command("java", append(flags, args...)...)
 }
 
-// printedJars returns the directory with the jars of a pom. It checks that floeberg connect lists the same jars for S3.
+// printedJars returns the directory with the jars that a Maven POM file lists. It checks that floeberg connect lists the same jars for the
+// named engine and an S3 warehouse.
 func printedJars(t *testing.T, name, pom string) string {
 	t.Helper()
 	engine, err := engines.Find(name)
@@ -112,7 +114,7 @@ type streamTable struct {
 	}
 }
 
-// loadStreamTable returns a table, which is empty if it does not exist yet.
+// loadStreamTable loads a table of the namespace "streams". If the table does not exist yet, the result is empty.
 func loadStreamTable(t *testing.T, c *cluster.Cluster, name string) streamTable {
 	t.Helper()
 	var loaded struct{ Metadata streamTable }

@@ -23,9 +23,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// TestTogether lets PyIceberg, DuckDB and Spark change tables in random steps, interleaved with maintenance, undos,
-// killed leaders and restores. After each step, the tables and their history must have the rows of a model.
-// together/kinds.py lists the steps.
+// TestTogether lets PyIceberg, DuckDB and Spark change tables in random steps, interleaved with maintenance, undos, killed leaders and
+// restores. After each step, the tables and their history must have the rows that a model predicts. together/kinds.py lists the steps.
 //
 // TOGETHER_STEPS=20000 makes more steps. TOGETHER_SEED selects the seed of the first round.
 func TestTogether(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// tool runs a script of test/tools, which installs a tool, and returns the path that it prints.
+// tool runs an installation script from test/tools, and returns the path that the script prints.
 func tool(t testing.TB, script string, args ...string) string {
 	t.Helper()
 	if testing.Short() {
@@ -25,8 +25,8 @@ func tool(t testing.TB, script string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// javaFlags returns the flags for a JVM that runs for minutes at most and shares two processors, followed by the given
-// arguments.
+// javaFlags returns JVM flags, followed by the given arguments. The flags suit a JVM that runs for a few minutes at most and shares two
+// processors with other processes.
 func javaFlags(more ...string) []string {
 	return append([]string{
 		// The optimizing JIT compiler costs more time than it saves. With that compiler off, the default code cache is too
@@ -35,7 +35,7 @@ func javaFlags(more ...string) []string {
 		"-XX:+UseSerialGC",
 		// Skip bytecode verification: the classes come from released jars.
 		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-		// Hadoop runs chmod for each local file. This flag makes Java start it without a helper process.
+		// Hadoop runs chmod for each local file. This flag makes Java start chmod without a helper process.
 		"-Djdk.lang.Process.launchMechanism=VFORK",
 	}, more...)
 }

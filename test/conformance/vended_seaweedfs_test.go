@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
 
-// TestSeaweedFS lets PyIceberg write and read rows with temporary credentials of SeaweedFS. A
-// warehouse whose clients could not upload in parts is refused.
+// TestSeaweedFS lets PyIceberg write and read rows with temporary credentials from SeaweedFS. It also checks that a warehouse can't be created
+// with a role that does not allow multipart uploads.
 func TestSeaweedFS(t *testing.T) {
 	t.Parallel()
 	python, server := environment(t, "pyiceberg"), seaweedfs.Start(t, "lake", "team")

@@ -32,7 +32,7 @@ type Options struct {
 	Jars string
 	// JavaFlags are more flags for the JVM.
 	JavaFlags []string
-	// WithoutLocks leaves out the database's tables for locks.
+	// WithoutLocks creates the metastore's database without the tables for Hive's locks.
 	WithoutLocks bool
 	// WithListener adds a plugin that sees each request first, as Hive's authorization plugins do.
 	WithListener bool

@@ -19,7 +19,7 @@ type Audit interface {
 	Find(ctx context.Context, q audit.Query, after audit.Position, most int) (*audit.Page, error)
 	// Nodes returns the ids of the nodes whose logs are searched.
 	Nodes() []string
-	// Heads returns, for each node, the record up to which its audit log is known to be complete.
+	// Heads returns the head of each node's audit log. A head is the position up to which the log is known to be complete.
 	Heads(ctx context.Context, read ledger.Read) ([]audit.Head, error)
 	// VerifyAll makes every node verify its audit files. The files form hash chains, and each chain is compared with the chain head that
 	// the cluster has stored (see audit.Head).

@@ -71,7 +71,8 @@ func (a *API) findReaders(ctx context.Context, c *serve.Call, out *management.Re
 		after, incomplete = page.Next, incomplete || len(page.Missing) > 0
 		for i := range page.Records {
 			r := &page.Records[i]
-			// Skip changes, and skip requests about a whole namespace. They check the read permission too, but are not reads of a table.
+			// Skip two kinds of records: changes, and requests about a whole namespace. Both kinds can check the read permission, but neither reads
+			// a table.
 			if r.Operation != "" || r.Resource == nil || r.Resource.Kind != string(authz.KindTable) || r.Resource.Name == "" {
 				continue
 			}

@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// granted returns the audit target of a grant or revocation. It records the path as a namespace, because only the
-// handler resolves the object's real kind.
+// granted returns the audit target of a grant or revocation. The target always describes the request's path as a namespace, because the
+// object's real kind is unknown until the handler runs.
 func granted(c *serve.Call) []serve.Target {
 	body, on := route.LenientBody[management.ChangeGrant](c), route.OnWarehouse(c)
 	if len(body.Path) > 0 {

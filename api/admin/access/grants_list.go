@@ -14,12 +14,13 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// seesGranted reports whether the caller may know that an object with grants exists.
+// seesGranted reports whether the object p exists and the caller may know that it exists.
 func seesGranted(ctx context.Context, c *serve.Call, p grant.Place) bool {
 	return p.Exists && (c.May(ctx, p.Kind.LoadAction(), p.Resource) || c.May(ctx, authz.ActionShowGrants, p.Resource))
 }
 
-// shownGrant hides the kind of an object that the caller may not see.
+// shownGrant converts a grant to its API type. If the caller may not see the grant's object, the result marks the object as missing and hides
+// its kind.
 func shownGrant(ctx context.Context, c *serve.Call, g grant.Grant) management.Grant {
 	one := management.Grant{
 		Level: string(g.Level), Holder: management.GrantHolder(g.Holder), On: grantPlace(g.On.Resource), Tenant: g.Tenant, Ended: g.Ended,

@@ -53,8 +53,8 @@ func TestKeysOverHTTP(t *testing.T) {
 	}
 }
 
-// If Ann rotates Bob's key, Ann counts as the creator of the new key, and a filter by creator finds it. The listing warns about keys
-// without a recorded creator. Members of a tenant don't see creators from outside that tenant.
+// If Ann rotates Bob's key, Ann counts as the creator of the new key. A listing of the keys that Ann created includes the new key, and warns
+// about keys without a recorded creator. Members of a tenant don't see creators from outside that tenant.
 func TestKeysByCreator(t *testing.T) {
 	t.Parallel()
 	s, h := admintest.NewNode(t)

@@ -174,11 +174,11 @@ func authorizeExplanation(ctx context.Context, c *serve.Call) (asOwner bool, _ e
 	return false, c.Authorize(ctx, authz.ActionShowPolicies, onPolicies(c))
 }
 
-// explained looks up the API key of the principal to explain, and fills in the principal from that key. If the request itself lists the
-// principal's groups (described is true), the key need not exist, and supplies only the id and the name.
+// explained looks up the API key of the principal to explain, and fills in the principal from that key. If the request lists the principal's
+// groups, the parameter "described" is true. The key then need not exist, and an existing key supplies only the id and the name.
 //
-// The lookup reveals the key's groups and ids, so it requires the permission to list keys. The resource's owner (asOwner is true) is
-// exempt, because owners can already refer to keys when they make grants.
+// The lookup reveals the key's groups and ids, so the caller needs the permission to list keys. The resource's owner (asOwner is true) does
+// not need this permission, because owners can already refer to keys when they make grants.
 func (a *API) explained(ctx context.Context, c *serve.Call, asked authz.Principal, described, asOwner bool) (authz.Principal, error) {
 	findsKeys := asOwner || c.Sees(ctx, authz.ActionListKeys, route.OnCluster(c))
 	switch {

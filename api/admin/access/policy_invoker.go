@@ -17,8 +17,9 @@ var invokerViewProblems = map[catalog.InvokerView]string{
 		"This ends an hour after that view was replaced: wait, or use another name",
 }
 
-// invokerViewProblem detects that a Trino user can read a table or view directly, but can't read it through the user's own SECURITY DEFINER
-// views. A SECURITY INVOKER view causes this problem. The result describes the problem, or is "" if there is none.
+// invokerViewProblem checks for one problem: a Trino user can read a table or view directly, but the user's own SECURITY DEFINER views can't
+// read it. This happens if the object's name belongs, or recently belonged, to a SECURITY INVOKER view. The result describes the problem, or
+// is "" if there is none.
 func (a *API) invokerViewProblem(ctx context.Context, c *serve.Call, e *policy.Explanation) (string, error) {
 	on, action := e.Request.Resource, e.Request.Action
 	user, isUser := trinoUser(e.Request.Principal)
@@ -35,7 +36,8 @@ func (a *API) invokerViewProblem(ctx context.Context, c *serve.Call, e *policy.E
 	return invokerViewProblems[found], err
 }
 
-// trinoUser returns the name that a principal would have in Trino. With --trino-issuer, its id is oidc:ISSUER#NAME.
+// trinoUser returns the name that a principal would have in Trino. If --trino-issuer is set, the id of a Trino user has the form
+// oidc:ISSUER#NAME.
 func trinoUser(p authz.Principal) (string, bool) {
 	if user, ok := strings.CutPrefix(p.ID, authz.TrinoPrefix); ok {
 		return user, true

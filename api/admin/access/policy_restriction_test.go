@@ -101,7 +101,8 @@ func TestPoliciesThatRestrictWhereNobodyIsTold(t *testing.T) {
 	}
 }
 
-// Verification compares a table's metadata file with the catalog, so its result reveals parts of the table.
+// A principal with read restrictions on a table may not verify that table. Verification compares the table's metadata file with the catalog,
+// so the result reveals parts of the table.
 func TestVerifyingARestrictedTable(t *testing.T) {
 	t.Parallel()
 	s, h := admintest.NewNode(t)

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// rules returns the masks and filters as the caller may see them.
+// rules returns the service that reads and changes masks and row filters with the caller's permissions.
 func (a *API) rules(ctx context.Context, c *serve.Call) *rule.Rules {
 	return &rule.Rules{
 		Grants: a.Grants, By: c.Principal, Reaches: c.ByNamespace().Reaches,
@@ -38,8 +38,8 @@ func isRestrictionType(text string) bool {
 	return text == management.TypeMask || text == management.TypeFilter
 }
 
-// restrictionTarget returns the audit target of a change to a mask or filter. It records the path as a namespace,
-// because only the handler resolves the object's real kind.
+// restrictionTarget returns the audit target of a change to a mask or filter. The target always describes the request's path as a namespace,
+// because the object's real kind is unknown until the handler runs.
 func restrictionTarget(c *serve.Call) []serve.Target {
 	body := route.LenientBody[management.ChangeRestriction](c)
 	if len(body.Path) == 0 || !isRestrictionType(body.Type) {

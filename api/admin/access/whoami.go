@@ -101,7 +101,8 @@ func (a *API) actionsOnName(ctx context.Context, c *serve.Call, warehouse string
 	id := catalog.Identifier{Namespace: name[:len(name)-1], Name: name[len(name)-1]}
 	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
 		entry := authz.Resource{Kind: kind, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
-		// Permissions can depend on labels, so the returned actions could reveal the difference between a hidden table and a missing one.
+		// Skip a table or view that is missing or hidden from the caller. Permissions can depend on labels, so the caller could otherwise use the
+		// returned actions to distinguish a hidden object from a missing one.
 		labels, err := a.Catalog.Labels(ctx, localState, warehouse, id, kind == authz.KindView)
 		if err != nil || labels.Vacant || !c.Sees(ctx, kind.LoadAction(), entry) {
 			continue

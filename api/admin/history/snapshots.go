@@ -36,9 +36,9 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	return route.JSON(t.Index, out)
 }
 
-// newestSnapshots returns up to limit of a table's newest snapshots, oldest first. It sorts by sequence number, because a registered table
-// may list its snapshots in any order. It sorts by timestamp only if snapshots have no sequence number, because the clocks of writers
-// differ.
+// newestSnapshots returns a table's newest snapshots, oldest first. It returns at most "limit" snapshots. A registered table may list its
+// snapshots in any order, so the function sorts them by sequence number. The clocks of writers differ, so timestamps only break ties, such as
+// between snapshots without a sequence number.
 func newestSnapshots(t *iceberg.Table, limit int) ([]*iceberg.Snapshot, error) {
 	last, err := newestAmong(t.LastSnapshots(limit), limit)
 	// Shortcut: the snapshots at the end of the list are the newest if they have the table's highest sequence numbers. Sequence numbers are

@@ -102,7 +102,8 @@ func (a *API) listBackupWork(ctx context.Context, _ *serve.Call, _ route.NoBody)
 	return route.JSON(0, management.BackupOperations{Operations: a.Backups.Operations(ctx)})
 }
 
-// operationReply returns the response to the start of a long operation. It contains the progress, which the client then polls.
+// operationReply returns the response to a request that starts a long operation. The response contains the operation's progress, which the
+// client then polls.
 func operationReply(c *serve.Call, op *backup.Operation, err error) (*route.Reply[management.BackupOperation], error) {
 	reply, err := route.JSONReply(op, err)
 	if err == nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// configTimeout leaves time for the nodes' online checks.
+// configTimeout is long enough for the nodes to test changed settings against external services, such as the object store.
 const configTimeout = 45 * time.Second
 
 // Config manages the settings that all nodes share.
@@ -27,7 +27,8 @@ type Config interface {
 	Rollback(ctx context.Context, ch ledger.Change, q management.ConfigRollback) (*management.ConfigChanged, error)
 }
 
-// guardConfig requires the group admin, because the settings decide who is an admin, and where backups go.
+// guardConfig wraps a handler of the cluster's settings. Only members of the group admin who have no tenant may change the settings, because
+// the settings decide who is an admin and where backups go.
 func guardConfig[Request, Response any](a *API, handle route.Handler[Request, Response]) route.Handler[Request, Response] {
 	return func(ctx context.Context, c *serve.Call, payload route.Body[Request]) (*route.Reply[Response], error) {
 		switch {

@@ -43,8 +43,8 @@ func isClusterAdmin(c *serve.Call) bool {
 	return c.Principal.Tenant == "" && slices.Contains(c.Principal.Groups, authz.GroupAdmin)
 }
 
-// joinTokenInPath returns the audit target for the token in the path. It records the text only if it is a token id,
-// because a client may send the secret token by mistake.
+// joinTokenInPath returns the audit target for the join token in the URL path. A client may send the secret token by mistake, so the target
+// records only a token id, and no other text.
 func joinTokenInPath(c *serve.Call) []serve.Target {
 	return route.Target(audit.Resource{Kind: audit.KindJoinToken, ID: management.JoinTokenID.FindString(c.Param("token"))})
 }

@@ -24,8 +24,8 @@ const (
 	maxProfileSeconds = 240
 )
 
-// listProfiles and showProfile have the paths and parameters of net/http/pprof. They don't use the handlers of net/http/pprof, which also
-// expose the process's command line and any secrets in it.
+// listProfiles and showProfile use the same paths and parameters as net/http/pprof. They don't use that package's handlers, because those
+// handlers also expose the process's command line, which may contain secrets.
 func listProfiles(_ context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[json.RawMessage], error) {
 	names := []string{"profile", "trace"}
 	for _, p := range pprof.Profiles() {

@@ -132,7 +132,8 @@ func (m fixture) wantOutside(got management.OutsideFiles, want ...string) {
 	}
 }
 
-// wantAdded asserts that want lists exactly the added, unshared directories of a table in the namespace sales.
+// wantAdded checks the directories that were added to a table in the namespace sales. It ignores directories that are shared with other
+// tables. The remaining directories must equal want.
 func (m fixture) wantAdded(table string, want ...string) {
 	m.T.Helper()
 	var got []string

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 )
 
-// listReports returns the table's reports that this node has received; reports are not replicated. Reports reveal the queries of
-// other users, so the permission to load the table is not enough.
+// listReports returns the metrics reports that engines have sent to this node about a table. Reports are not replicated. They reveal the
+// queries of other users, so the permission to load the table is not enough.
 func (a *API) listReports(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Reports], error) {
 	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err

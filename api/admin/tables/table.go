@@ -40,7 +40,8 @@ func (a *API) verifyTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	return route.JSON(found.Index, out)
 }
 
-// rebuildTable rebuilds a table, and responds with the differences that existed before the rebuild.
+// rebuildTable replaces a table's metadata in the catalog with the content of the table's metadata file. The response lists how the catalog
+// and the file differed before the rebuild.
 func (a *API) rebuildTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Verification], error) {
 	before, err := a.Catalog.RebuildTable(ctx, c.Change(), c.Param("warehouse"), c.Identifier())
 	if err != nil {

@@ -116,7 +116,8 @@ func (a *API) showMaintenance(ctx context.Context, c *serve.Call, _ route.NoBody
 	return a.maintenanceReply(ctx, c, nil)
 }
 
-// showOwnMaintenance counts and lists only the tables that the caller may maintain, unless the caller may list all tasks.
+// showOwnMaintenance shows the maintenance status of a warehouse's tables. If the caller may not list all tasks, the response counts and lists
+// only the tables that the caller may maintain.
 func (a *API) showOwnMaintenance(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Maintenance], error) {
 	warehouse, below := c.Param("warehouse"), serve.SplitNamespace(c.Query.Get("namespace"))
 	if err := authorizeBelow(ctx, c, warehouse, below); err != nil {

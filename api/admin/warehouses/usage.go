@@ -112,8 +112,8 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 			return nil, err
 		}
 		addReclaimable(out, warehouse, reclaimable)
-		// Prefixes that no table owns reveal the names and sizes of former tables. Policies can't be evaluated for these prefixes, because
-		// there is no table to evaluate them on. So show the prefixes only to a manager who may see all tables without a row filter.
+		// Storage prefixes that no table owns reveal the names and sizes of former tables. Policies can't be evaluated for these prefixes, because
+		// no table exists. So show the prefixes only if the caller manages the warehouse and may see all tables without a row filter.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
 		if hasUnowned && manages && len(visible) == len(usage.Tables) && !slices.ContainsFunc(visible, visibleTable.filtered) {
 			if err := addUnowned(out, usage, may); err != nil {
@@ -190,8 +190,9 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 	return visible, nil
 }
 
-// visibilityOf returns how much of a table the caller may see. It adds nothing to the call's read set, because there may be thousands of
-// tables. The policies are in the read set anyway, from the earlier permission check on the warehouse.
+// visibilityOf returns how much of a table the caller may see. It adds nothing to the call's read set (the records on which authorization
+// depends), because there may be thousands of tables. The earlier permission check on the warehouse has already added the policies to the read
+// set.
 func visibilityOf(ctx context.Context, c *serve.Call, table authz.Resource) (catalog.Visibility, error) {
 	load, err := c.Decide(ctx, authz.ActionLoadTable, table)
 	if err != nil || !load.Allowed {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// usagePage selects one page of a Usage. The same order, offset and size apply to each list in the Usage.
+// usagePage selects one page of a Usage. The same order, offset and size apply to the lists of warehouses, namespaces and tables.
 type usagePage struct {
 	order      string
 	from, size int

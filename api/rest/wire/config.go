@@ -15,7 +15,7 @@ type Config struct {
 	IdempotencyKeyLifetime string `json:"idempotency-key-lifetime,omitempty"`
 }
 
-// Duration formats a duration in whole seconds as ISO 8601, or returns "" if it is 0.
+// Duration formats d as an ISO 8601 duration, rounded down to whole seconds. If d is less than a second, Duration returns "".
 func Duration(d time.Duration) string {
 	seconds := int64(d / time.Second)
 	if seconds <= 0 {

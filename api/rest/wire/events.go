@@ -26,7 +26,8 @@ type Event struct {
 	// Revision, Summary and RowsChanged are floeberg's extensions. Iceberg's proposal for the events endpoint does not have them.
 	Revision uint64 `json:"x-revision"`
 	Summary  string `json:"x-summary,omitempty"`
-	// RowsChanged lists the branches on which a reader of this table name may now find different rows. Maintenance changes no rows.
+	// RowsChanged lists the branches on which a query of the table, by its name, may now return different rows. Maintenance does not count as a
+	// change of rows.
 	RowsChanged []string `json:"x-rows-changed"`
 	// Hidden is set if a mask or filter hides details of the updates from the caller. See management.HiddenFiles.
 	Hidden string `json:"x-hidden,omitempty"`

@@ -48,7 +48,7 @@ func (o *object) quote(s string) {
 	o.dst = append(append(append(o.dst, '"'), s...), '"')
 }
 
-// texts appends an object of strings.
+// texts appends a member with the given name. The member's value is a JSON object that maps strings to strings.
 func (o *object) texts(name string, values map[string]string) {
 	o.name(name)
 	o.begin()

@@ -21,7 +21,8 @@ type PlanScan struct {
 	Select            []string          `json:"select,omitempty"`
 	// MinRows is validated and then ignored. It does not affect which files a scan returns.
 	MinRows *jsonbody.Integer `json:"min-rows-requested,omitempty"`
-	// SchemaIDs is set in plan ids and plan tasks, in place of Select.
+	// SchemaIDs identifies the schemas that the first request of a plan used, so that later requests resolve names to the same columns. Plan ids
+	// and plan tasks contain this field instead of Select.
 	SchemaIDs []int `json:"schema-ids,omitempty"`
 	// Unfiltered is set in a plan id if the filter was too long to include. The response then has no residual filters,
 	// and the client must apply its own filter.
@@ -71,7 +72,7 @@ type Planned struct {
 	PlanTasks []string
 }
 
-// JSON returns the response. There can be many files, so they are written without reflection.
+// JSON encodes the response. A plan can list many files, so the file entries are encoded without reflection.
 func (p *Planned) JSON() ([]byte, error) {
 	head, err := json.Marshal(struct {
 		Status      string              `json:"status,omitempty"`

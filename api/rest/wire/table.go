@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 )
 
-// CreateTable is a request for a new table. Parts that the table format defines are not
-// parsed.
+// CreateTable is a request for a new table. The schema, the partition spec and the write order stay raw JSON, because the Iceberg table format
+// defines them.
 type CreateTable struct {
 	Name          string
 	Location      string
@@ -51,7 +51,7 @@ func ParseCreateTable(body []byte) (*CreateTable, error) {
 	}, nil
 }
 
-// Commit is a request to change a table or a view. Its lists are not parsed.
+// Commit is a request to change a table or a view. The requirements and the updates stay raw JSON.
 type Commit struct {
 	Requirements json.RawMessage
 	Updates      json.RawMessage
@@ -59,9 +59,9 @@ type Commit struct {
 
 var emptyList = json.RawMessage("[]")
 
-// ParseCommit reads the body of a commit. The body's identifier is decoded but otherwise ignored, because the URL path already names the
-// table or view. The identifier is also unreliable: released clients prepend their own name for the catalog to it. As in Iceberg's own
-// parser, a missing list counts as empty.
+// ParseCommit reads the body of a commit. The body's identifier is decoded but otherwise ignored, because the URL path already names the table
+// or view. The identifier is also unreliable, because released clients prefix it with their local name for the catalog. As in Iceberg's own
+// parser, a missing list of requirements or updates counts as empty.
 func ParseCommit(body []byte) (*Commit, error) {
 	var raw struct {
 		Identifier   *rawIdentifier  `json:"identifier"`

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 )
 
-// TableChange is a transaction's change of one table.
+// TableChange is the part of a transaction that changes one table.
 type TableChange struct {
 	Identifier
 	Requirements json.RawMessage

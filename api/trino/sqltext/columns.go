@@ -50,7 +50,7 @@ func (r *Restrictions) Masks(columns []Column) ([]string, error) {
 	return out, nil
 }
 
-// schema has the top-level columns of a schema by their folded names.
+// schema maps the case-folded names of a schema's top-level columns to the columns.
 type schema map[string][]types.Field
 
 // schemasWith returns the schemas that fit the columns best: by their names, then their order, then their types.
@@ -94,7 +94,7 @@ var typeNames = map[types.Kind]string{
 	types.KindStruct: "row", types.KindList: "array", types.KindMap: "map",
 }
 
-// typeName returns the name that Trino shows for a type. It is not SQL: the names of fields have no quotes.
+// typeName returns the name that Trino shows for a type. The result is not valid SQL, because field names are not quoted.
 func typeName(t *types.Type) string {
 	name, ok := typeNames[t.Kind]
 	if !ok {

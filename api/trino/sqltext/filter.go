@@ -50,9 +50,9 @@ func Translate(set restriction.Set, l *types.SchemaHistory) (*Restrictions, erro
 	return out, nil
 }
 
-// forms maps each predicate to its SQL format string. The format's arguments are either the operands, or the column and the values. In SQL,
-// a comparison with null is never true, even inside NOT. These filters may therefore hide more rows than another engine would, but never
-// fewer.
+// forms maps each predicate to its SQL format string. The format's arguments are either the operands, or the column and the values. In SQL, a
+// comparison with null is never true, even inside NOT. A translated filter may therefore hide more rows in Trino than the same filter hides in
+// another engine, but never fewer.
 var forms = map[string]string{
 	"true": "true", "false": "false", "and": "(%s AND %s)", "or": "(%s OR %s)", "not": "(NOT %s)",
 	"is-null": "(%s IS NULL)", "not-null": "(%s IS NOT NULL)", "is-nan": "is_nan(%s)", "not-nan": "(NOT is_nan(%s))",

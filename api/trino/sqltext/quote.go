@@ -27,7 +27,7 @@ var literalPrefixes = map[types.Kind]string{
 	types.KindString: "", types.KindUUID: "UUID ", types.KindFixed: "X", types.KindBinary: "X",
 }
 
-// literal returns the SQL of a value of types.Condition.
+// literal returns the SQL literal for a value of type t. The value is one of the Values of a types.Condition.
 func literal(t *types.Type, value string) (string, error) {
 	prefix, ok := literalPrefixes[t.Kind]
 	if prefix == "DATE " || prefix == "TIMESTAMP " {

@@ -38,7 +38,8 @@ func (s *SignIn) CheckClient(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Try both authentication styles here. The oauth2 library would try both too, but would return only the second error.
+	// Try both ways of sending the client's credentials: in a header, and in the parameters. The oauth2 library would try both too, but would
+	// return only the second error.
 	styles := []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams}
 	if s.ClientSecret == "" {
 		styles = styles[1:]

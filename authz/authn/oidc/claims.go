@@ -22,8 +22,8 @@ var errClaimType = errors.New("wrong type")
 
 // Mapping defines how the claims of a token become a principal.
 type Mapping struct {
-	// Tenant is the claim with the tenant. It is optional. If Tenant is set, tokens without that claim are refused, because a
-	// principal without a tenant has wider access.
+	// Tenant is the name of the claim that holds the principal's tenant. It is optional. If Tenant is set, tokens without that claim are
+	// refused, because a principal without a tenant has wider access.
 	Tenant string
 	// Name is the claim with the verified name. The default is the verified email address.
 	Name string
@@ -32,8 +32,8 @@ type Mapping struct {
 	// Type is the claim that distinguishes users from services. If it is empty, Kubernetes service accounts are
 	// services, and all other subjects are users.
 	Type string
-	// Types maps values of the Type claim to principal types. The names of the principal types need no mapping. Tokens
-	// with any other value are refused.
+	// Types maps values of the Type claim to principal types. A value that is already the name of a principal type needs no entry. Tokens with
+	// any other value are refused.
 	Types map[string]authz.PrincipalType
 	// Names maps a provider's groups to groups of this cluster. A map key that starts with IDPrefix names a single
 	// principal instead. A provider's user can join a built-in group only through this mapping.
@@ -118,7 +118,7 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 	return p, nil
 }
 
-// lacking returns the names of the missing claims among those that supply the groups and the verified name.
+// lacking checks the claims that supply the groups and the verified name. It returns the names of the missing ones.
 func (m Mapping) lacking(all claims) []string {
 	return all.lacking(m.Groups, cmp.Or(m.Name, "email"), cmp.Or(m.Name, "email_verified"))
 }
@@ -187,8 +187,8 @@ func (m Mapping) overage(all claims) bool {
 	return elsewhere[m.Groups] != nil || m.Groups == "groups" && all["hasgroups"] != nil
 }
 
-// groups returns the principal's groups: the token's groups without built-in names, plus the groups that m.Names assigns. See
-// authn.MapGroups.
+// groups returns the principal's groups. These are the groups in the token, plus the groups that m.Names assigns. If a group in the token has
+// the name of a built-in group, it is left out. See authn.MapGroups.
 func (m Mapping) groups(id string, all claims, omit func(group string, reason error)) ([]string, error) {
 	listed, err := m.groupClaim(all)
 	if err != nil {

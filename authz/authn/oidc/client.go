@@ -16,7 +16,7 @@ import (
 // maxDocument is the longest accepted response of an issuer.
 const maxDocument = 1 << 20
 
-// maxRedirects is the largest number of redirects; all must stay on one host.
+// maxRedirects limits the redirects of one request. All redirects must stay on the same host.
 const maxRedirects = 3
 
 // CheckURL returns an error if a URL can't be used for an issuer or its keys. It must use HTTPS, or an attacker could substitute

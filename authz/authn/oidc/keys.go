@@ -45,8 +45,8 @@ type attempt struct {
 
 type attemptKey struct{}
 
-// fetches tracks the running fetches of issuers' keys. Several requests can share a fetch, so only Tokens.Close cancels it, and
-// not the end of a request.
+// fetches tracks the running fetches of issuers' keys. Several requests can share a fetch, so a fetch continues when a request ends. Only
+// Tokens.Close cancels a fetch.
 type fetches struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -165,9 +165,9 @@ func (k *keySet) refreshed(ctx context.Context) ([]jose.JSONWebKey, error) {
 	return k.keys, k.failure
 }
 
-// startFetch returns the pending fetch, or starts a new one. A new fetch waits until RefetchEvery has passed since the previous
-// fetch, so that tokens with unknown keys can't cause constant requests. If the previous fetch failed, startFetch returns nil
-// instead of waiting. The caller holds the mutex.
+// startFetch returns the pending fetch, or starts a new one. A new fetch first pauses until RefetchEvery has passed since the previous fetch,
+// so that tokens with unknown keys can't cause constant requests. If the previous fetch failed less than RefetchEvery ago, startFetch starts
+// no fetch and returns nil. The caller holds the mutex.
 func (k *keySet) startFetch() (flight <-chan struct{}) {
 	if k.flight != nil {
 		return k.flight

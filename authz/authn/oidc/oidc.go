@@ -144,7 +144,8 @@ func New(opts Options) (*Tokens, error) {
 		keys := &keySet{issuer: name, opts: &t.opts, fetches: &t.fetches, probeRequests: make(chan struct{}, 1)}
 		t.issuers[name] = &issuer{keys: keys, verifier: oidc.NewVerifier(name, keys, &oidc.Config{
 			SupportedSigningAlgs: algorithms,
-			// Tokens.check verifies the audience and the expiry instead, because it supports several audiences and clock skew.
+			// Skip the library's checks of the audience and the expiry. Tokens.check makes these checks, and supports several audiences and clock
+			// skew.
 			SkipClientIDCheck: true, SkipExpiryCheck: true,
 		})}
 	}

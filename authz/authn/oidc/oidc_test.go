@@ -385,8 +385,7 @@ func TestNewKeyIsAcceptedRightAfterAFetch(t *testing.T) {
 	}
 }
 
-// TestOddGroups checks that groups without a usable name are left out of the principal, and
-// that the log names each once.
+// TestOddGroups checks that groups without a usable name are left out of the principal, and that each such group is logged only once.
 func TestOddGroups(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -406,8 +405,8 @@ func TestOddGroups(t *testing.T) {
 	}
 }
 
-// TestGroupOverage checks that the log explains, once, why tokens are refused if the provider has omitted their groups. It also
-// checks that a token is accepted if its groups are in another claim.
+// TestGroupOverage checks that a token is refused if the provider has omitted the token's groups. The log must explain the refusal only once.
+// If the node is configured to read the groups from another claim, the same token must be accepted.
 func TestGroupOverage(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -470,8 +469,7 @@ func TestKeysThatAreTakenOut(t *testing.T) {
 	})
 }
 
-// While a provider is down, tokens with cached keys are accepted, and other tokens can't be verified until the provider
-// is back.
+// While a provider is down, a token is accepted if its signing key is cached. Other tokens can't be verified until the provider is back.
 func TestAProviderThatIsDown(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 )
 
-// SignIn signs people in at an issuer, by the authorization code flow with PKCE. It keeps nothing
-// between Begin and Finish, so that another node can finish.
+// SignIn signs people in at an issuer, by the authorization code flow with PKCE. It keeps no state between Begin and Finish, so the two calls
+// can run on different nodes.
 type SignIn struct {
 	Issuer, ClientID, ClientSecret string
 	// Scopes are requested besides openid. By default, SignIn requests each scope in DefaultScopes that the issuer publishes.
@@ -32,7 +32,7 @@ type SignIn struct {
 // DefaultScopes returns the scopes that a SignIn without Scopes asks for, if the issuer publishes them.
 func DefaultScopes() []string { return []string{"profile", "email", "groups"} }
 
-// Name returns the issuer's name for people.
+// Name returns a name for the issuer that can be shown to users.
 func (s *SignIn) Name() string {
 	if u, err := url.Parse(s.Issuer); err == nil {
 		return u.Host
@@ -40,8 +40,8 @@ func (s *SignIn) Name() string {
 	return s.Issuer
 }
 
-// Begin returns the address at which people sign in. From there the browser returns to the
-// redirect address, with the state and a code.
+// Begin returns the URL of the issuer's sign-in page. After the sign-in, the issuer sends the browser to the given redirect URL. The issuer
+// adds the given state value and an authorization code to the redirect URL.
 func (s *SignIn) Begin(ctx context.Context, redirect, state, verifier string) (string, error) {
 	_, config, err := s.discover(ctx, redirect)
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 // outageInterval limits the time between two probes of an issuer that has failed.
 const outageInterval = 3 * time.Second
 
-// Watch probes the issuers at an interval until the context ends. Without probes, the cached keys would hide an outage from this node,
-// while clients can't get new tokens. An issuer is probed only after its first token has arrived, or if CheckedSince has requested a
-// probe.
+// Watch probes the issuers at an interval until the context ends. During an issuer's outage, clients can't get new tokens. Without probes,
+// this node would not notice the outage, because it has cached the issuer's keys. Watch probes an issuer only after a token from that issuer
+// has arrived, or if CheckedSince has requested a probe.
 func (t *Tokens) Watch(ctx context.Context, interval time.Duration) {
 	var all sync.WaitGroup
 	for _, issuer := range t.issuers {

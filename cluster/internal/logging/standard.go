@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// lineWriter writes the lines of a standard logger to slog. memberlist and net/http use
-// it. memberlist begins its lines with a level in brackets.
+// lineWriter writes the lines of a standard logger to slog. The packages memberlist and net/http log through such a logger. Each line from
+// memberlist begins with a level in brackets.
 type lineWriter struct {
 	to       *slog.Logger
 	repeats  *Repeats

@@ -3,7 +3,8 @@ package wake
 
 import "sync"
 
-// One wakes the goroutine that receives from soon. If that goroutine is busy, its next receive returns at once. One never blocks.
+// One wakes the goroutine that receives from the given channel. If that goroutine is busy, its next receive returns at once. This function
+// never blocks.
 func One(soon chan<- struct{}) {
 	select {
 	case soon <- struct{}{}:

@@ -158,7 +158,7 @@ func auditRow(r *management.AuditRecord, defaultWarehouse string) []string {
 	}
 }
 
-// auditSubject formats a resource or an object of a record.
+// auditSubject formats a resource that an audit record names, such as a table. It returns "" for nil.
 func auditSubject(r *audit.Resource) string {
 	if r == nil {
 		return ""

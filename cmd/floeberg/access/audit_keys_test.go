@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// The audit log must distinguish three keys: a rotated key, its successor, and a key whose name is the successor's id.
+// The audit log must distinguish three keys: an original key, the key that replaces it in a rotation, and a third key that is named after the
+// second key's id.
 func TestAuditTellsKeysApart(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)

@@ -32,7 +32,8 @@ func TestAuditListText(t *testing.T) {
 	}
 }
 
-// If a node does not respond, the command must report an empty list as incomplete. It must not say that no record matches.
+// The test finds no records, and one node does not respond. The command must then report that the list is incomplete. It must not say that no
+// record matches.
 func TestAuditListWithoutANode(t *testing.T) {
 	t.Parallel()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// printAccess prints who has access to the name in args, or to the warehouse.
+// printAccess prints who has access to the namespace, table or view that args names. If args is empty, it prints who has access to the
+// warehouse.
 func printAccess(cmd *cobra.Command, r *cli.Remote, args []string, kind string) (err error) {
 	var name client.Name
 	if len(args) > 0 {
@@ -71,8 +72,8 @@ func kindForAccess(ctx context.Context, r *cli.Remote, name client.Name) (string
 	return string(client.KindNamespace), err
 }
 
-// accessRows returns a row for each holder. It then adds a row for each permit policy that no holder's row mentions, such as a policy
-// for a tenant or an IP address.
+// accessRows returns a row for each holder. It then adds a row for each permit policy that none of those rows mentions. An example is a policy
+// that permits access by tenant or by IP address.
 func accessRows(list *management.AccessList) (rows [][]string) {
 	shown := map[management.PolicyRef]bool{}
 	add := func(who string, h *management.HolderAccess) {

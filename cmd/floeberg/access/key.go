@@ -133,7 +133,8 @@ func showNewKey[B any](cmd *cobra.Command, r *cli.Remote, op management.Operatio
 	})
 }
 
-// secretLost adds advice to an error that leaves it unknown whether the key was created.
+// secretLost handles the error of a request for a new key. If the key may have been created despite the error, secretLost adds the advice to
+// find and revoke the key.
 func secretLost(err error) error {
 	var refusal *client.Error
 	if errors.As(err, &refusal) && refusal.Status < 500 {

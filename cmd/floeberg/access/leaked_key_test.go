@@ -25,9 +25,9 @@ func runbook(t *testing.T) (commands []string) {
 	return commands
 }
 
-// The test runs the commands of docs/authentication.md. The leaked key comes from a rotation, so its id differs from its
-// principal's id. The leaked key was used to create a second key, and the second to create a third. The leaked key and the
-// third key were used to drop tables.
+// The test runs the commands that docs/authentication.md gives for a leaked key. The leaked key comes from a rotation, so its id differs from
+// its principal's id. The test uses the leaked key to create a second key, and uses the second key to create a third. It drops tables with the
+// leaked key and with the third key.
 func TestLeakedKeyRunbook(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)
@@ -88,7 +88,7 @@ func TestLeakedKeyRunbook(t *testing.T) {
 		}
 	}
 
-	// The names that the lists show also work as filters, even the names of revoked keys.
+	// "audit list" and "key list" show keys by name. These names must also work as filters, even after the keys are revoked.
 	stdout, _ := n.Run(t, clitest.ExitDone, "audit", "list", "--principal", "ci", "--action", "DropTable", "--since", "1d")
 	if !strings.Contains(stdout, "sales.orders") {
 		t.Errorf("by name: %s", stdout)

@@ -59,7 +59,7 @@ var (
 	notInNames  = regexp.MustCompile(`[^a-zA-Z0-9.-]+`)
 )
 
-// loginTarget returns the context to log in to, without credentials.
+// loginTarget returns the context in which the login will be saved. The result has no credentials yet.
 func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 	if len(args) > 0 {
 		// Strip the /ui path, because people paste the console's URL. Default to HTTPS, so that a token is not sent in
@@ -144,9 +144,9 @@ func login(cmd *cobra.Command, p *cli.Printer, args []string) error {
 
 func hasKey(c contexts.Context) bool { return c.Token != "" && !authn.IsLoginToken(c.Token) }
 
-// keepKey refuses to overwrite a context whose API key may still be valid, because the context may hold the only copy of that
-// key. successor is the principal id of the new key. If the old key has the same principal, as after a rotation, the context
-// may be overwritten.
+// keepKey returns an error if a login would overwrite a saved API key that may still be valid. The context may hold the only copy of that key.
+// The parameter successor is the principal id of the new key. If both keys belong to the same principal, as after a rotation, keepKey allows
+// the overwrite.
 func keepKey(cmd *cobra.Command, old contexts.Context, successor string) error {
 	if !hasKey(old) {
 		return nil
@@ -241,7 +241,7 @@ func readKey(cmd *cobra.Command) (string, error) {
 	return string(key), cmp.Or(lines.Err(), err)
 }
 
-// callerOf verifies the token of a context.
+// callerOf sends the context's token to the cluster, and returns the principal that the token identifies.
 func callerOf(cmd *cobra.Command, c contexts.Context) (*management.Caller, error) {
 	nodes, err := cli.ClientFor(cmd, c)
 	if err != nil {
@@ -257,7 +257,7 @@ func LogoutCommand() *cobra.Command {
 		"The context keeps its address and CA for the next login. A saved API key is deleted, but stays valid.", logout))
 }
 
-// withContextFlag adds the flag that cli.SavedContext reads.
+// withContextFlag adds the flag --context, which selects a saved context; see cli.SavedContext.
 func withContextFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().String("context", "", "name of the context (default the current one)")
 	return cmd

@@ -48,7 +48,7 @@ warehouse none.
 	return cmd
 }
 
-// policySet is a connection and the selected set of policies.
+// policySet is a connection to the nodes, with the query parameters that select one set of policies.
 type policySet struct {
 	*cli.Remote
 	query url.Values
@@ -69,7 +69,7 @@ func policyQuery(cmd *cobra.Command) (url.Values, error) {
 		return nil, err
 	}
 	if warehouse == "" {
-		// Most often this is an unset shell variable, and not a request for the cluster's policies.
+		// An empty value most often comes from an unset shell variable. So don't treat it as a request for the cluster's policies.
 		return nil, cli.Usagef("--warehouse is empty: omit it for the policies of the cluster")
 	}
 	query.Set("warehouse", warehouse)
@@ -101,7 +101,7 @@ func policyShowCommand(open openPolicies) *cobra.Command {
 	return cmd
 }
 
-// version returns a version of the policies, the current one if number is nil.
+// version returns one version of the policies, selected by its number. If the number is nil, it returns the current version.
 func (p *policySet) version(ctx context.Context, number *uint64) (*management.PolicyVersion, error) {
 	query := maps.Clone(p.query)
 	if number != nil {
@@ -124,7 +124,7 @@ func policyTitle(v *management.PolicyVersion) string {
 	return title
 }
 
-// termsFlags adds the flags that put and rollback share.
+// termsFlags adds the flags that "policy put" and "policy rollback" share.
 func termsFlags(cmd *cobra.Command) func() management.PolicyTerms {
 	flags := cmd.Flags()
 	flags.SortFlags = false

@@ -13,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// confirmPolicies asks for confirmation if new policies would deny recent requests that the current ones allow, or if the new
-// text contains no policy. With --yes it does nothing. The callback load returns the new text.
+// confirmPolicies asks for confirmation before a risky change of the policies. A change is risky if it would deny recent requests that are
+// allowed now. A change is also risky if the new text contains no policy. With --yes, confirmPolicies does nothing. The callback load returns
+// the new text.
 func confirmPolicies(cmd *cobra.Command, p *policySet, confirm func(prompt string) error, load func() (string, error)) error {
 	if yes, err := cmd.Flags().GetBool("yes"); err != nil || yes {
 		return err
@@ -40,8 +41,8 @@ func confirmPolicies(cmd *cobra.Command, p *policySet, confirm func(prompt strin
 	if ask {
 		fmt.Fprintf(p.Err, "%d of the last %d requests would be denied, which the current policies allow (policy try lists them)\n", denied, trial.Decisions)
 	}
-	// A cluster without policies denies everything, so always ask in that case. A warehouse needs no policies of its own, so
-	// ask only on a terminal.
+	// If the new text has no policy and is for the cluster, always ask, because the cluster would deny everything. If that text is for a
+	// warehouse, ask only on a terminal, because a warehouse needs no policies of its own.
 	if policies == 0 && (!p.query.Has("warehouse") || cli.IsTerminal(cmd.InOrStdin())) {
 		fmt.Fprintln(p.Err, "the text has no policy")
 		ask = true

@@ -111,7 +111,8 @@ func (s *testServer) try(t *testing.T, key, verb, path string) string {
 	return strings.Join(names, ",")
 }
 
-// Each example is added to the default policies, as the page advises.
+// examplePermissions lists the requests that each example in docs/policies.md must allow or deny. The test adds each example to the default
+// policies, as that page advises.
 func TestPolicyExamplesOfTheManual(t *testing.T) {
 	t.Parallel()
 	s, tried := newTestServer(t), 0
@@ -128,7 +129,7 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 			text = cedar.DefaultText + text
 		}
 		var put management.PolicyChange
-		// Each permit with a mask causes one warning, because it also grants access.
+		// Each permit policy that sets a mask causes one warning, because such a policy also grants access.
 		s.RunJSON(t, &put, "policy", "put", clitest.PolicyFile(t, text), "--yes")
 		if len(put.Warnings) != strings.Count(text, "@column_mask") {
 			t.Errorf("example %s: %+v", id, put.Warnings)

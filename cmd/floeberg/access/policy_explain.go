@@ -158,7 +158,7 @@ func writeExplanation(w io.Writer, e *management.PolicyExplanation) error {
 	return err
 }
 
-// writeRestrictions prints the row filters and column masks of an allowed load.
+// writeRestrictions prints the row filters and column masks that apply when the principal loads the table.
 func writeRestrictions(w io.Writer, e *management.PolicyExplanation) error {
 	if len(e.Restrictions) == 0 {
 		return nil

@@ -24,7 +24,7 @@ func TestPolicyCommands(t *testing.T) {
 		return path
 	}
 
-	// Putting the output of "policy get" back creates no new version.
+	// If "policy put" gets the unchanged output of "policy get", it creates no new version.
 	readyMade, stderr := n.Run(t, clitest.ExitDone, "policy", "get")
 	if !strings.Contains(readyMade, `@id("admin")`) || !strings.Contains(stderr, "version 0") {
 		t.Fatalf("%q %q", readyMade, stderr)

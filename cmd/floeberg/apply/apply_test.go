@@ -23,7 +23,7 @@ const (
 	permitGuests     = `@id("guests") permit (principal in Floeberg::Group::"guests", action in Floeberg::Action::"Read", resource);`
 )
 
-// The teams are those of docs/grants.md.
+// An export from one cluster, applied to another cluster, must reproduce the permissions. The test uses the three teams of docs/grants.md.
 func TestApplyCopiesThreeTeams(t *testing.T) {
 	t.Parallel()
 	from, to := startServer(t), startServer(t)
@@ -232,8 +232,8 @@ func TestApplyAsksBeforeDeletingSooner(t *testing.T) {
 	for _, file := range []string{warehouseSection, salesSection} {
 		still.apply(t, clitest.ExitFailed, file+"properties = {}", "--prune", "remove property", "! this can delete data sooner", "--yes")
 	}
-	// The retention moves from the warehouse to the namespace and back. Each time, apply sets it in the new place before
-	// removing it from the old place.
+	// The retention property moves from the warehouse to the namespace and back. Each time, apply must set the property in the new place first,
+	// and only then remove the property from the old place.
 	n.apply(t, clitest.ExitDone, warehouseSection+"maintenance = 'all'\nproperties = {}\n"+salesSection+age+"900000000",
 		"--prune --yes", "sales] set property", "set maintenance", "default] remove property")
 	n.apply(t, clitest.ExitDone, warehouseSection+age+"900000000\n"+salesSection+"properties = {}", "--prune --yes",

@@ -56,7 +56,7 @@ func (r *applyRepository) shell(t *testing.T, code int, script string, env ...st
 	return string(output)
 }
 
-// trigger runs the steps that the page's workflow has for an event, and returns their log.
+// trigger simulates a GitHub Actions event. It runs the steps that the workflow in docs/apply.md has for that event, and returns their log.
 func (r *applyRepository) trigger(t *testing.T, event string, code int) (log string) {
 	t.Helper()
 	var workflow struct {

@@ -17,7 +17,7 @@ func isNoSuchKey(err error) bool {
 	return ok && refusal.Type == "NoSuchKeyException"
 }
 
-// namesKey reports whether holder, as written in a file, refers to the stored API key by the key's name or id.
+// namesKey reports whether a holder from a TOML file refers to the given stored API key. The file may use the key's name or its id.
 func namesKey(holder string, stored management.GrantHolder) bool {
 	return strings.HasPrefix(holder, keyPrefix) && (holder == stored.String() || holder == exactHolder(stored))
 }
@@ -46,8 +46,9 @@ func (p *plan) warnEnded(at value, holder string) {
 	p.warnf("%v", at.errorf("API key %s has ended: remove it here, or create it again", strings.TrimPrefix(holder, keyPrefix)))
 }
 
-// endedGrantees finds the expired or revoked keys that match holder and have grants on, above or below a place. It returns the keys as
-// KIND:ID (see exactHolder). It searches the grants instead of the list of keys, because a grant remains after its key's record is deleted.
+// endedGrantees returns the expired or revoked API keys that match a holder from a file. It considers only keys that have a grant on, above or
+// below the given place. Each result has the form KIND:ID (see exactHolder). The function searches the grants instead of the list of keys,
+// because a grant remains after the key's record is deleted.
 func (l *live) endedGrantees(ctx context.Context, on place, holder string) []string {
 	exact := map[string]bool{}
 	for _, g := range l.grants(ctx, on) {

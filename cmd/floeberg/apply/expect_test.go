@@ -19,7 +19,7 @@ func printedPlanID(t *testing.T, output string) string {
 	return match[1]
 }
 
-// reviewedFlags makes a dry run, and returns the flags that apply its plan.
+// reviewedFlags makes a dry run, and returns the flags that make apply expect exactly the plan of that dry run.
 func (n *testServer) reviewedFlags(t *testing.T, sections string) string {
 	t.Helper()
 	_, stderr := n.Run(t, exitDiffers, "apply", lakeFile(t, sections), "--prune", "--dry-run")

@@ -74,7 +74,8 @@ func (e *exporter) addSettings(on place, wh *management.Warehouse) {
 	if wh.HostStyle {
 		all["path-style"] = false
 	}
-	// Keep the root if any exported setting is specific to this store. A cluster with a different root then does not apply these settings.
+	// Omit a root that comes from the nodes' configuration, unless another exported setting is specific to this store. Such a setting needs the
+	// root in the file: apply skips the setting on a cluster with a different root.
 	if wh.FromSettings && !slices.ContainsFunc(sortedKeys(all), func(key string) bool { return ofStore(key, all[key]) && key != "root" }) {
 		delete(all, "root")
 		e.add(on, "# The root and the store are in the nodes' configuration.")

@@ -13,7 +13,7 @@ func TestApplyReportsErrorsWithTheirLine(t *testing.T) {
 	n := startServer(t)
 	n.RunAll(t, "key create old", "key revoke old --yes")
 	n = n.unchanging(t)
-	// The error is in the last line of each text, or in the line that ends with ¶.
+	// Each text has one error. If a line ends with ¶, the error is in that line. Otherwise the error is in the last line.
 	for text, cause := range map[string]string{
 		"[namspace.default.hr]":                                     `did you mean "namespace"`,
 		"[namespace.hr]":                                            "a name is missing",

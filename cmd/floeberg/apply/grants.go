@@ -62,8 +62,8 @@ func (l *live) portableHolder(ctx context.Context, h management.GrantHolder) str
 	return h.String()
 }
 
-// resolveHolder resolves a holder as written in a file. It returns the matching holders as KIND:ID (see exactHolder), but only
-// those with grants on, above or below the given place. It fails if the holder is unknown.
+// resolveHolder converts a holder from a TOML file to the matching stored holders, in the form KIND:ID (see exactHolder). It finds keys and
+// users through their grants on, above or below the given place, so it may omit those without such a grant. It fails if the holder is unknown.
 func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder string) []string {
 	if strings.HasPrefix(holder, authz.HolderGroup) {
 		return []string{holder}
@@ -95,16 +95,16 @@ func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder str
 	})
 }
 
-// checkTenant fails if a grant or restriction is limited to a tenant, and that tenant differs from the argument own. A file can't
-// express this limit, so the same entry in a file would apply to the groups of all tenants.
+// checkTenant fails if a grant or restriction is limited to a tenant other than the accepted one. The parameter own is the accepted tenant, or
+// "" for none. A file can't express a limit to a tenant, so the same entry in a file would apply to the groups of all tenants.
 func (l *live) checkTenant(on place, tenant, own string) {
 	if tenant != "" && tenant != own {
 		l.fail(fmt.Errorf("%s has a grant or exemption only for tenant %s, which a file can't express: write that section by hand, and apply it with a key of that tenant", on, tenant))
 	}
 }
 
-// planGrants plans the changes to the grants that one section (top) manages. The slice claimed contains top and the sections
-// below it. planGrants compares the grants that these sections declare with the cluster's grants.
+// planGrants plans the changes to the grants that the section "top" manages. The slice "claimed" holds that section and all sections below it.
+// planGrants compares the grants in these sections with the grants in the cluster.
 func (p *plan) planGrants(ctx context.Context, top *section, claimed []*section) {
 	current, held, wanted := p.grants(ctx, top.place), map[string]bool{}, map[string][]grant{}
 	for _, g := range current {

@@ -173,8 +173,8 @@ func (l *live) hasTable(ctx context.Context, on place) bool {
 	})
 }
 
-// grants returns the grants on, above and below a place. It fails if the caller lacks permission to see some of the grants that
-// the place's section manages.
+// grants returns the grants on, above and below a place. The caller must be allowed to see every grant that a section for this place would
+// manage. Otherwise the method fails.
 func (l *live) grants(ctx context.Context, on place) []management.Grant {
 	if !l.hasWarehouse(ctx, on.warehouse) {
 		return nil

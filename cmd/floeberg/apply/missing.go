@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// checkMissing warns about a section that has masks or filters for a place that does not exist. If a similar object exists, the
-// section is probably mistyped, and the plan fails.
+// checkMissing handles a section that has masks or filters, but describes a place that does not exist. It normally adds a warning. If an
+// object with a similar name exists, the section is probably mistyped, so checkMissing fails the plan.
 func (p *plan) checkMissing(ctx context.Context, s *section) {
 	similar := p.willExist(ctx, place{kindNamespace, s.warehouse, s.path})
 	if s.kind == kindTable && p.exists(ctx, s.parent()) {
@@ -19,8 +19,8 @@ func (p *plan) checkMissing(ctx context.Context, s *section) {
 	p.warnf("%s does not exist, so its masks and filters protect nothing now: check that it was not renamed", s)
 }
 
-// checkWildcards refuses a section whose name looks like a pattern, unless an object has exactly that name. An empty section for
-// a table is always accepted, so that users can remove existing permissions on such a name.
+// checkWildcards refuses a section if the section's name contains a wildcard character and no object has exactly that name. An empty section
+// for a table is always accepted, so that users can remove existing permissions on such a name.
 func (p *plan) checkWildcards(ctx context.Context, s *section) {
 	createsNamespace := s.kind == kindNamespace && !s.dropped
 	if !createsNamespace && len(s.grants)+len(s.restrictions) == 0 {

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// readsClearly reports whether the analysts can bypass the restrictions on the table orders: they can load it or get
-// credentials for it, or Trino would show them unmasked emails or unfiltered rows.
+// readsClearly reports whether the analysts can bypass the restrictions on the table "orders". They can if they may load the table or get its
+// credentials. They also can if Trino would show them unmasked emails or unfiltered rows.
 func readsClearly(t *testing.T, analyst *testServer, namespace string) bool {
 	t.Helper()
 	for _, route := range []string{"", "/credentials"} {
@@ -68,7 +68,7 @@ func TestApplyInterruptedAtEachRequest(t *testing.T) {
 		n.apply(t, clitest.ExitDone, file, "--prune --yes")
 		exports = append(exports, n.exported(t))
 	}
-	// In each run, the proxy drops the request or the response of the first change. The next run must resume the work.
+	// The proxy interrupts each run at its first change, by dropping either the request or the response. The next run must resume the work.
 	var delivers atomic.Bool
 	cut := n.behind(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if isChange(r) {

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// The kinds of places. Tables and views share their names and grants, so kindTable stands for both.
+// The kinds of places. A table and a view can't have the same name, and grants treat both alike. So kindTable stands for both.
 const (
 	kindCluster   = "cluster"
 	kindWarehouse = "warehouse"
@@ -64,7 +64,7 @@ func (p place) covers(other place) bool {
 	return p.kind == kindCluster || (p.warehouse == other.warehouse && p.resource().Covers(other.resource()))
 }
 
-// claims reports whether the section for p manages the grants and restrictions on other.
+// claims reports whether a section for the place p manages the grants and restrictions on the other place.
 func (p place) claims(other place) bool {
 	return p.is(other) || (p.kind == kindNamespace && p.covers(other))
 }

@@ -51,8 +51,8 @@ type step struct {
 	at    value
 	phase phase
 	rank  int // the order within the phase
-	// If identity is set, it replaces Change in the hash that forms the plan's id. A step sets it if the text in Change omits
-	// details, or depends on who runs the command.
+	// identity optionally replaces Change as the input for the plan's id, which is a hash. It is needed if the text in Change omits details, or
+	// if that text depends on who runs the command.
 	identity string
 	// holder is set if the step changes a grant. policies is set if the step updates policies.
 	holder   string
@@ -116,8 +116,7 @@ func (p *plan) add(on place, at value, in phase, change string) *step {
 	return s
 }
 
-// needsPrune is called for a step that removes something. Unless --prune is set, it gives the step the status kept, so that the
-// step does not run.
+// needsPrune marks a step as a removal, which runs only with --prune. Without that flag, it sets the step's status to "kept".
 func (p *plan) needsPrune(s *step) {
 	if !p.prune {
 		s.Status, s.Risk = kept, ""

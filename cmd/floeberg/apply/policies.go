@@ -25,7 +25,8 @@ type policies struct {
 	// file is the file that contains the text, and linesBefore is the number of lines before the text.
 	file        string
 	linesBefore int
-	// hasEscapes is true if the text is a TOML string with escape sequences. Its line numbers may then differ from those of the file.
+	// hasEscapes is true if the text is a TOML string with escape sequences. Line numbers in the text may then differ from line numbers in the
+	// file.
 	hasEscapes bool
 }
 
@@ -80,8 +81,8 @@ func (p *policies) canonical() string {
 	return strings.TrimPrefix(strings.TrimSpace(text)+"\n", "\n")
 }
 
-// beyond returns the names of the policies that are in p but not in other. The result permits is true if any of these policies
-// permits access. The result limits is true if any of them forbids or restricts access.
+// beyond returns the names of the policies that p has and the other set lacks. If any of these policies permits access, the result named
+// permits is true. If any of them forbids or restricts access, the result named limits is true.
 func (p *policies) beyond(other *policies) (names []string, permits, limits bool) {
 	restricting := p.set.Restricting()
 	for _, ref := range p.set.Without(other.set) {
@@ -131,7 +132,7 @@ func (p *plan) planPolicies(ctx context.Context, s *section) {
 	}
 }
 
-// policiesAfter returns the policies of the cluster or a warehouse after the plan, or nil if they are unknown.
+// policiesAfter returns the policies that the cluster or a warehouse will have once the plan has run, or nil if they are unknown.
 func (p *plan) policiesAfter(ctx context.Context, on place) *cedar.Set {
 	return cmp.Or(p.section(on).policies, p.policies(ctx, on.warehouse), &policies{}).set
 }

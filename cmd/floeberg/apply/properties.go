@@ -21,8 +21,8 @@ import (
 
 const riskDeletion = "this can delete data sooner"
 
-// maxRank is larger than the depth of any namespace. So the rank -maxRank sorts before all steps that are ranked by depth, and
-// maxRank sorts after them.
+// maxRank is larger than the depth of any namespace. A step's rank is its order within a phase, and changes of retention properties are ranked
+// by namespace depth. So a step with the rank -maxRank runs before those changes, and a step with maxRank runs after them.
 const maxRank = 100
 
 func (p *plan) planProperties(ctx context.Context, s *section) {
@@ -57,7 +57,7 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 
 var keyName = regexp.MustCompile(`(?i)(api|sse)[-_.]?key`)
 
-// namesSecret reports whether the value of a property or a client setting should stay out of Git.
+// namesSecret reports whether the key of a property or client setting suggests a secret value, which should stay out of Git.
 func namesSecret(key string) bool { return usertext.NamesSecret(key) || keyName.MatchString(key) }
 
 // checkProperty validates a property as the nodes do, except for the checks that need the cluster's state.
@@ -122,7 +122,8 @@ func (p *plan) inherited(ctx context.Context, on place, key string) (before, aft
 	return cmp.Or(current, before), cmp.Or(s.properties[key].text(), after)
 }
 
-// orderByRetention sets the step's phase, so that changes that retain less data run after changes that retain more.
+// orderByRetention sets the phase of a step that changes a property. A step that shortens the retention of data gets a later phase than the
+// other steps.
 func (s *step) orderByRetention(key, from, to string) {
 	s.phase = phaseKeepData
 	for i, before := range retention(key, from) {

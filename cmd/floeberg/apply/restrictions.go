@@ -86,8 +86,8 @@ func (l *live) ruleOf(ctx context.Context, r management.Restriction) rule {
 	}}
 }
 
-// planRestrictions plans the changes to the masks and filters that one section (top) manages. The slice claimed contains top and
-// the sections below it. planRestrictions compares the rules that these sections declare with the cluster's rules.
+// planRestrictions plans the changes to the masks and filters that the section "top" manages. The slice "claimed" holds that section and all
+// sections below it. planRestrictions compares the rules in these sections with the rules in the cluster.
 func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*section) {
 	if top.kind == kindWarehouse {
 		return
@@ -159,8 +159,8 @@ func (p *plan) createRule(ctx context.Context, top, on place, r rule) *step {
 // inconclusive, it asks a node to validate r and to compute r's id and coverage.
 func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) (int, *management.Coverage) {
 	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
-	// Trust a match by name only if the caller can list keys. Otherwise the stored rule may refer to an earlier API key
-	// with the same name.
+	// The comparison above matches API keys by name. Trust that match only if the caller can list keys. If the caller can't, the stored rule may
+	// refer to an earlier key with the same name.
 	if i >= 0 && p.validKeys(ctx) != nil {
 		return i, current[i].Coverage
 	}
@@ -193,8 +193,8 @@ func (l *live) preview(ctx context.Context, on place, r rule) (*management.Restr
 	return client.Send(ctx, l.client, management.OpPreviewRestriction.In(on.warehouse), r.ChangeRestriction)
 }
 
-// updateRule plans the updates of an existing rule: it changes AllowDefinerViews, and extends a mask created by release
-// 0.5 to nested fields.
+// updateRule plans the updates of an existing rule. There are two kinds of update. One changes AllowDefinerViews. The other extends a mask to
+// nested fields, because a mask from release 0.5 does not cover them.
 func (p *plan) updateRule(ctx context.Context, on place, r rule, old management.Restriction) {
 	lacksNested := old.Type == management.TypeMask && !old.Nested
 	if ended := p.endedKeys(ctx, on, r); len(ended) > 0 { // The nodes refuse to update such a rule.

@@ -27,7 +27,8 @@ var settings = map[string]func(value) any{
 	"root": func(v value) any { return readLocation(v) }, "allow-locations": func(v value) any { return v.set(readLocation) },
 }
 
-// storeOrAddress matches the client settings that could point clients to another cluster's store or services.
+// storeOrAddress matches client settings that configure an object store or contain a URL. If such a setting is copied from another cluster, it
+// could point clients to that cluster's store or services.
 var storeOrAddress = regexp.MustCompile(`"(s3|gcs|adls|client)\.|://`)
 
 // ofStore reports whether a setting is specific to the warehouse's store, and so is valid only for a warehouse with the same root.
@@ -129,7 +130,7 @@ func readMaintenance(v value) any {
 	return canonicalParts(parts)
 }
 
-// canonicalParts returns all, off, or a sorted list of the parts of maintenance.
+// canonicalParts normalizes the value of the maintenance setting. It returns "all", "off", or a sorted list such as "compact,expire".
 func canonicalParts(text string) string {
 	parts := slices.Compact(slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " "))))
 	return strings.Replace(strings.Join(parts, ","), "compact,expire,manifests,orphans", "all", 1)

@@ -19,12 +19,12 @@ import (
 // file is a TOML file, with the errors found so far.
 type file struct {
 	name, text string
-	// offsets has the position of each key and list item, by value.path.
+	// offsets has the byte offset of each TOML key and list item. The map key is the item's path, as in the field value.path.
 	offsets map[string]int
 	errs    []error
 }
 
-// value is a key's value or a list item in a TOML file. Its methods record an error in the file if the value has the wrong type.
+// value is a key's value or a list item in a TOML file. If the value has the wrong type, its methods add an error to file.errs.
 type value struct {
 	file   *file
 	path   string
@@ -84,7 +84,8 @@ func (f *file) index(path string, n *unstable.Node) {
 	}
 }
 
-// errorAt adds the position to an error, and a likely cause if the line has a pasted character or a backslash.
+// errorAt adds the file name and line number to an error. It also adds a hint if the line has a likely cause: a backslash, or a look-alike
+// character such as a typographic quote.
 func (f *file) errorAt(line int, err error) error {
 	lines := strings.Split(f.text, "\n")
 	text := lines[min(line, len(lines))-1]
@@ -176,7 +177,8 @@ func (v value) set(read func(value) string) []string {
 	return slices.Compact(texts)
 }
 
-// flatten returns the scalars of a table by their dotted keys, so that gc.enabled needs no quotes.
+// flatten collects the scalars of a TOML table and of its nested tables, and joins their keys with dots. TOML parses an unquoted key such as
+// gc.enabled as a nested table, so users need not quote such keys.
 func (v value) flatten(prefix string, into map[string]value) map[string]value {
 	for _, key := range v.keys() {
 		item := v.get(key)

@@ -46,8 +46,8 @@ func (p *plan) hasOtherRoot(ctx context.Context, name string) bool {
 	return root != nil && wh != nil && root != wh.Root
 }
 
-// createWarehouse adds the creation of a warehouse to the plan, and returns the warehouse as it will be then. The request has
-// only the settings that the node needs to test the store.
+// createWarehouse adds a step that creates a warehouse, and returns the warehouse as it will be after that step. The step's request has only
+// the settings that the node needs to test the store.
 func (p *plan) createWarehouse(s *section) *management.Warehouse {
 	body := management.CreateWarehouse{Name: s.warehouse, Region: s.at.get("region").text()}
 	if body.Root, _ = s.settings["root"].(string); body.Root == "" {

@@ -1,5 +1,5 @@
-// Package bench measures Iceberg REST catalogs: response times, requests per second, errors and
-// the server's resources for each operation.
+// Package bench measures Iceberg REST catalogs. For each operation, it reports response times, requests per second, errors and the server's
+// resource usage.
 package bench
 
 import (
@@ -22,7 +22,7 @@ import (
 
 // Options configure a run.
 type Options struct {
-	// Client is connected to the catalog. The measured connections are spread over its addresses.
+	// Client is connected to the catalog. The benchmark spreads its connections over the client's addresses.
 	Client *client.Client
 	// Operations are the names of the operations to measure; default is all.
 	Operations []string
@@ -44,9 +44,9 @@ type Options struct {
 }
 
 const (
-	// minWorkers is the smallest number of workers whose tables fill one page of a listing.
+	// minWorkers is the smallest number of workers. Each worker has three tables, so this many workers fill one page of a table listing.
 	minWorkers = 34
-	// setupRequests is the number of concurrent requests before and after the measurements.
+	// setupRequests is the number of concurrent requests during setup and cleanup.
 	setupRequests = 16
 )
 

@@ -40,7 +40,7 @@ func TestBench(t *testing.T) {
 	n.CreateSampleTables(t)
 	before := namespaces(t, n)
 	var report bench.Report
-	// With a rate, all requests are sent, however slow the machine is.
+	// With --rate, the command sends a fixed number of requests, however slow the machine is.
 	n.RunJSON(t, &report, "bench", "--duration", "60ms", "--rate", "200", "--connections", "1,3")
 	var found []string
 	all := []string{"namespace-create", "namespace-drop", "namespace-list", "namespace-get", "table-list", "table-load",
@@ -95,8 +95,8 @@ func TestBenchRefuses(t *testing.T) {
 	}
 }
 
-// Failed requests are counted by their status, and the command fails. The command still removes its tables, including any whose
-// creation had an unknown outcome.
+// If requests fail, the command counts them by HTTP status, and then fails too. It still removes its tables. This includes tables for which
+// the create request had an unknown outcome.
 func TestBenchWithErrors(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)
@@ -155,7 +155,8 @@ func TestBenchWithCredential(t *testing.T) {
 	}
 }
 
-// A server on another machine has its warehouse in a directory that does not exist here.
+// The command must work with a server on another machine. A proxy simulates such a server: it replaces the warehouse's location with a
+// directory that does not exist on this machine.
 func TestBenchOfAnotherMachine(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)

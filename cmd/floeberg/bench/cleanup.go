@@ -42,8 +42,8 @@ func (r *run) cleanUp(ctx context.Context) error {
 	}
 }
 
-// removeFiles removes the metadata files of a dropped table, and the files that writeList wrote: servers don't
-// delete all of them.
+// removeFiles empties the metadata directory of a dropped table, because servers don't delete all files there. The directory also holds the
+// manifests and manifest lists that the benchmark wrote itself.
 func (r *run) removeFiles(location string) error {
 	if !r.local || location == "" {
 		return nil
@@ -85,8 +85,8 @@ func (r *run) left(ctx context.Context) (names []client.Name, err error) {
 	return names, nil
 }
 
-// remove drops a table or a namespace. It first removes a table's snapshots, because their manifest lists may never have been
-// written. Some servers delete none of a table's files if they can't read these lists.
+// remove drops a table or a namespace. For a table, it first removes the snapshots, because the benchmark may never have written their
+// manifest lists. If a manifest list is missing, some servers delete none of the table's files.
 func (r *run) remove(ctx context.Context, name client.Name) error {
 	kind, location := client.KindNamespace, ""
 	if len(name) == 2 {

@@ -92,7 +92,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 		if report == nil {
 			return err
 		}
-		// If only the removal of the tables failed, the results are still good.
+		// Print the results even if Run has returned an error. They are still valid if only the cleanup failed.
 		if err = cmp.Or(printBench(r, report, report.Table(), report.Results), err); err != nil || !*slo {
 			return cmp.Or(err, report.Err())
 		}
@@ -122,7 +122,8 @@ func compareBench(r *cli.Remote, files []string) error {
 	return printBench(r, t, t, nil)
 }
 
-// printBench prints t in the selected format, or prints value if that format is JSON. The HTML format also has plots of the results.
+// printBench prints the table t in the selected format. For JSON, it prints the parameter value instead. For HTML, it adds plots of the
+// results.
 func printBench(r *cli.Remote, value any, t *Table, results []Result) error {
 	return r.Print(value, func(w io.Writer) error {
 		switch r.Format {

@@ -20,9 +20,9 @@ type schedule struct {
 	begun      atomic.Int64
 }
 
-// next returns the time from which the next request is measured. At a fixed rate, a request that had to wait for a free
-// connection is measured from the time at which it was due. Otherwise that wait would not be counted, and a slow server would
-// look faster than it is (coordinated omission). All requests are sent, even if that takes longer than planned.
+// next returns the start time for measuring the next request's latency. At a fixed rate, this is the time at which the request was due, even
+// if the request had to wait for a free connection. If that wait were not counted, a slow server would look faster than it is (coordinated
+// omission). At a fixed rate, all scheduled requests are sent, even if that takes longer than planned.
 func (s *schedule) next(ctx context.Context) (due time.Time, ok bool) {
 	if s.rate == 0 {
 		now := time.Now()

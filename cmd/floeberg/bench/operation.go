@@ -88,7 +88,8 @@ func phases() []phase {
 		write("append-shared", writers, (*worker).appendShared),
 		write("transaction", most, (*worker).transaction),
 		{"mixed", most, [][]*request{append(slices.Repeat([]*request{{"mixed-read", false, loadTable}}, 9), &request{"mixed-write", true, appendOwn})}},
-		// These are last, because a server deletes the files of dropped tables in the background.
+		// Measure table-create and table-drop last. A server deletes the files of dropped tables in the background, which would slow down later
+		// measurements.
 		{"table-create", most, [][]*request{{{"table-create", true, func(w *worker, ctx context.Context) error {
 			t, err := w.createTable(ctx)
 			if err != nil {
@@ -99,7 +100,7 @@ func phases() []phase {
 	}
 }
 
-// get returns an operation that reads a path below the namespaces.
+// get returns a function that sends a GET request. The callback returns the part of the URL that follows /namespaces.
 func get(path func(*worker) string) func(*worker, context.Context) error {
 	return func(w *worker, ctx context.Context) error {
 		_, _, err := w.send(ctx, http.MethodGet, w.prefix+"/namespaces"+path(w), nil)
@@ -161,7 +162,8 @@ func (w *worker) rename(ctx context.Context) error {
 	return err
 }
 
-// leave queues a newly created table or namespace for the drop requests, unless err is set. It returns err.
+// leave adds a newly created table or namespace to the objects that the drop requests will remove. If err is set, leave adds nothing. It
+// returns err.
 func (w *worker) leave(path string, err error) error {
 	if err == nil {
 		w.mu.Lock()

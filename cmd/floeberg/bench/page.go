@@ -13,7 +13,7 @@ import (
 //go:embed page.css
 var style string
 
-// rowHeight is the height of a bar in a plot with the space below it.
+// rowHeight is the height of one bar in a plot, including the space below the bar.
 const rowHeight = 24
 
 // WriteHTML writes a page with a table, and plots of the results. It avoids html/template, because that package prevents the

@@ -30,8 +30,8 @@ var schema = object{"type": "struct", "schema-id": 0, "fields": []object{
 // during the whole run.
 const maxSnapshots = 20
 
-// maxManifests is the length of the manifest list at which the first worker merges the manifests. Iceberg's Java
-// library has the same threshold.
+// maxManifests limits the length of a manifest list. When a list has this many manifests, the first worker merges them. Iceberg's Java library
+// has the same threshold.
 const maxManifests = 100
 
 // table is a table as a server last returned it.

@@ -18,7 +18,8 @@ var (
 	memoryMetric = regexp.MustCompile(`(?m)^process_resident_memory_bytes (\S+)`)
 )
 
-// usage reads the resource usage of the named local processes or, if there are none, the metrics of each node.
+// usage returns the server's resource usage. If Options.PIDs is set, it reads the usage of those local processes. Otherwise it reads the
+// metrics of each node.
 func (r *run) usage(ctx context.Context) (*usage, error) {
 	all := &usage{}
 	for _, pid := range r.PIDs {

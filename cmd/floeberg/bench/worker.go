@@ -85,7 +85,7 @@ func (w *worker) ensureTables(ctx context.Context) (err error) {
 	return err
 }
 
-// pauseAfterError limits the load on a server that refuses everything at once.
+// pauseAfterError is how long a worker waits after a failed request. It limits the load on a server that refuses every request immediately.
 const pauseAfterError = 50 * time.Millisecond
 
 // work sends requests until the schedule ends.

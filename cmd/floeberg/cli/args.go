@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// NoArgs returns an error if there are any arguments. A stray argument is most often a misspelled command, or a boolean flag's
-// value without the equals sign that it needs.
+// NoArgs returns an error if there are any arguments. A stray argument is most often a misspelled command, or comes from writing "--flag
+// false" instead of "--flag=false".
 func NoArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -19,7 +19,7 @@ func NoArgs(cmd *cobra.Command, args []string) error {
 	return Usagef("unexpected argument %q%s (see %s --help)", args[0], DidYouMean(cmd, args[0], ""), cmd.CommandPath())
 }
 
-// OneArg requires one argument, described by what.
+// OneArg requires one argument. The parameter "what" describes the argument in the error message.
 func OneArg(what string) cobra.PositionalArgs { return ExactArgs(1, what) }
 
 // ExactArgs requires n arguments. The parameter "what" describes them in the error message. An empty argument is an error: most
@@ -36,7 +36,7 @@ func ExactArgs(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// AtMostOneArg allows one argument that is not empty.
+// AtMostOneArg accepts zero arguments or one argument. An empty argument is an error.
 func AtMostOneArg(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) > 1:
@@ -90,8 +90,7 @@ func KeyValues(flag string, given []string) (map[string]string, error) {
 	return out, nil
 }
 
-// KeyChanges parses arguments of the forms KEY=VALUE, which sets a key, and KEY-, which removes it. In the result, a key to
-// remove maps to nil.
+// KeyChanges parses arguments of two forms: "KEY=VALUE" sets a key, and "KEY-" removes a key. In the result, a key to remove maps to nil.
 func KeyChanges(what string, words []string) (map[string]*string, error) {
 	change := map[string]*string{}
 	for _, word := range words {

@@ -145,8 +145,8 @@ func isPlainWord(word string) bool {
 	})
 }
 
-// askNodes returns the choices of the first node that responds in time, or none. Errors are not shown: the command
-// itself reports them.
+// askNodes returns the choices of the first node that responds in time, or nil. It hides errors, because the user will see them when running
+// the completed command.
 func askNodes(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]Choice, error)) []Choice {
 	all, err := newClient(cmd)
 	if err != nil {

@@ -144,8 +144,8 @@ func principals(cmd *cobra.Command, _ string) []Choice {
 	})
 }
 
-// backupIDs completes the backups of the running cluster. If --from is set, it does not open that store, and offers only
-// backup.NewestID.
+// backupIDs completes the ids of the running cluster's backups. If --from names a backup store, backupIDs does not open that store, and offers
+// only backup.NewestID.
 func backupIDs(cmd *cobra.Command, _ string) []Choice {
 	newest := []Choice{{word: backup.NewestID}}
 	if cmd.Flags().Changed("from") {

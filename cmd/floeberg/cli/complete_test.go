@@ -52,7 +52,8 @@ func TestCompletionWithoutANode(t *testing.T) {
 	}
 }
 
-// The shells' completion scripts also request descriptions. They call a different hidden command than the one that the other tests use.
+// Completion must also work with descriptions, which the shells' scripts request. Cobra has a separate hidden command for that case, and the
+// other tests don't call it.
 func TestCompletionWithDescriptions(t *testing.T) {
 	t.Parallel()
 	clitest.Expect(t, clitest.ExitDone, "warn\n", cobra.ShellCompRequestCmd, "log-level", "w")

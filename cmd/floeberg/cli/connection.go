@@ -13,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// SavedContext returns the saved context that --context names. Without that flag, it returns the context for the addresses in
-// --addr or its environment variable, or else the current context. If no context matches, only the result's Addresses are set.
+// SavedContext returns the saved context that the command should use. The flag --context takes precedence. Next comes the context for the
+// addresses in --addr or its environment variable. The default is the current context. If no context matches, the result has only the field
+// Addresses set.
 func SavedContext(cmd *cobra.Command) (c contexts.Context, err error) {
 	source, text := FlagOrEnv(cmd, "addr", AddrEnv)
 	addresses, err := ParseAddresses(source, text)

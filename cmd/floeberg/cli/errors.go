@@ -21,7 +21,8 @@ func AsUsage(err error) error { return &UsageError{err} }
 // Usagef returns a UsageError whose message is formatted as by fmt.Errorf.
 func Usagef(format string, args ...any) error { return &UsageError{fmt.Errorf(format, args...)} }
 
-// DidYouMean returns a suggestion with the commands whose names resemble a misspelled one, or "".
+// DidYouMean returns a hint for a misspelled command name. The hint lists the group's commands with similar names. The result is "" if there
+// are none, or more than three.
 func DidYouMean(group *cobra.Command, name, prefix string) string {
 	group.SuggestionsMinimumDistance = 2
 	similar := group.SuggestionsFor(name)

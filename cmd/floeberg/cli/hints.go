@@ -31,8 +31,8 @@ func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
 	return line
 }
 
-// withWayBack adds a hint to a "not found" error: the object was renamed, was dropped, or is a view instead of a table. It adds the
-// hint only if the caller may see the object.
+// withWayBack adds a hint to a "not found" error. The hint says that the object was renamed, was dropped, or is a view instead of a table.
+// There is no hint unless the caller may see the object.
 func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error {
 	kind := client.MissingKind(err)
 	if kind == "" || len(args) == 0 {
@@ -77,8 +77,8 @@ func (r *Remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Ki
 	return fmt.Sprintf("%s dropped it at %s, and until %s it comes back with: %s", d.By, TimeText(d.DroppedAt), TimeText(d.Until), CommandOn(cmd, string(kind)+" undrop", name))
 }
 
-// withLoginHint adds advice about logging in or missing access to an error from the nodes; see WithLoginHint. It leaves errors from
-// other servers unchanged, because an import's source has its own credentials.
+// withLoginHint adds advice to an error from the nodes: how to log in, or how to get access; see WithLoginHint. It leaves errors from other
+// servers unchanged. For example, the source catalog of an import has its own credentials, so the advice would be wrong.
 func (r *Remote) withLoginHint(cmd *cobra.Command, err error) error {
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
 		if fmt.Sprint("http://", failed.Addr) == DefaultAddr && slices.Equal(r.Addresses(), []string{DefaultAddr}) {

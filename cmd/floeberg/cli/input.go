@@ -26,7 +26,8 @@ func ReadText(cmd *cobra.Command, path string) (text []byte, err error) {
 	return text, err
 }
 
-// SecretFile converts the path of an existing file to a file:// URL. It returns any other text unchanged, because a token may begin with a slash.
+// SecretFile takes an argument that is either a secret or the path of a file with the secret. If the file exists, SecretFile returns its
+// file:// URL. Otherwise it returns the argument unchanged, because a token may look like a path.
 func SecretFile(text string) string {
 	if info, err := os.Stat(text); err == nil && !info.IsDir() {
 		return usertext.LocalLocation(text)
@@ -34,7 +35,7 @@ func SecretFile(text string) string {
 	return text
 }
 
-// ReadSecret replaces file:///PATH by the text of the file.
+// ReadSecret resolves a secret in place. If the secret has the form file:///PATH, ReadSecret replaces it with the content of that file.
 func ReadSecret(secret *string) error {
 	if path, ok := strings.CutPrefix(*secret, "file://"); ok {
 		raw, err := usertext.ReadFile(path)

@@ -44,8 +44,8 @@ func (p *Printer) Warn(warnings []string) {
 	}
 }
 
-// outputFlag adds --output and -o for table, JSON and more formats. The returned function checks its
-// value.
+// outputFlag adds the flag --output (-o), which accepts table, json and any additional formats given. The returned function validates the
+// flag's value, and returns a Printer for that format.
 func outputFlag(flags *pflag.FlagSet, more ...string) func(cmd *cobra.Command) (*Printer, error) {
 	formats := append([]string{outputTable, OutputJSON}, more...)
 	last := len(formats) - 1

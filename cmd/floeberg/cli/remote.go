@@ -23,13 +23,13 @@ const (
 	DefaultAddr = "http://127.0.0.1:8181"
 )
 
-// Remote is a connection to the nodes, and the output of the command.
+// Remote combines a connection to the nodes with a Printer for the command's output.
 type Remote struct {
 	*client.Client
 	*Printer
 }
 
-// Connect reads the connection flags of a command. The caller must close the result.
+// Connect is a function that reads a command's connection flags, and returns a connection to the nodes. The caller must close the result.
 type Connect func(cmd *cobra.Command) (*Remote, error)
 
 // Connected returns the RunE function for a command that needs a connection, for example to the nodes. The returned function

@@ -93,7 +93,7 @@ func StoreFlags(cmd *cobra.Command, from *string) func() (*config.Config, error)
 	}
 }
 
-// SettingsUsage prints the usage of a command that takes all settings, by topic.
+// SettingsUsage prints the usage text of a command that has a flag for every setting. It groups these flags by topic.
 func SettingsUsage(cmd *cobra.Command) error {
 	shown, others := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
 	var topics strings.Builder

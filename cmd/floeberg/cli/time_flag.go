@@ -13,7 +13,7 @@ import (
 // TimeForms lists the accepted formats, for the usage text of each TimeFlag.
 const TimeForms = "2026-01-31T12:00Z, 2026-01-31 (00:00 UTC), or an age such as 2d"
 
-// DurationFlag adds a flag for a duration, which may have days. The caller checks the range.
+// DurationFlag adds a flag for a duration. The flag also accepts days as a unit, as in 2d. The caller checks the range.
 func DurationFlag(flags *pflag.FlagSet, name string, value time.Duration, usage string) *time.Duration {
 	f := flags.VarPF((*durationValue)(&value), name, "", usage)
 	if value == 0 {
@@ -37,7 +37,7 @@ func (v *durationValue) Set(text string) error {
 // Type implements pflag.Value.
 func (*durationValue) Type() string { return "duration" }
 
-// ExpiresFlag adds --expires, which takes a lifetime or the time at which it ends.
+// ExpiresFlag adds --expires, which takes either a duration or an expiry time. The result is always a duration.
 func ExpiresFlag(flags *pflag.FlagSet, usage string) *time.Duration {
 	v := &lifetimeValue{}
 	flags.VarPF(v, "expires", "", usage).DefValue = ""
@@ -123,7 +123,7 @@ func (v *pastValue) Set(text string) error {
 // Type implements pflag.Value.
 func (*pastValue) Type() string { return "moment" }
 
-// RevisionValue is the revision of one change, or 0.
+// RevisionValue is a flag value that holds the revision of one change, such as r1234. It is 0 if the flag is not set.
 type RevisionValue uint64
 
 // String implements pflag.Value.

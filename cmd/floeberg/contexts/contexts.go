@@ -58,7 +58,7 @@ func directory() (string, error) {
 	return filepath.Join(home, ".config", "floeberg"), err
 }
 
-// List returns the contexts, sorted by name. A service without access to a home directory has none.
+// List returns the contexts, sorted by name. If the process can't access a home directory, as is common for a service, the list is empty.
 func List() ([]Context, error) {
 	var entries []fs.DirEntry
 	dir, err := directory()

@@ -44,8 +44,9 @@ func (i *Import) followAbsent(ctx context.Context) error {
 	})
 }
 
-// listCandidates returns the warehouse's objects that the source does not list, with the status Absent. It also returns an object
-// if the import has skipped a source item of the same name, because the source may have reused that name for another object.
+// listCandidates returns the objects in the warehouse that the source may have dropped or renamed. If the source does not list an object, the
+// object is returned with the status Absent. If the import has skipped an unfenced source item of the same name, the object is returned too,
+// because the source may have reused the name for a different object.
 func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 	listed := map[string]*Item{}
 	key := func(kind client.Kind, name client.Name) string { return string(kind) + " " + name.String() }
@@ -77,8 +78,8 @@ func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 	return all, nil
 }
 
-// covers reports whether the import includes a namespace. If the source is a list of tables, it covers only the
-// namespaces that appear in the list.
+// covers reports whether the import includes a namespace. If the source is a list of tables, the import includes only the namespaces that
+// appear in the list.
 func (i *Import) covers(namespace client.Name) bool {
 	if list, ok := i.Source.(listSource); ok && list[namespace.String()] == nil {
 		return false
@@ -136,8 +137,8 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	return i.Target.RemoveAt(ctx, old.Kind, old.Name, origin.MetadataLocation)
 }
 
-// isRenamed reports whether the source has certainly renamed a table, so that the items old and successor are the same table. It
-// returns false if their names differ because someone renamed the table in the warehouse.
+// isRenamed reports whether the source has certainly renamed a table, so that the parameters old and successor describe the same table. If the
+// two names differ because someone renamed the table in the warehouse, isRenamed returns false.
 func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *loaded) bool {
 	if old.Kind != client.KindTable || byName(old, successor) == 0 {
 		return false

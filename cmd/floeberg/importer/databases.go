@@ -9,9 +9,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// warnOfDatabases warns about each database whose drop would delete the files of a moved table. This can happen because a table
-// that was renamed into another database keeps its directory. The fence does not protect the old database: the metastore refuses
-// to drop only the database that contains the fenced entry.
+// warnOfDatabases warns if dropping a database in the metastore would delete the files of a moved table. A table that was renamed into another
+// database keeps its files in the old database's directory. The metastore refuses to drop the new database, which contains the fenced entry,
+// but nothing protects the old database.
 func (i *Import) warnOfDatabases(ctx context.Context, all []*Item) error {
 	if !i.Fence {
 		return nil

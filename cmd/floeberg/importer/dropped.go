@@ -34,7 +34,8 @@ func (i *Import) checkNotDropped(ctx context.Context, it *Item, raw json.RawMess
 	return i.dropped.err
 }
 
-// listDropped returns the last dropped table of each UUID.
+// listDropped returns the warehouse's dropped tables, keyed by lowercase UUID. If several tables have the same UUID, it keeps the table that
+// was dropped last.
 func (i *Import) listDropped(ctx context.Context) (map[string]management.Dropped, error) {
 	byUUID := map[string]management.Dropped{}
 	for page, err := range client.List(ctx, i.Target, management.OpListDropped) {

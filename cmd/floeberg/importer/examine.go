@@ -88,7 +88,8 @@ func (i *Import) examinePresent(ctx context.Context, it *Item, e *entry, have *l
 	return i.locatePresent(ctx, it)
 }
 
-// examineBehind checks that the source's newer version can replace the version in the warehouse.
+// examineBehind handles an item that is newer at the source than in the warehouse. It checks that the source's version can replace the
+// warehouse's version.
 func (i *Import) examineBehind(ctx context.Context, it *Item, e *entry, have *loaded) error {
 	it.Status, it.Reason = Importable, errBehind.Error()
 	if len(labelsMissing(have.Labels, e.labels)) > 0 { // The source's labels must not overwrite those that were set here.

@@ -33,7 +33,8 @@ func (i *Import) checkMovedHere(e *entry) error {
 	return nil
 }
 
-// adopt declares to the cluster that no other catalog uses a table. needed is false if the table did not need an adoption.
+// adopt declares to the cluster that no other catalog uses a table, so that maintenance may run on the table. The result needed is false if
+// the table did not need this declaration.
 func (i *Import) adopt(ctx context.Context, it *Item, dryRun bool) (needed bool, err error) {
 	err = repeat(func() error {
 		adoption, err := client.Send(ctx, i.Target, management.OpAdoptTable.Of(it.Name), management.AdoptTable{DryRun: dryRun})
@@ -43,8 +44,9 @@ func (i *Import) adopt(ctx context.Context, it *Item, dryRun bool) (needed bool,
 	return needed, err
 }
 
-// checkMayAdopt returns an error if the cluster would refuse to adopt the table, which is the last step of a move. It also returns an error
-// while the cluster may have a node that is too old for conditional requests, which name the metadata file that they expect.
+// checkMayAdopt returns an error if the cluster would refuse to adopt the table. Adoption is the last step of a move. checkMayAdopt also
+// returns an error if a node may be too old to support conditional requests. A conditional request succeeds only if the table still has the
+// metadata file that the request names.
 func (i *Import) checkMayAdopt(ctx context.Context, it *Item) error {
 	if _, err := i.adopt(ctx, it, true); err != nil && client.MissingKind(err) == "" {
 		return fmt.Errorf("it can't be adopted for maintenance: %w", err)
@@ -68,8 +70,8 @@ func (i *Import) hasMoved(ctx context.Context, it *Item, e *entry, have *loaded)
 	return err == nil && !needed
 }
 
-// holdBack skips the tables whose files clients could not read through the warehouse. Fencing such a table would make
-// it unreadable in both catalogs.
+// holdBack applies only if Fence is set. If clients could not read a table's files through the warehouse, holdBack skips the table. Fencing
+// such a table would make it unreadable in both catalogs.
 func (i *Import) holdBack() {
 	for _, it := range i.items {
 		if problem := i.unreadable(it); i.Fence && !it.Fenced && it.isWanted() && problem != "" {
@@ -123,7 +125,8 @@ func (i *Import) warnOfMaintenance() {
 	}
 }
 
-// errUnknownOutcome marks a register request that may still succeed. The fence must not be lifted in that case.
+// errUnknownOutcome marks the error of a register request that may have taken effect, or may still take effect. After such an error, the fence
+// must not be lifted.
 var errUnknownOutcome = errors.New("it may be missing here")
 
 // arrive brings the warehouse up to date with a fenced metastore entry, so that no commit is missing.

@@ -117,7 +117,7 @@ func TestFenceIsLiftedAfterARefusal(t *testing.T) {
 	}), "--fence")...)
 	orders.wantMoved(false)
 
-	// A commit during the migration adds files outside of the table's directory, which the node's clients can't read.
+	// A commit during the migration adds files outside of the table's directory. The node's clients can't read these files.
 	f.beforeLock(func() { orders.append(f.dir + "/elsewhere") })
 	f.want(importResults{"orders": "skipped: --add-folders; its fence was lifted again"}, "--fence")
 	orders.wantMoved(false)

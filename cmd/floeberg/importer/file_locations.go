@@ -14,7 +14,7 @@ import (
 
 // fileLocations lists the directories in which a table has files.
 type fileLocations struct {
-	// file is the metadata file that the node has read.
+	// file is the metadata file from which a node determined these directories.
 	file string
 	// folders are the table's own directories, beginning with its location.
 	folders []management.Folder
@@ -51,8 +51,8 @@ func isUnknownRoute(err error) bool {
 	return ok && (refusal.Type == "NoSuchEndpointException" || refusal.Status == http.StatusMethodNotAllowed)
 }
 
-// locatePresent finds the file locations of a table that is already in the warehouse. It does nothing if they were already
-// found for the table's current metadata file.
+// locatePresent finds the file locations of a table that is already in the warehouse. If the locations are already known for the table's
+// current metadata file, it does nothing.
 func (i *Import) locatePresent(ctx context.Context, it *Item) error {
 	if it.fileLocations != nil && it.fileLocations.file == it.here {
 		return nil
@@ -91,7 +91,8 @@ func (i *Item) blockerFor(f management.OutsideFolder) string {
 	return f.Obstacle
 }
 
-// foldersToAdd returns the folders outside of a table that the import adds to it.
+// foldersToAdd returns the directories that the import adds to a table. These directories hold files of the table, but are outside of the
+// table's own directories.
 func (i *Import) foldersToAdd(it *Item) (folders []string) {
 	if !i.AddFolders || it.fileLocations == nil {
 		return nil

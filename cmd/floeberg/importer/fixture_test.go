@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
-// fixture has a directory with the tables of other writers, a Hive metastore that lists them, and a node whose
-// warehouse allows this directory.
+// fixture has three parts: a directory with tables that were written without floeberg, a Hive metastore that lists these tables, and a node.
+// The node's warehouse allows tables in that directory.
 type fixture struct {
 	*clitest.Node
 	t         *testing.T
@@ -141,7 +141,7 @@ func (s *sourceTable) wantAdopted(adopted bool) {
 // importResults maps the name of each table or view to its expected status. A part of the reason may follow after a colon.
 type importResults map[string]string
 
-// want runs an import, and checks its results and its exit code.
+// want runs an import, and checks the import's exit code and the result for each item.
 func (f *fixture) want(want importResults, args ...string) (importer.ImportInfo, string) {
 	f.t.Helper()
 	args = append(args, f.from...)

@@ -52,7 +52,8 @@ var (
 	errForked = errors.New("it may have been changed both here and at the source")
 )
 
-// relate returns an error unless the item in the warehouse has all commits of the source.
+// relate checks that the item in the warehouse has all commits of the source, and returns an error otherwise. The result note is a remark for
+// the item's Reason.
 func (i *Import) relate(ctx context.Context, it *Item, e *entry, have *loaded) (note string, err error) {
 	switch {
 	case e.unconvertible != nil:
@@ -106,8 +107,9 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 		}
 		return fmt.Errorf("%w. Keep this history with --exclude, or discard it: floeberg table register --overwrite takes the source's file %s", errForked, source.MetadataLocation)
 	}
-	// Check whether the source has rebuilt the object, that is, replaced it with a new one of the same name. The object does not
-	// count as rebuilt if its files still exist in a different directory, because it may have been imported from another source.
+	// Check whether the source has rebuilt the object, that is, replaced the object with a new one of the same name. If the files of the
+	// warehouse's object still exist, and the source's object uses a different directory, this does not count as a rebuild. The warehouse's
+	// object may then have been imported from another source.
 	rebuilt := origin.FilesGone || (!outdated && tableFolderOf(source.MetadataLocation) == tableFolderOf(have.MetadataLocation))
 	follows := (origin.Unchanged && !origin.Adopted && rebuilt) || isAsCreated(have)
 	switch {
@@ -119,8 +121,8 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 	return fmt.Errorf("%w. Keep this view with --exclude, or drop the view here and repeat the command", errForked)
 }
 
-// origin returns the import state of an item in the warehouse. If the node is too old to have this endpoint, origin reports the
-// item as changed.
+// origin asks a node for an item's import state, which says for example whether the item has had commits in the warehouse. If the node is too
+// old to support this request, origin reports the item as changed.
 func (i *Import) origin(ctx context.Context, it *Item) (origin management.ImportState, err error) {
 	if err := i.Target.Origin(ctx, it.Kind, it.Name, &origin); !isUnknownRoute(err) && err != nil {
 		return origin, err

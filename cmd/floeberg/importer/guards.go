@@ -11,8 +11,9 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
-// guardedPass is the pass that changes the items. It guards the items against drops (see hive.Client.Guard) before it fences
-// them, so that an interruption leaves no fenced item unguarded. After the pass, only the fenced items stay guarded.
+// guardedPass runs the import's second pass, which changes the items. A guard prevents the metastore from dropping an item (see
+// hive.Client.Guard). guardedPass guards the items before it fences them, so that an interruption leaves no fenced item unguarded. After the
+// pass, only the fenced items stay guarded.
 func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *Item) error) error {
 	const what = "tables and views"
 	moving := i.movingByDatabase()
@@ -29,7 +30,7 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 		if len(moving[database]) == 0 {
 			continue
 		}
-		// Only warn if the metastore refuses the guard, because a fence without a guard still stops all commits.
+		// If the metastore refuses the guard, warn and continue. A fence without a guard still stops all commits.
 		if err := i.guard(ctx, database, moving[database]); hive.IsRefusal(err) {
 			i.warn(database + ": " + err.Error())
 		} else if err != nil {
@@ -49,9 +50,9 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 	return nil
 }
 
-// guard prevents the metastore from dropping a database's fenced entries, and the entries named in the map "moving". If that map
-// is nil, guard also repairs all sealed fences (see hive.Table.Sealed). It repairs even those of skipped tables, because a single
-// sealed fence breaks the listing of the database.
+// guard prevents the metastore from dropping a database's fenced entries, and the entries named in the map "moving". If that map is nil, guard
+// also converts all sealed fences to the current form. A sealed fence is a fence from release 0.4. guard converts even the fences of skipped
+// tables, because a single sealed fence breaks the listing of the database.
 func (i *Import) guard(ctx context.Context, database string, moving map[string]bool) error {
 	names, err := i.metastore().TableNames(ctx, database)
 	if err != nil {

@@ -65,8 +65,8 @@ func TestFenceWarnsOfDropsInHive2(t *testing.T) {
 	f.wantGuarded()
 }
 
-// A single sealed entry (of the type INDEX_TABLE) breaks the listing of its database, so the import repairs it even if
-// the table is excluded.
+// A sealed entry has a fence from release 0.4, here with the table type INDEX_TABLE. A single sealed entry breaks the listing of its database,
+// so the import repairs the entry even if the table is excluded.
 func TestFenceRepairsAllSealedEntries(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

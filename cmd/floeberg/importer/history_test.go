@@ -41,7 +41,8 @@ func viewVersion(sql string) string {
 		"representations":[{"type":"sql","sql":%q,"dialect":"spark"}]}`, time.Now().UnixMilli(), sql)
 }
 
-// The import reports a table as present only if it has all commits of the source, no matter which side was changed last.
+// The import reports a table as present only if the warehouse's version has all commits of the source. It does not matter which catalog
+// changed the table last.
 func TestImportComparesAncestry(t *testing.T) {
 	t.Parallel()
 	old := clitest.StartNode(t)

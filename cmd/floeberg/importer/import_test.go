@@ -243,7 +243,8 @@ func TestImportFromOtherMakers(t *testing.T) {
 	c := newOtherCatalog(t)
 	c.responses["/p%2F1/namespaces?pageToken="] = `{"namespaces":[["a"]],"next-page-token":"more"}`
 	c.responses["/p%2F1/namespaces?pageToken=more"] = `{"namespaces":[["round"]]}`
-	// The stub lists the parent and an unrelated namespace among the children of a, and refuses to list the children of a.b.
+	// When asked for the children of the namespace "a", the stub also returns "a" itself and an unrelated namespace. The stub refuses to list
+	// the children of "a.b".
 	c.list("a", `{"namespaces":[["a"],["a","b"],["ab","c"]]}`, map[string]string{
 		"good": table(), "secret": "403 ForbiddenException", "unfound": "404 NoSuchTableException", "lost": "404 NotFoundException",
 		"unfiled": `{"metadata":{"table-uuid":"u"}}`, "odd": `[]`,

@@ -53,7 +53,7 @@ type Item struct {
 	Reason string
 	// Fenced is true if the metastore's clients can no longer use the item.
 	Fenced bool
-	// OutsideFolders contain files of the table, but were not among its directories before the import.
+	// OutsideFolders lists the directories that contain files of the table, but did not belong to the table before the import.
 	OutsideFolders []string
 
 	// listed is the item's entry from the source's listing. It is nil if the listing returns only names.
@@ -91,7 +91,8 @@ type Import struct {
 	Exclude []client.Name
 	// DryRun reports the planned changes without making them.
 	DryRun bool
-	// AddFolders adds to each table the outside directories in which it has files.
+	// AddFolders makes the import add directories to a table. If a table has files outside of its own directories, the import adds the
+	// directories of those files.
 	AddFolders bool
 	// Fence blocks further commits through the metastore, which makes the migration final. Unfence returns the fenced
 	// items to the metastore.
@@ -141,7 +142,7 @@ func (i *Import) Run(ctx context.Context) ([]*Item, error) {
 	return slices.Concat(i.items, i.absent), nil
 }
 
-// planAll examines each item, and then compares the folders of all tables.
+// planAll examines each item, and then checks the directories of all tables for overlaps.
 func (i *Import) planAll(ctx context.Context) error {
 	if err := i.pass(ctx, "tables and views checked", i.plan); err != nil {
 		return err
@@ -162,7 +163,7 @@ func (i *Import) planAll(ctx context.Context) error {
 	return i.warnOfDatabases(ctx, all)
 }
 
-// resumable appends the advice to repeat the command to an error that has interrupted the import. It returns nil if err is nil.
+// resumable takes an error that has interrupted the import, and appends "repeat the command to continue". It returns nil if err is nil.
 func resumable(err error) error {
 	if err == nil {
 		return nil
@@ -282,7 +283,8 @@ func (i *Item) remark(text string) {
 	i.Reason = strings.Trim(i.Reason+"; "+text, "; ")
 }
 
-// createNamespace creates a missing namespace and its parents, with the source's properties. A dry run only warns.
+// createNamespace creates a missing namespace and its parents, with the source's properties. A dry run creates nothing, but still warns about
+// the properties that the import would omit.
 func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 	if i.Unfence || len(name) == 0 {
 		return nil

@@ -10,14 +10,14 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// The protocol can't register a table together with its labels, but policies depend on the labels. So the import first checks
-// that it has permission to set labels. It then registers the table and sets the labels at once. If setting the labels fails, it
-// removes the table again.
+// Policies depend on labels, but the REST protocol can't register a table together with its labels. So the import first checks that it has
+// permission to set labels. The import then registers the table, and sets the labels immediately afterwards. If setting the labels fails, the
+// import removes the table again.
 
 // maxNamedLabels limits how many labels an item's Reason lists.
 const maxNamedLabels = 5
 
-// labelSet returns the labels as texts: KEY=VALUE, with the field id if they belong to a column.
+// labelSet returns the labels as a set of strings of the form KEY=VALUE. The string for a column's label also contains the column's field id.
 func labelSet(l client.LoadedLabels) map[string]bool {
 	set := map[string]bool{}
 	for key, value := range l.Object {

@@ -30,7 +30,7 @@ type columns struct {
 	first, count int
 }
 
-// listHeadBytes is the size of the first part of a list, which is checked before the rest is read.
+// listHeadBytes is how many bytes of a list ReadList checks before it reads the rest. maxListBytes limits the size of the whole list.
 const listHeadBytes, maxListBytes = 1 << 20, 128 << 20
 
 // ReadList is ParseList for a stream. It checks the first listHeadBytes before it reads the rest, so that a wrong file fails early.
@@ -105,7 +105,8 @@ func ParseList(raw []byte, catalog string) ([]Row, error) {
 	return rows, nil
 }
 
-// findColumns returns the columns of a list, and its rows without titles and headers.
+// findColumns determines the positions of a list's columns. It also returns the data rows, that is, the records without title lines and header
+// lines.
 func findColumns(records []record) (columns, []record, error) {
 	for n, r := range records {
 		if layout, ok := headerColumns(r.cells); ok {
@@ -157,7 +158,7 @@ func headerColumns(cells []string) (columns, bool) {
 	return c, min(c.namespace, c.table, c.file) >= 0 && c.namespace != c.table
 }
 
-// ofCatalog returns the rows of one catalog. Several catalogs can share a database.
+// ofCatalog returns the rows that belong to one catalog. A list can have rows of several catalogs, because JDBC catalogs can share a database.
 func (c columns) ofCatalog(records []record, catalog string) ([]record, error) {
 	if c.catalog < 0 {
 		if catalog != "" {

@@ -25,7 +25,7 @@ type record struct {
 var (
 	// decoration matches the rulers and footers that SQL clients print, such as "+---+" and "(3 rows)".
 	decoration = regexp.MustCompile(`^(?:[-+=|:\x{2500}-\x{257f} \t]*|\(\d+ \pL+\)|(?:\d+|No) rows? (?:in set|selected).*|Empty set.*|Time: [\d.,]+ ms.*)$`)
-	// separatorLine matches the line by which spreadsheets learn the separator.
+	// separatorLine matches a line such as "sep=;", which declares a CSV file's separator for spreadsheet applications.
 	separatorLine = regexp.MustCompile(`(?i)^"?sep=.?"?[,;]*$`)
 	// jsonStart matches the beginning of a JSON object, or of an array of objects.
 	jsonStart = regexp.MustCompile(`^\s*(?:\[\s*)?\{\s*"\w+"\s*:`)
@@ -109,7 +109,7 @@ func guessSeparator(lines []string) rune {
 			if _, isHeader := headerColumns(cells); isHeader || len(cells) > 2 && slices.ContainsFunc(cells, fileLocation.MatchString) {
 				score++
 			}
-			// Score a whole URL higher, because a wrong separator can cut a URL, whose end then looks like a path.
+			// Give an extra point if a cell is a whole URL. A wrong separator can cut a URL in two, and the second part then looks like a path.
 			if len(cells) > 2 && slices.ContainsFunc(cells, isURL) {
 				score++
 			}

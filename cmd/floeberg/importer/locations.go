@@ -65,8 +65,8 @@ func (i *Import) warnOfFolderRoot() {
 	}
 }
 
-// warnOfSourceLocation warns if a namespace in the warehouse uses the source's location. Older versions of the import copied
-// that location to the namespace.
+// warnOfSourceLocation warns if a namespace in the warehouse is located in the directory that the namespace has at the source. Older versions
+// of the import copied the location property from the source.
 func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, location string) {
 	if location == storepath.Join(i.Warehouse.Root, name...) {
 		return
@@ -143,7 +143,7 @@ func tableFolderOf(location string) string {
 	return canonical
 }
 
-// parentOf returns the folder of a canonical location, or "" for a bucket.
+// parentOf returns the parent directory of a canonical location, or "" if the location is a bucket.
 func parentOf(location string) string {
 	scheme, path, _ := strings.Cut(location, "://")
 	if end := strings.LastIndexByte(path, '/'); end > 0 {
@@ -152,7 +152,7 @@ func parentOf(location string) string {
 	return ""
 }
 
-// ancestorsOf returns a canonical folder and all folders above it.
+// ancestorsOf takes the canonical location of a directory, and returns that directory and all directories above it.
 func ancestorsOf(folder string) (all []string) {
 	for ; folder != ""; folder = parentOf(folder) {
 		all = append(all, folder)

@@ -42,8 +42,8 @@ func (s metastoreSource) namespaces(ctx context.Context, only []client.Name, _ f
 	return all, nil
 }
 
-// namesDatabase reports whether name refers to the database. It ignores case, as the metastore does, which stores names
-// in lower case.
+// namesDatabase reports whether name refers to the database. The comparison ignores case, because the metastore ignores case too and stores
+// names in lower case.
 func namesDatabase(name client.Name, database string) bool {
 	return len(name) == 1 && strings.EqualFold(database, name[0])
 }

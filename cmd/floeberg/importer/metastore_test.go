@@ -130,7 +130,8 @@ func TestImportNamesTheLocationsToAllow(t *testing.T) {
 	}
 }
 
-// A renamed table keeps its directory, so it shares this directory with a new table that takes its old name.
+// If the directories of two tables overlap, the import skips both tables. This can happen after a rename: the renamed table keeps its
+// directory, and a new table with the old name gets the same directory.
 func TestImportOfTablesInOneFolder(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -213,7 +214,7 @@ func TestImportOfTrinoViews(t *testing.T) {
 		}
 	}
 
-	// The user creates one view by hand, and replaces another one in the metastore.
+	// The user creates one view by hand in the warehouse. In the metastore, the user replaces a different view.
 	f.Post(t, "/v1/default/namespaces/sales/views", `{"name":"nanos",`+oneColumn+`,"properties":{},`+viewVersion("SELECT 1")+`}`)
 	f.metastore.PutTable(trinoView("invoked", `{"originalSql":"SELECT 2","runAsInvoker":true,"columns":[{"name":"x","type":"integer"}]}`))
 	want["owned"], want["nanos"], want["invoked"] = "present", "present: not compared", "updated"

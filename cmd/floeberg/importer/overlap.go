@@ -30,8 +30,8 @@ type claim struct {
 	use    use
 }
 
-// separate finds tables whose directories overlap. It skips those that can't be in the warehouse together, and records
-// the remaining overlaps in the items.
+// separate finds tables with overlapping directories. If an overlap prevents a table from being imported, separate marks the table as Skipped.
+// It records any other overlap in the item's field neighbour, lender or rivals.
 func separate(items []*Item) {
 	var claims []claim
 	for _, it := range items {
@@ -96,7 +96,7 @@ func (i *Item) claims() (all []claim) {
 	return all
 }
 
-// foldersAtSource returns the known folders of a table that stays at the source.
+// foldersAtSource returns the known directories of a table that stays at the source.
 func (i *Item) foldersAtSource() []string {
 	file := i.file
 	if i.listed != nil {
@@ -114,7 +114,7 @@ func (i *Item) foldersAtSource() []string {
 	return filled(slices.Compact(all))
 }
 
-// hasAdded reports whether a folder was added to the table. Maintenance deletes no file there.
+// hasAdded reports whether a directory was added to the table, as with --add-folders. Maintenance deletes no file in an added directory.
 func (i *Item) hasAdded(folder string) bool {
 	return slices.ContainsFunc(i.fileLocations.folders, func(f management.Folder) bool { return f.Added && f.Location == folder })
 }

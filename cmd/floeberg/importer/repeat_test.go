@@ -72,8 +72,8 @@ func TestImportOfATableThatWasUnregisteredAfterACommit(t *testing.T) {
 	f.want(importResults{"orders": "returned"}, "--unfence")
 }
 
-// After a restore, the import must still recognize the metadata files that the original cluster wrote, although they lack the
-// mark of the restored cluster.
+// The import must find the commits that the original cluster made, even after a restore into a new cluster. The metadata files of those
+// commits have a mark in their names that identifies the original cluster, not the restored one.
 func TestImportAfterARestoreFindsTheCommitsOfTheOldCluster(t *testing.T) {
 	t.Parallel()
 	f, store, root := newFixture(t), "file://"+t.TempDir(), "file://"+t.TempDir()
@@ -91,7 +91,8 @@ func TestImportAfterARestoreFindsTheCommitsOfTheOldCluster(t *testing.T) {
 	f.want(importResults{"orders": "skipped: " + last}, "--unfence")
 }
 
-// Maintenance and a Hive table in the same directory would delete each other's files.
+// The import must not adopt a table that shares a directory with a Hive table. Maintenance would delete the Hive table's files, and Hive could
+// delete the Iceberg table's files.
 func TestFenceAdoptsNoTableThatSharesItsFolderWithAHiveTable(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -129,8 +130,8 @@ func TestFenceKeepsAViewThatIsReplacedDuringTheMove(t *testing.T) {
 	f.want(importResults{"latest": "present: changed here since its move"}, "--fence")
 }
 
-// A migration is interrupted after the fence, and then the outdated table gets a commit through the node. Both
-// histories stay until the user chooses one.
+// A migration is interrupted after the fence, so the warehouse still has an outdated version of the table. The outdated version then gets a
+// commit through the node. The import must keep both the metastore's and the warehouse's history until the user chooses one.
 func TestFenceOfAnInterruptedMoveStaysAfterACommitHere(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -22,7 +22,7 @@ type REST struct {
 	Token string
 	// Credential is the ID:SECRET of an OAuth client. TokenURL defaults to the catalog's endpoint.
 	Credential, TokenURL, Scope string
-	// SigV4 is the SERVICE/REGION of AWS that requests are signed for.
+	// SigV4 names the AWS service and region for signing requests, as SERVICE/REGION.
 	SigV4 string
 	// Headers are more header fields for each request, as NAME=VALUE.
 	Headers []string

@@ -11,7 +11,7 @@ import (
 
 // Source is a REST catalog, a Hive metastore or a list. An error of a method ends the import, unless it is an *itemError.
 type Source interface {
-	// namespaces returns the namespaces in only and their descendants, or all namespaces if only is empty.
+	// namespaces returns the given namespaces and their descendants. If the slice "only" is empty, it returns all namespaces.
 	namespaces(ctx context.Context, only []client.Name, warn func(string)) ([]client.Name, error)
 	properties(ctx context.Context, namespace client.Name) (map[string]string, error)
 	// items yields the tables and views of a namespace. It sets Status on the items that the import must leave out.

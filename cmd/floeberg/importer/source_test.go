@@ -107,7 +107,7 @@ func TestImportFollowsTheConfiguredAddress(t *testing.T) {
 		return fmt.Sprintf(`{"defaults":{"prefix":"default"},"overrides":{"uri":%q}}`, uri)
 	}
 
-	// Nessie serves only its configuration at the URL of a branch. Polaris needs its realm header in each request.
+	// At the URL of a branch, Nessie serves the configuration but not the catalog's tables. Polaris needs its realm header in each request.
 	realm := filepath.Join(t.TempDir(), "realm")
 	if err := os.WriteFile(realm, []byte("two=2, or so\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func TestImportFollowsTheConfiguredAddress(t *testing.T) {
 		t.Errorf("%s%s", stdout, stderr)
 	}
 
-	// If the configuration points to another server, the import does not send its credentials there.
+	// If the source's configuration points to another server, the import does not send the source's credentials to that server.
 	var asked atomic.Bool
 	other := n.StartProxy(t, func(http.ResponseWriter, *http.Request) bool { asked.Store(true); return false })
 	source = n.StartProxy(t, func(w http.ResponseWriter, r *http.Request) bool {

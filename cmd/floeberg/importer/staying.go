@@ -13,7 +13,7 @@ import (
 // The nodes don't know about the tables that stay at the source, so the import itself must protect the files of these tables.
 // Maintenance must not delete these files, and their directories must not be added to imported tables.
 
-// listOthers returns the entries of the metastore's databases that are not part of the import.
+// listOthers returns the tables and views of the metastore's other databases, that is, of the databases that the import does not include.
 func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 	if !i.isMetastore() || len(i.Namespaces) == 0 || !i.Fence && !i.AddFolders {
 		return nil, nil
@@ -44,9 +44,9 @@ func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 	return others, err
 }
 
-// locateStaying finds the directories that hold the files of each table that stays in the metastore. These are the excluded
-// tables, and the tables of other databases. It asks a node to inspect each table, but a node refuses if it could not register
-// the table. locateStaying then uses only the directories in the table's metastore entry.
+// locateStaying finds the directories that hold the files of each table that stays in the metastore. The excluded tables stay there, and so do
+// the tables of other databases. locateStaying asks a node to inspect each table, with a dry run of a registration. If the node refuses the
+// dry run, the import uses only the directories in the table's metastore entry.
 func (i *Import) locateStaying(ctx context.Context, all []*Item) error {
 	var staying, unchecked []*Item
 	for _, it := range all {

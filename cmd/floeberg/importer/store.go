@@ -33,8 +33,8 @@ func (i *Import) carryOut(ctx context.Context, it *Item) error {
 	return i.store(ctx, it, e)
 }
 
-// markImported sets the "imported" flag on a table that a client has registered without it. With the flag, purging the table
-// from the warehouse does not delete the source's files.
+// markImported sets the "imported" flag on a table if a client has registered the table without the flag. A purge of a flagged table does not
+// delete the source's files.
 func (i *Import) markImported(ctx context.Context, it *Item) error {
 	if it.Status != Present || it.Kind != client.KindTable {
 		return nil
@@ -48,7 +48,8 @@ func (i *Import) markImported(ctx context.Context, it *Item) error {
 	})
 }
 
-// store adds an item to the warehouse, or replaces the version that was examined.
+// store adds an item to the warehouse. If the warehouse already has the item, store replaces it, but only if the warehouse's version is still
+// the one that the import examined.
 func (i *Import) store(ctx context.Context, it *Item, e *entry) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// trinoPrimitives maps Trino's types to Iceberg's, for the types whose parameters can be ignored. An Iceberg type may be wider,
-// because Trino accepts a view whose columns are wider than those of its query.
+// trinoPrimitives maps Trino's types to Iceberg's, for the types where parameters such as a length can be ignored. The Iceberg type may be
+// wider than the Trino type. This is safe, because Trino allows a view's column to have a wider type than the view's query returns.
 var trinoPrimitives = map[string]string{
 	"boolean": "boolean", "tinyint": "int", "smallint": "int", "integer": "int", "int": "int", "bigint": "long",
 	"real": "float", "double": "double", "varchar": "string", "varbinary": "binary", "date": "date", "uuid": "uuid",

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
-// trinoView is the definition that Trino stores in a metastore.
+// trinoView is the definition of a view, as Trino stores it in a metastore.
 type trinoView struct {
 	OriginalSQL string `json:"originalSql"`
 	// Catalog and Schema are the defaults for unqualified names in the query.
@@ -44,7 +44,7 @@ func trinoViewMetadata(t *hive.Table) (json.RawMessage, error) {
 	if view.Comment != "" {
 		properties["comment"] = view.Comment
 	}
-	// ALTER VIEW SET AUTHORIZATION changes only the owner of the metastore's entry.
+	// Prefer the owner in the metastore's entry. ALTER VIEW SET AUTHORIZATION changes that owner, but not the owner in the view's definition.
 	if owner := cmp.Or(t.Owner, view.Owner); owner != "" && !view.RunAsInvoker {
 		properties[trinoOwnerProperty] = owner
 	}

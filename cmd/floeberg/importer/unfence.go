@@ -76,8 +76,8 @@ func isLater(file, other string) bool {
 	return iceberg.MetadataVersion(file) > iceberg.MetadataVersion(other)
 }
 
-// checkRemoved checks why a table is missing from the warehouse. An interrupted unfence is an acceptable cause. For any other
-// cause that it finds, such as a drop or a rename, it returns an error.
+// checkRemoved checks why a table is missing from the warehouse. If the cause may be an interrupted --unfence, checkRemoved returns nil. If it
+// finds another cause, such as a drop or a rename, it returns an error.
 func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 	if it.Kind == client.KindView {
 		it.remark("it was no longer here: if you have dropped or renamed it, do the same in the metastore")
@@ -131,8 +131,8 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 	return i.checkBorrowed(ctx, verified.OutsideFolders)
 }
 
-// checkBorrowed returns an error if a table has files in the directory of another table. Once the first table has left this
-// catalog, maintenance or a purge of the other table could delete those files.
+// checkBorrowed checks a table that is about to return to the metastore. It returns an error if this table has files in the directory of
+// another table. After the return, maintenance or a purge of the other table could delete those files.
 func (i *Import) checkBorrowed(ctx context.Context, outside []management.OutsideFolder) error {
 	if len(outside) == 0 {
 		return nil

@@ -96,8 +96,8 @@ func TestUnfenceKeepsAConcurrentChangeOfAView(t *testing.T) {
 	f.Run(t, clitest.ExitFailed, "view", "show", "sales.latest")
 }
 
-// The metastore starts to fail at the first, second or third write. The first write precedes the unregister, the second
-// follows it, and the third removes the guard against drops.
+// A second run must complete an interrupted --unfence. The metastore starts to fail at its first, second or third write. The table is removed
+// from the warehouse between the first write and the second. The third write removes the metastore's guard against drops.
 func TestUnfenceGoesOnAfterAnInterruption(t *testing.T) {
 	t.Parallel()
 	const alter, drop = "alter_table_with_environment_context", "drop_table"
@@ -121,7 +121,8 @@ func TestUnfenceGoesOnAfterAnInterruption(t *testing.T) {
 	}
 }
 
-// The outdated table that a trial import has registered must not replace the newer one in the metastore.
+// A trial import registers a table, and the table then gets a commit in the metastore. --unfence must not replace the metastore's newer
+// version with the outdated version from the warehouse.
 func TestUnfenceAfterAnInterruptedFence(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// changeTimeout leaves time for the nodes' online checks.
+	// changeTimeout is the request timeout of the commands that change settings. It is long, because the nodes test new settings by calling
+	// object stores and identity providers.
 	changeTimeout = "1m"
 	// rolloutTimeout is how long a command waits for the nodes to apply a change.
 	rolloutTimeout = 5 * time.Minute
@@ -60,7 +61,8 @@ a file may have one item on each line. A change that would break clients needs a
 // the argument. The argument may be a base64 secret, whose trailing "=" makes it look like an assignment.
 var settingSyntax = regexp.MustCompile(`^[a-z0-9._-]+$`)
 
-// parseAssignments returns the values by the names of their settings. Its errors quote no value.
+// parseAssignments parses arguments of the form NAME=VALUE, and returns the values keyed by setting name. Its errors never quote a value,
+// because values may be secret.
 func parseAssignments(cmd *cobra.Command, args []string) (map[string]string, error) {
 	if len(args) == 0 {
 		return nil, errors.New("name at least one setting, as in rate-limit-principal=100")

@@ -7,7 +7,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// FuzzAssignments checks that a value is read unchanged, and that the error for a mistyped argument does not quote it.
+// FuzzAssignments checks that parseAssignments returns a value unchanged. It also checks that the error for a mistyped argument does not
+// reveal the value.
 func FuzzAssignments(f *testing.F) {
 	for _, text := range []string{"", "@a", "a b,c", "=="} {
 		f.Add(text)

@@ -24,7 +24,7 @@ import (
 type moveResult struct {
 	Moved  []string `json:"moved"`
 	Copies []string `json:"copies"`
-	// Left has the nodes that still have cluster settings of their own, or don't respond.
+	// Left lists the nodes that still set cluster settings locally, and the nodes that don't respond.
 	Left []string `json:"left"`
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/app/dev"
 )
 
-// Each node of a dev cluster uses its own block of 100 ports. The second cluster in the help text must start above all blocks
-// of the first.
+// The help text of "floeberg dev" has an example that starts a second cluster. Each node of a dev cluster uses its own block of 100 ports, so
+// the example's port must be above all blocks of the first cluster.
 func TestSecondDevClusterOfTheHelpHasItsOwnPorts(t *testing.T) {
 	t.Parallel()
 	cmd := DevCommand()

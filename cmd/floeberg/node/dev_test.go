@@ -44,7 +44,7 @@ func tryDevCluster(t *testing.T, shown string) {
 		t.Errorf("the console answers %d %s", code, page)
 	}
 
-	// The flag that the error recommends must be one that dev has.
+	// A warehouse in S3 is refused with an error that recommends a flag. "floeberg dev" must have that flag.
 	_, refusal := call("warehouse", "create", "third", "--root", "s3://lake/third")
 	if named := regexp.MustCompile(`--([a-z-]+)`).FindStringSubmatch(refusal); named == nil || node.DevCommand().Flag(named[1]) == nil {
 		t.Errorf("the refusal is %s", refusal)

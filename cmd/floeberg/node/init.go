@@ -88,7 +88,8 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 	return cmd
 }
 
-// readRecoveryFile reads the file of --restore. Flags can replace its credentials and certificates, which may have expired.
+// readRecoveryFile reads the recovery file that --restore names. The credentials and certificates in this file may have expired, so flags can
+// override them.
 func readRecoveryFile(cmd *cobra.Command, path string) (_ *bundle.Bundle, err error) {
 	given := install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}}
 	for _, f := range clusterFlags {

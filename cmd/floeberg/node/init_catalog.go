@@ -65,7 +65,7 @@ func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, c
 	if err := awaitFirstSettings(ctx, r, in); err != nil {
 		return err
 	}
-	// After a restore, this backup also records the cluster from which this one was restored.
+	// Create the first backup. After a restore, this backup also records which cluster the restored state came from.
 	if _, err := operate.RunBackupWork(ctx, r, management.OpCreateBackup, func(string, int64, int64) {}); err != nil {
 		return fmt.Errorf("writing the first backup: %w", err)
 	}

@@ -41,7 +41,8 @@ var clusterFlags = []clusterFlag{
 	{name: "tls-key", setting: "proxy-key", file: true, usage: "key file of --tls-cert"},
 }
 
-// describeCluster reads the values of clusterFlags. If a required value is missing, it prompts for it on a terminal.
+// describeCluster reads the values of clusterFlags. If a required value is missing and standard input is a terminal, describeCluster prompts
+// for the missing values.
 func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster, err error) {
 	c = install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}, RemoteSigning: remoteSigning}
 	var missing []string
@@ -73,7 +74,7 @@ func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster,
 	return c, addCredentials(cmd, c)
 }
 
-// set adds a value to the cluster, and validates it together with the earlier ones.
+// set stores a flag's value in c. It then validates all settings that c has so far.
 func (f clusterFlag) set(cmd *cobra.Command, c install.Cluster, value string) error {
 	switch {
 	case value == "", f.setting == "", f.isSwitch && value == "false":

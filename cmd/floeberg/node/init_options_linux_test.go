@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
-// The test calls only the dialog, because init would install this machine.
+// The dialog of init repeats a prompt after an invalid input. The test calls only the dialog, because the whole command would install floeberg
+// on this machine.
 func TestInitAsksAgain(t *testing.T) {
 	t.Parallel()
 	person, binary := output.OpenTerminal(t)

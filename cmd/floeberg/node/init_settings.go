@@ -19,8 +19,8 @@ import (
 // errors briefly.
 const problemTimeout = 15 * time.Second
 
-// awaitFirstSettings waits until the node has merged its local copy of the cluster settings into the replicated state, and runs
-// with the result. The local values override any restored settings.
+// awaitFirstSettings waits until the node has merged its local copy of the cluster settings into the replicated state, and has applied the
+// merged settings. The local values override any restored settings.
 func awaitFirstSettings(ctx context.Context, r *cli.Remote, in *install.Installation) error {
 	for began := time.Now(); time.Since(began) < rolloutTimeout && backoff.Sleep(ctx, rolloutPoll); {
 		state, err := client.Call(ctx, r.Client, management.OpShowConfig)

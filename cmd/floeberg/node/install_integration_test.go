@@ -26,7 +26,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// privateStore is S3 behind a private CA, with the buckets lake and backups.
+// privateStore is an S3 server with a certificate from a private CA. It has the buckets "lake" and "backups".
 type privateStore struct {
 	*s3server.Server
 	url, ca string
@@ -38,7 +38,8 @@ func startPrivateStore(t *testing.T) *privateStore {
 	s.CreateBucket(t, "lake")
 	s.CreateBucket(t, "backups")
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.Address()})
-	// The online check closes the connection of its upload, so the proxy must not keep it open.
+	// The check of --online closes its connection after the test upload. So the proxy must not keep its own connection to the S3 server open
+	// either.
 	proxy.Transport = &http.Transport{DisableKeepAlives: true}
 	front := httptest.NewUnstartedServer(proxy)
 	front.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -59,7 +60,7 @@ func wantChecked(t *testing.T, code int, text string, flags ...string) {
 		slices.Concat([]string{"config", "check", "--config", privateFile(t, "")}, clitest.NewRestartableNode(t, t.TempDir()).Args[1:], flags)...)
 }
 
-// newCertificate returns a directory with a CA in ca, and a certificate for the node n1.
+// newCertificate returns a directory that contains a certificate for the node n1. The CA is in the subdirectory "ca".
 func newCertificate(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 )
 
-// backupHelp explains the two sources of backups.
+// backupHelp explains that the backup commands can access backups in two ways: through a running cluster, or directly in a store.
 const backupHelp = `These commands use the backup store of a running cluster (--backup-store of "serve").
 With --from they read a store directly, also when no cluster is left:
 
@@ -29,7 +29,7 @@ func BackupCommand() *cobra.Command {
 	return cmd
 }
 
-// backupReader reads the backups of one cluster, listed by a node or read from the store.
+// backupReader reads the backups of one cluster, either through a node or directly from the backup store.
 type backupReader interface {
 	List(ctx context.Context) (*management.BackupList, error)
 	Show(ctx context.Context, id string) (*management.Backup, error)
@@ -38,7 +38,7 @@ type backupReader interface {
 	Close()
 }
 
-// backupStore is an open store, and the output of the command.
+// backupStore combines an open backup store with the printer for the command's output.
 type backupStore struct {
 	backupReader
 	*cli.Printer

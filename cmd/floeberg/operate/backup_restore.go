@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	// latest selects the newest archived point as the point to restore.
+	// latest is the value of --to-index that restores up to the newest archived log entry.
 	latest = "latest"
-	// restoreTimeout is how long the cluster may be unreachable. It is long because each
-	// node first builds its new state.
+	// restoreTimeout is how long the command keeps waiting for a restore while the cluster does not respond. It is long, because each node must
+	// first build its new state.
 	restoreTimeout = 15 * time.Minute
 )
 
@@ -81,7 +81,8 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 	return cmd
 }
 
-// printChoices prints a command line to retry with for each --cluster-id that the error suggests.
+// printChoices prints command lines for a retry, if err suggests values for --cluster-id. Each line is the user's command line with one of
+// these values.
 func printChoices(cmd *cobra.Command, r *cli.Remote, args []string, err error) {
 	line := strings.Join(append([]string{cmd.CommandPath()}, args...), " ")
 	cmd.Flags().Visit(func(f *pflag.Flag) {

@@ -39,7 +39,8 @@ If --addr has no scheme, the port defaults to 8181, and HTTPS is used if the nod
 	}
 }
 
-// withNodeAddress completes the addresses in --addr that have no scheme.
+// withNodeAddress wraps connect. If an address in --addr has no scheme, the wrapper adds http:// or https://, depending on whether the node
+// uses TLS. If such an address has no port either, the wrapper adds 8181.
 func withNodeAddress(connect cli.Connect) cli.Connect {
 	return func(cmd *cobra.Command) (*cli.Remote, error) {
 		flag := cmd.Flag("addr").Value

@@ -167,7 +167,7 @@ func WriteLeftToDo(w io.Writer, steps []string) error {
 	return cli.WriteSection(w, []string{"LEFT TO DO"}, cli.RowsOf(steps, func(step *string) []string { return []string{*step} }))
 }
 
-// explain describes the recovery and the changes that it loses.
+// explain prints a description of the recovery, and says which changes the recovery discards.
 func explain(w io.Writer, r *recovery.Recovery) error {
 	was := r.Folder
 	err := cli.WriteFields(w, []cli.Field{

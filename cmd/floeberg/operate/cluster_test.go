@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// The exit code shows scripts and probes whether the cluster is healthy. The output is complete in either case.
+// Scripts and probes can see from the exit code whether the cluster is healthy. The command prints its full output even if the cluster is
+// unhealthy.
 func TestClusterExitCodes(t *testing.T) {
 	t.Parallel()
 	leader := management.Member{ID: "n1", Role: "leader", Health: "healthy"}

@@ -25,8 +25,8 @@ var journalUnits = []string{"floeberg", "floeberg-worker", "floeberg-proxy", "ha
 // queryString matches the query string of a URL. HAProxy logs query strings, and a sign-in's query string contains an authorization code.
 var queryString = regexp.MustCompile(`\?[^\s"]+`)
 
-// localJournal returns the logs of this machine's services, or nothing if the machine has no installation. The command reads the
-// logs instead of asking the node, because the node would otherwise need access to the journal of the whole system.
+// localJournal returns the logs of this machine's services. If floeberg is not installed on the machine, the result has no logs. The command
+// reads the logs itself. If it asked the node instead, the node would need access to the journal of the whole system.
 func localJournal(ctx context.Context) management.NodeSupport {
 	host, _ := os.Hostname() // it only names the directory
 	journal := management.NodeSupport{Node: "journal-" + host}
@@ -51,7 +51,7 @@ func localJournal(ctx context.Context) management.NodeSupport {
 	return journal
 }
 
-// readJournal returns the last lines of a unit, also from earlier boots, without query strings.
+// readJournal returns the last lines of a systemd unit's journal, including lines from earlier boots. It hides the query strings of URLs.
 func readJournal(ctx context.Context, unit string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, journalTimeout)
 	defer cancel()

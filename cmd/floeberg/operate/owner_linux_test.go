@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// The node runs as an unprivileged user on a new volume. Commands that root runs must not change the owner of its files.
+// The node runs as an unprivileged user on a new volume. If root runs a command on the data directory, the node's files must keep their owner.
 func TestRootKeepsTheOwnerOfADataFolder(t *testing.T) {
 	t.Parallel()
 	const user = 4321

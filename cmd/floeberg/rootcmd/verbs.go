@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// synonyms maps each standard verb to the words that users may type instead. Of these words, only status, remove,
-// revoke, apply and cancel are also real commands, with different meanings.
+// synonyms maps each standard verb to the words that users may type instead. Some of these words, such as status, remove and revoke, are also
+// real commands, with different meanings.
 var synonyms = map[string][]string{
 	"list":   {"ls", "ll"},
 	"show":   {"get", "describe", "desc", "info", "inspect", "cat", "status"},
@@ -21,7 +21,7 @@ var synonyms = map[string][]string{
 	"drop":   {"delete", "del", "rm", "destroy", "remove", "revoke", "cancel"},
 }
 
-// otherNouns lists alternative words for command groups, besides a group's name and its regular plural.
+// otherNouns maps alternative words to the names of command groups. A group's own name and its regular plural need no entry.
 var otherNouns = map[string]string{
 	"policies": "policy", "node": "cluster", "member": "cluster", "ns": "namespace", "schema": "namespace", "database": "namespace", "catalog": "warehouse",
 }
@@ -47,8 +47,8 @@ var misplacedCommands = map[string]string{
 	"status": "floeberg cluster status",
 }
 
-// withRightCommand replaces the usage error of an almost correct command line with one that suggests the right command.
-// It never runs that command.
+// withRightCommand replaces a usage error if the user's command line is almost correct. The new error suggests the right command.
+// withRightCommand never runs that command.
 func withRightCommand(cmd *cobra.Command, err error) error {
 	var usage *cli.UsageError
 	if !errors.As(err, &usage) || cmd.Flags().NArg() == 0 {
@@ -89,9 +89,9 @@ func rightCommand(group *cobra.Command, words []string, tried int) string {
 	return right
 }
 
-// meantCommand returns the usage of the command that the user probably meant, or "". It looks for a noun and a verb, in either
-// order. The result omits the user's arguments for two reasons: they may be secret, and without the user's flags they could name
-// an object in another warehouse.
+// meantCommand returns the usage line of the command that the user probably meant, or "". It looks for a noun and a verb, in either order. The
+// result omits the user's arguments, because an argument may be secret. Also, the result lacks flags such as --warehouse, so a copied argument
+// could name an object in the wrong warehouse.
 func meantCommand(root *cobra.Command, words []string) string {
 	words = append(strings.FieldsFunc(strings.ToLower(strings.Join(words, " ")), func(r rune) bool { return strings.ContainsRune(" -_", r) }), "list")
 	if len(words) < 2 {
@@ -123,7 +123,7 @@ func meantCommand(root *cobra.Command, words []string) string {
 	return ""
 }
 
-// VerbOf returns the verb that a word is a synonym of, or else the word.
+// VerbOf returns the standard verb for a synonym, such as "list" for "ls". It returns any other word unchanged.
 func VerbOf(word string) string {
 	for verb, others := range synonyms {
 		if slices.Contains(others, word) {

@@ -103,8 +103,8 @@ error says what else to do. Every key that may connect to the warehouse can run 
 	return cmd
 }
 
-// ownCommand returns an absolute path of this binary, because a notebook may have another PATH. It does not resolve symbolic
-// links, because a link stays valid after an upgrade.
+// ownCommand returns an absolute path of this binary. A notebook that runs the binary may have a different PATH, so the bare name is not
+// enough. ownCommand does not resolve symbolic links, because a link stays valid after an upgrade.
 func ownCommand() string {
 	path, err := exec.LookPath(os.Args[0])
 	if err == nil {

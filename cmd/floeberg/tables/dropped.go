@@ -131,8 +131,8 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	return err
 }
 
-// newlyDropped returns the dropped object that has the given name and is not in before, an earlier listing. It returns the zero
-// value if there is none.
+// newlyDropped returns the object that a command has just dropped under the given name, or the zero value if there is none. It ignores the
+// objects in the given list, which the caller fetched before the drop.
 func newlyDropped(ctx context.Context, r *cli.Remote, kind client.Kind, name client.Name, before []management.Dropped) management.Dropped {
 	after, _ := r.Dropped(ctx, kind, name) // ignore the error, because the drop itself has succeeded
 	for _, d := range after {

@@ -48,8 +48,8 @@ func EventsCommand() *cobra.Command {
 	return cmd
 }
 
-// feedFrom returns the query for the changes since a point in time. If the argument since is empty, the feed starts at the oldest
-// change, unless the argument now is true: then it starts at the present.
+// feedFrom returns the query for the changes after the given point in time. If no point in time is given, the feed starts at the oldest change
+// by default, or at the present if the boolean parameter is true.
 func feedFrom(since string, now bool) client.EventQuery {
 	q := client.EventQuery{Size: 1000, After: since}
 	if at, err := timetext.ParsePointInTime(since, time.Now()); err == nil {
@@ -60,8 +60,8 @@ func feedFrom(since string, now bool) client.EventQuery {
 	return q
 }
 
-// readFeed calls fn for each event until fn returns false. If q.Wait is 0, it returns after the last existing event.
-// Otherwise it follows the feed, and retries after cluster failures once it has a continuation token.
+// readFeed calls fn for each event until fn returns false. If q.Wait is 0, readFeed returns after the last existing event. Otherwise readFeed
+// waits for new events. In that mode it also retries after a cluster failure, but only if it already has a continuation token.
 func readFeed(ctx context.Context, r *cli.Remote, q client.EventQuery, fn func(*client.Event) (bool, error)) error {
 	wait := q.Wait
 	for q.Wait = 0; ; {

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// The test types the first example of docs/history.md at a terminal. The undo runs with the same API key that deleted the rows.
+// The test runs the first example of docs/history.md in a terminal, and compares the output with the page. The undo runs with the same API key
+// that deleted the rows.
 func TestTranscriptOfHistoryPage(t *testing.T) {
 	t.Parallel()
 	admin := clitest.StartNode(t)

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// ListHeldPurges prints the suspended purges that will begin once the user releases them. A refused listing causes only a
-// warning, because the permission to release purges does not include the permission to list them.
+// ListHeldPurges prints the suspended purges that will begin once the user releases them. If the node refuses to list the purges,
+// ListHeldPurges only prints a warning, because a user may have permission to release purges but not to list them.
 func ListHeldPurges(ctx context.Context, r *cli.Remote) error {
 	rows, err := heldPurges(ctx, r)
 	if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Status < 500 {
@@ -41,7 +41,7 @@ func heldPurges(ctx context.Context, r *cli.Remote) (rows [][]string, _ error) {
 		for _, d := range list {
 			when := cli.TimeText(d.Until)
 			switch {
-			// Purges with these hold codes need --force.
+			// Omit the purges that a release does not start. Purges with the hold codes below start only with --force.
 			case d.Purge != "held", slices.Contains([]string{"not-adopted", "other-catalog", "unregistered"}, d.HoldCode):
 				continue
 			case w.ReadOnly:

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// report is a client's report in --output json.
+// report is a scan report or commit report from an engine, in the form of --output json.
 type report struct {
 	// Address is the address of the node that received the report.
 	Address string `json:"address"`
@@ -47,7 +47,8 @@ nodes in --addr.`,
 	}
 }
 
-// getReports calls all nodes. It prints a warning for a node that does not respond, and returns an error if none does.
+// getReports collects a table's reports from all nodes. It prints a warning for each node that does not respond. If no node responds, it
+// returns an error.
 func getReports(ctx context.Context, r *cli.Remote, name client.Name) ([]report, error) {
 	warehouse, err := r.Warehouse(ctx)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// longestCell limits the characters of a value.
+// longestCell is the maximum number of characters in one cell of the output.
 const longestCell = 100
 
 func tableHeadCommand(connect cli.Connect) *cobra.Command {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// shortestCut is the minimum width to which long values are truncated. If a line is still too long, columns are left out. A
-	// UUID fits into this width.
+	// shortestCut is the minimum width to which long values are truncated. A UUID fits into this width. If a line is still too long after the
+	// truncation, columns are left out.
 	shortestCut = 36
 	columnGap   = 2
 )

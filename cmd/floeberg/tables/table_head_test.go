@@ -21,7 +21,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/rowstest"
 )
 
-// tableWithRows creates a table with rows in the namespace "a", and returns its location. It passes directory to rowstest.Overwrite.
+// tableWithRows creates a table with rows in the namespace "a", and returns the table's location. It writes the data file to the given
+// directory. If that argument is "", it writes the file to the table's location.
 func tableWithRows(t *testing.T, n *clitest.Node, name, directory string, rows ...rowstest.Row) string {
 	t.Helper()
 	const tables = "/v1/default/namespaces/a/tables"

@@ -97,7 +97,8 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 	return cmd
 }
 
-// writeErasure prints a table's erasure status, if it has one.
+// writeErasure prints a table's erasure status, if the table has one. The status says up to which time deleted rows have been physically
+// removed from the object store.
 func writeErasure(ctx context.Context, r *cli.Remote, w io.Writer, name client.Name) error {
 	found, err := effectiveProperties(ctx, r.Client, name)
 	if err == nil && found.Erasure != nil {

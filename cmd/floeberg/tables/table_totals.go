@@ -19,11 +19,12 @@ const overviewsAtOnce = 4
 
 // totals are the row count and the size of a snapshot, as reported by the snapshot's writer. An unknown value is null.
 type totals struct {
-	// Rows is also null if delete files hide some of the MaxRows rows.
+	// Rows is the exact number of rows. MaxRows is the number of rows in the data files. If delete files hide some of these rows, Rows is null.
 	Rows      *uint64 `json:"rows"`
 	MaxRows   *uint64 `json:"max_rows"`
 	SizeBytes *uint64 `json:"size_bytes"`
-	// EstimatedRows is set if only position deletes make Rows unknown.
+	// EstimatedRows estimates the number of rows if Rows is null because of position deletes. If only an upper bound is known, as with equality
+	// deletes, EstimatedRows is not set.
 	EstimatedRows *uint64 `json:"estimated_rows,omitempty"`
 
 	rowsText, sizeText string

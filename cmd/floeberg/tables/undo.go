@@ -131,7 +131,7 @@ func (o *undoOutput) lastLine(outcome string, advice ...string) string {
 	return cli.Printable(strings.Join(slices.Concat([]string{outcome}, remarks, advice), "; "))
 }
 
-// runUndo repeats the request until no steps are left, and adds its transactions to out.
+// runUndo sends the undo request repeatedly, until no steps are left. It appends the revision of each transaction to out.Undone.
 func runUndo(ctx context.Context, r *cli.Remote, req management.UndoRequest, out *undoOutput) error {
 	for done := 0; ; {
 		result, err := client.Send(ctx, r.Client, management.OpUndo, req)

@@ -29,7 +29,8 @@ type undoOffer struct {
 	Command string `json:"command"`
 }
 
-// listUndoOffers prints the last changes at and below a name.
+// listUndoOffers prints the last changes of the named object, with the commands that undo them. For a namespace, it includes the changes of
+// the namespace's contents.
 func listUndoOffers(cmd *cobra.Command, r *cli.Remote, name client.Name) (err error) {
 	// Reject flags that only make sense for a real undo, so that a script fails if it omits the point in time by accident.
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
@@ -64,7 +65,8 @@ func undoOffers(ctx context.Context, r *cli.Remote, name client.Name) (offers []
 		}
 	}
 	if len(changes) == 0 {
-		// Request a preview to detect an unknown name, for which it fails with "not found".
+		// The list of changes is also empty for an unknown name. To detect that case, request a preview, which fails with "not found" if the name
+		// is unknown.
 		_, err = client.Call(ctx, r.Client, management.OpPreviewUndo.With(url.Values{"path": {cli.PathParam(name)}, "to": {"0s"}}))
 		if client.IsNotFound(err) {
 			err = errors.New("no table, view or namespace that you may see has the name " + name.String() + ", or had it within the history")

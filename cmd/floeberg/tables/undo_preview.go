@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// writePreview prints the changes that an undo removes, its steps, and their consequences.
+// writePreview prints the changes that an undo will revert, the steps of the undo, and the consequences of these steps.
 func writePreview(w io.Writer, p *management.UndoPreview) error {
 	if len(p.Steps) == 0 {
 		return nil

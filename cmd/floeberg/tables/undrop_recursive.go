@@ -18,8 +18,8 @@ const statementGap = 2 * time.Second
 
 // recursion has the options of a recursive undrop.
 type recursion struct {
-	// since is the time of the oldest drop to undo. If it is zero, all drops are undone, except drops with a purge that precede
-	// the last series of drops (see lastStatement).
+	// The field since is the time of the oldest drop to undo. If the field is zero, all drops are undone, except for old drops with a purge. A
+	// drop counts as old if it precedes the last series of drops (see lastStatement).
 	since   time.Time
 	dryRun  bool
 	confirm func(prompt string) error
@@ -58,8 +58,8 @@ func (r recursion) choose(top client.Name, drops []management.Dropped) (back, st
 	return back, stay
 }
 
-// all undrops a namespace if it is missing, and then the dropped objects below it. If the node refuses one of those
-// objects, it continues with the next.
+// The method all undrops a namespace if the namespace is missing. It then undrops the dropped objects below the namespace. If the node refuses
+// to undrop one object, the method continues with the next object.
 func (u *undropping) all(ctx context.Context, top management.Undrop, r recursion) error {
 	if top.As == nil {
 		top.As = top.Path

@@ -59,7 +59,7 @@ func (v *Verification) note() string {
 	return strings.Trim(files+"; "+v.Warning, "; ")
 }
 
-// verifier verifies tables, with or without their files.
+// verifier verifies tables. If the field files is set, it also checks the tables' files in the object store.
 type verifier struct {
 	*cli.Remote
 	files bool
@@ -176,8 +176,8 @@ func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
 	return reportVerifications(cmd, r, found, stopped)
 }
 
-// reportVerifications prints the results, and returns an error that counts the tables with problems, if there are any. stopped
-// is the error that ended the verification early, if any.
+// reportVerifications prints the results. If any tables have problems, it returns an error that says how many. The parameter stopped is the
+// error that ended the verification early, or nil.
 func reportVerifications(cmd *cobra.Command, r verifier, found []*Verification, stopped error) error {
 	damaged, wrong, outside := 0, 0, 0
 	for _, v := range found {

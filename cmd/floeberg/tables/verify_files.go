@@ -56,7 +56,7 @@ func (v *Verification) repair(cmd *cobra.Command) string {
 	return fmt.Sprintf("%s --to r%d  # removes the commits after %s", v.command(cmd, "undo"), intact.Revision, cli.TimeText(intact.Updated))
 }
 
-// writeRepairs prints the repair of each table that is damaged or has misplaced rows.
+// writeRepairs prints repair instructions for each table that is damaged or has rows in the wrong partition.
 func writeRepairs(w io.Writer, cmd *cobra.Command, found ...*Verification) {
 	intro := "\nCopy the files back, and verify again. If they are permanently lost, run:\n"
 	for _, v := range found {
@@ -65,7 +65,7 @@ func writeRepairs(w io.Writer, cmd *cobra.Command, found ...*Verification) {
 			intro = ""
 		}
 	}
-	// A runbook runs the standard output as a shell script, so it must contain no SQL.
+	// Repairs of misplaced rows are SQL statements. Print them to standard error, because a runbook runs the standard output as a shell script.
 	for _, v := range found {
 		writeMisplacedRepair(cmd.ErrOrStderr(), cmd, v)
 	}

@@ -67,7 +67,8 @@ func warnOfOtherWarehouses(ctx context.Context, r *cli.Remote) {
 	}
 }
 
-// warehouseNames returns all warehouses. Without the permission ListWarehouses, it returns those from whoami.
+// warehouseNames returns the names of all warehouses. If the caller lacks the permission ListWarehouses, it returns the warehouses that the
+// whoami endpoint lists for the caller.
 func warehouseNames(ctx context.Context, r *cli.Remote) ([]string, error) {
 	all, err := cli.AllItems(ctx, r.Client, management.OpListWarehouses, func(page *management.WarehouseList) (names []string) {
 		for _, w := range page.Warehouses {

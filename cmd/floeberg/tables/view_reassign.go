@@ -57,7 +57,7 @@ the whole warehouse. Their queries get the new user's permissions, so check them
 	return cmd
 }
 
-// viewsRunningAs returns the views in and below a namespace that Trino runs as a user.
+// viewsRunningAs returns the views that Trino runs as the given user. It searches the namespace and its descendants.
 func viewsRunningAs(ctx context.Context, r *cli.Remote, namespace client.Name, user string) (views []*client.View, _ error) {
 	names, err := entriesBelow(ctx, r, client.KindView, namespace)
 	if err != nil {
@@ -75,7 +75,8 @@ func viewsRunningAs(ctx context.Context, r *cli.Remote, namespace client.Name, u
 	return views, nil
 }
 
-// reassignViews continues after a failure, and prints the views that it has changed.
+// reassignViews makes each view run as the given user, and prints the views that it has changed. If one view fails, it continues with the
+// next.
 func reassignViews(ctx context.Context, r *cli.Remote, views []*client.View, user string, dryRun bool) (failed error) {
 	header, done, rows := "REASSIGNED VIEW", []EntryInfo{}, [][]string{}
 	for _, view := range views {
@@ -91,9 +92,9 @@ func reassignViews(ctx context.Context, r *cli.Remote, views []*client.View, use
 	return errors.Join(failed, r.Print(done, func(w io.Writer) error { return cli.WriteTable(w, []string{header}, rows) }))
 }
 
-// reassignView changes the user that a view runs as. Someone may have replaced the view's query since the view was loaded, and
-// that query must not run as the new user. The protocol has no requirement that asserts a view's version, so the same commit sets
-// the current version back to the loaded one.
+// reassignView changes the user that a view runs as. Someone may have replaced the view's query since the view was loaded, and the new query
+// must not run as the new user. The REST protocol can't make a commit conditional on a view's version. So the same commit also sets the view's
+// current version back to the loaded version.
 func reassignView(ctx context.Context, r *cli.Remote, name client.Name, view *client.View, user string) error {
 	type object = map[string]any
 	err := r.PostCatalog(ctx, object{

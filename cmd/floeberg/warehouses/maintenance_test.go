@@ -64,7 +64,7 @@ func TestMaintenanceCommands(t *testing.T) {
 	}
 }
 
-// Maintenance keeps the files that a backup needs. In a restored cluster, it is paused until an operator resumes it.
+// Maintenance keeps the files that a backup needs. In a restored cluster, maintenance is paused until an operator resumes it.
 func TestMaintenanceAndBackups(t *testing.T) {
 	t.Parallel()
 	store := "file://" + t.TempDir()

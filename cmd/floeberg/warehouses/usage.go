@@ -78,7 +78,8 @@ type usageScope struct {
 	namespace client.Name
 }
 
-// getUsage returns up to limit entries of each kind, or all for 0.
+// getUsage fetches the storage usage of the warehouses, namespaces and tables in a scope. The parameter limit is the maximum number of tables
+// in the result, or 0 for no limit. getUsage stops fetching pages once it has that many tables or warehouses.
 func getUsage(ctx context.Context, r *cli.Remote, at usageScope, order string, limit int) (all *management.Usage, _ error) {
 	size := usagePageSize
 	if limit > 0 {

@@ -105,7 +105,8 @@ func csvRows(raw []byte, separator rune) [][]string {
 	return slices.DeleteFunc(rows, func(row []string) bool { return strings.Join(row, "") == "" })
 }
 
-// csvColumn returns the index of a column whose name is given in lower case and without spaces, or -1.
+// csvColumn returns the index of the named column in the header, or -1. The comparison ignores case, and any spaces in the header. The
+// parameter name must contain no spaces.
 func csvColumn(header []string, name string) int {
 	return slices.IndexFunc(header, func(cell string) bool { return strings.EqualFold(strings.Join(strings.Fields(cell), ""), name) })
 }

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// forecastTimeout is how long a command that has switched maintenance on waits for the measurement.
+	// forecastTimeout limits how long a command waits for the measurement of a warehouse's storage. After the command has switched maintenance
+	// on, it uses this measurement to forecast the first maintenance runs.
 	forecastTimeout = 5 * time.Second
 	// forecastRows bounds each list of tables in the text of a forecast.
 	forecastRows = 20

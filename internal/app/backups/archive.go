@@ -43,8 +43,8 @@ func (s *Store) startArchiver() error {
 	return nil
 }
 
-// openArchive compares the backup store with the Raft log to detect a revert, and opens the log archive of the current series
-// of backups (see backup.Revert).
+// openArchive opens the log archive of the current series of backups. It first checks for a revert, which means that the backup store has log
+// entries that the cluster lacks. A revert starts a new series. See backup.Revert.
 func (s *Store) openArchive(ctx context.Context) (*archive.Archive, error) {
 	repository, err := s.Repository()
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *Store) Bases(ctx context.Context) (oldest, newest archive.Position, ok 
 	return archive.Position{Index: first.Index, Term: first.Term}, archive.Position{Index: last.Index, Term: last.Term}, true, nil
 }
 
-// requestTimeout limits the start of a snapshot, not its duration.
+// requestTimeout limits how long the start of a requested snapshot may take. It does not limit how long the snapshot itself takes.
 const requestTimeout = 10 * time.Second
 
 // Request implements archive.Bases: it starts a snapshot in the background. It does nothing if a snapshot is already being

@@ -70,7 +70,7 @@ func (r *Reader) List(ctx context.Context) (*management.BackupList, error) {
 	return out, nil
 }
 
-// Show returns the manifest of a snapshot, or of the newest for backup.NewestID.
+// Show returns the manifest of the snapshot with the given id. If id is backup.NewestID, it returns the manifest of the newest snapshot.
 func (r *Reader) Show(ctx context.Context, id string) (*management.Backup, error) {
 	if id == backup.NewestID && len(r.clusters) > 1 {
 		return nil, r.demandCluster(ctx)
@@ -96,7 +96,7 @@ func (r *Reader) demandCluster(ctx context.Context) error {
 	return fmt.Errorf("%s has backups of %d clusters; name one: %s", r.place.Root, len(choices), strings.Join(choices, " or "))
 }
 
-// Verify restores a snapshot into a temporary folder and compares its checksum.
+// Verify restores a snapshot into a temporary directory and checks the checksum of the restored state.
 func (r *Reader) Verify(ctx context.Context, id string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
 	m, err := r.Show(ctx, id)
 	if err != nil {

@@ -71,8 +71,9 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	}, settings.Revert, err
 }
 
-// revertIn returns this cluster's revert record from settings, or nil if an operator has resumed maintenance since. It also
-// checks that maintenance is still paused, because older versions resume maintenance without deleting the record.
+// revertIn returns this cluster's revert record from settings. If there is no such record, or if an operator has resumed maintenance after the
+// revert, it returns nil. Older releases resume maintenance without deleting the record, so revertIn also checks that maintenance is still
+// paused.
 func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
 	if revert := settings.GetRevert(); settings.GetPaused() && revert.GetClusterId() == s.opts.Node.ClusterID() {
 		return revert
@@ -92,14 +93,15 @@ func (s *Store) revert() (*state.Revert, error) {
 	return s.revertIn(settings), err
 }
 
-// keepsAbandoned reports whether the backups that a revert has abandoned must not be deleted yet.
+// keepsAbandoned reports whether abandoned backups must still be kept. After a revert, the leader starts a new series of backups, and the
+// backups of earlier series count as abandoned.
 func (s *Store) keepsAbandoned() bool {
 	revert, err := s.revert()
 	return revert != nil || err != nil
 }
 
-// knownRevert returns the recorded revert. If the disk is slow, it returns its previous result, because metrics must not wait
-// for the disk.
+// knownRevert returns the recorded revert. If the disk is slow, knownRevert returns the same result as last time, because metrics must not
+// wait for the disk.
 func (s *Store) knownRevert() *state.Revert {
 	revert, _ := s.lastRevert.Get(time.Second, s.revert) // RevertProblems reports a state that can't be read
 	return revert

@@ -113,8 +113,8 @@ func Start(opts Options) (_ *Store, err error) {
 	return s, s.startArchiver()
 }
 
-// Stop stops the work and closes the store. If this node leads, the new part of the log is
-// archived first.
+// Stop stops the archiver and the backup scheduler, and closes the store. If this node is the leader, it first archives the log entries that
+// are not archived yet.
 func (s *Store) Stop(ctx context.Context) error {
 	var errs []error
 	if archiver := s.archiver.Load(); archiver != nil {

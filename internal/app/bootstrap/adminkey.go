@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/datadir"
 )
 
-// keyFile is the file of a generated admin key. The key is written to a pending file before
-// it is proposed, so no crash leaves a cluster with an admin key that nobody knows.
+// keyFile is the file of a generated admin key. The node writes the key to a pending file before it proposes the key to the cluster. So even
+// after a crash, the cluster never has an admin key that nobody knows.
 type keyFile struct {
 	path string
 	// inImage is true in the container image, which has no shell to read the file with.

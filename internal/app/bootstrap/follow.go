@@ -48,7 +48,8 @@ func (s *Setup) misplaced(rec *state.Warehouse) bool {
 	return s.Config.HasWarehouse() && rec.GetRoot() != s.root
 }
 
-// Run compares the setting with the state until ctx ends. A restore can change the state at any time.
+// Run repeatedly compares --warehouse with the default warehouse's stored location, until ctx ends. One comparison is not enough, because a
+// restore can change the stored location at any time.
 func (w *Watch) Run(ctx context.Context) {
 	for before := ""; ; {
 		problem := w.follow(ctx)

@@ -42,7 +42,7 @@ func (s *Setup) recoverAccess(ctx context.Context) error {
 	return disk.Write(s.SeenKeysFile, string(raw)+line)
 }
 
-// admitKey makes key an admin key, or logs why it refuses to.
+// admitKey makes the given key an admin key. If admitKey refuses the key, it logs the reason.
 func (s *Setup) admitKey(ctx context.Context, key string, changed bool) error {
 	var rec *state.APIKey
 	var known bool

@@ -351,8 +351,9 @@ func (s *Setup) indexKeys(ctx context.Context) error {
 	return nil
 }
 
-// settlePendingKey finds out whether the key that this node generated, maybe before a restart,
-// became the admin key. It announces the key if so.
+// settlePendingKey checks whether the cluster has accepted this node's pending key as the admin key. The node may have generated that key
+// before a restart. If the cluster has accepted the key, settlePendingKey announces it. If the cluster has only other keys, settlePendingKey
+// discards the pending key.
 func (s *Setup) settlePendingKey(ctx context.Context) error {
 	key, err := s.key.pending()
 	if err != nil || key == "" {

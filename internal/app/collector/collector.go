@@ -68,8 +68,8 @@ func New(opts Options) *Collector {
 	return &Collector{opts: opts, ofNode: opts.runners(opts.NodeChecks), ofCluster: opts.runners(opts.ClusterChecks)}
 }
 
-// Complete adds the problems, the proxies and the age of the newest backup to status, whose leader and members must
-// already be set. known lists the membership problems that the caller has found.
+// Complete adds the problems, the proxies and the age of the newest backup to status. The caller must already have set the leader and the
+// members in status. The last argument lists the membership problems that the caller has found.
 func (c *Collector) Complete(ctx context.Context, status *management.ClusterStatus, known []health.Problem) {
 	problems := slices.Clone(known)
 	var shared *clusterReport
@@ -120,7 +120,8 @@ func nodeProblems(reply peers.Reply[report]) []health.Problem {
 	return problems
 }
 
-// setProblems sorts problems, puts them into a status, and marks the members that they degrade.
+// setProblems sorts the problems and stores them in status. If a member has a critical problem or has left the load balancer's rotation,
+// setProblems marks that member as degraded.
 func setProblems(status *management.ClusterStatus, problems []health.Problem) {
 	health.Sort(problems)
 	status.Warnings = health.Messages(problems)

@@ -67,7 +67,9 @@ func (g *group) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 	return nil, ctx.Err()
 }
 
-// want checks the code and the node of each problem. For a problem of the whole cluster, it checks the node that found the problem instead.
+// The method want collects a status through node "a", and compares the code and the node of each problem with the expected text. If a problem
+// concerns the whole cluster, its message replaces the node in this comparison. In these tests, that message names the node that found the
+// problem.
 func (g *group) want(t *testing.T, want string) *management.ClusterStatus {
 	t.Helper()
 	leader := "b"

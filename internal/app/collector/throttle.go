@@ -14,8 +14,8 @@ const (
 	reuseFactor, maxReuse = 500, 10 * time.Minute
 )
 
-// Throttle reuses the result of a check whose cost grows with the catalog, so that the check uses little CPU time. The returned
-// check is not safe for concurrent use; a Collector never calls it concurrently.
+// Throttle wraps a check that gets more expensive as the catalog grows. To save CPU time, the returned check reuses an expensive result for a
+// while. The returned check is not safe for concurrent use; a Collector never calls it concurrently.
 func Throttle(check health.Check) health.Check {
 	var problems []health.Problem
 	var err error

@@ -28,7 +28,7 @@ func (c *cluster) awaitDemo(ctx context.Context, signals <-chan os.Signal) (stop
 	}
 }
 
-// loadDemo fills the cluster, and then saves the demo's keys for the banner of each run.
+// loadDemo fills the cluster with the demo's data. It then saves the demo's API keys, so that every run can print them at startup.
 func (c *cluster) loadDemo(ctx context.Context) error {
 	var urls []string
 	for _, n := range c.nodes {

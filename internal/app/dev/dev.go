@@ -32,7 +32,7 @@ type Options struct {
 	Out io.Writer
 	// Environ is the environment of the nodes. floeberg's settings in it are ignored, except those for logging.
 	Environ []string
-	// Settings are the values that the user chose for some of [Settings], by name.
+	// Settings maps names of node settings to the values that the user chose. The function [Settings] lists the allowed names.
 	Settings map[string]string
 	// Port is the port of the proxy. The nodes use the ports after it. The default is 8180, so that the first node gets 8181.
 	Port int

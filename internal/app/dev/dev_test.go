@@ -263,7 +263,8 @@ func TestClusterInAKeptFolder(t *testing.T) {
 	}
 }
 
-// Another process can take a port between the check that it is free and the start of the node.
+// Another process can take a node's port after the port was found to be free, but before the node starts. Run must then fail with an error
+// that says so.
 func TestPortOfAnotherProgram(t *testing.T) {
 	t.Parallel()
 	s := start(t, dev.Options{Nodes: 1, Port: port.Row(t, rowLength), ReadyWithin: time.Second, Environ: append(os.Environ(), asNode+"="+foreign)})
@@ -297,7 +298,8 @@ func TestRefusalAfterALoss(t *testing.T) {
 	s := start(t, dev.Options{Nodes: 2, Dir: filepath.Join(t.TempDir(), "cluster"), Port: port.Row(t, rowLength)})
 	shown := s.await(t, `(?m)^export FLOEBERG_ADDR=(http://\S+) `)
 	defer s.stop(t)
-	// The nodes refuse a request without a key. No node dies during the second request.
+	// The nodes refuse requests without a key. A node dies during the first request, so the client gets a 500. No node dies during the second
+	// request, so the client gets the refusal.
 	for _, want := range []int{http.StatusInternalServerError, http.StatusUnauthorized} {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, shown[1]+"/once", nil)
 		if err != nil {
@@ -314,8 +316,8 @@ func TestRefusalAfterALoss(t *testing.T) {
 	}
 }
 
-// The printed address survives the loss of any node. If a node dies during a request, the request is retried, with the
-// same Idempotency-Key if it is a change.
+// The printed address keeps working after the loss of any node. If a node dies during a request, the proxy retries the request. The retry of a
+// change has the same Idempotency-Key as the first attempt.
 func TestAddressOutlivesNodes(t *testing.T) {
 	t.Parallel()
 	for name, nodes := range map[string]int{"another node answers": 2, "the restarted node answers": 1} {

@@ -39,7 +39,7 @@ type addresses struct {
 	Gossip  string `json:"gossip"`
 }
 
-// The files in the folder.
+// These constants name the files in the cluster's directory.
 const (
 	addressesFile = "cluster.json"
 	demoFile      = "demo.json"
@@ -129,8 +129,8 @@ func (f *folder) reopen(raw []byte, opts Options) error {
 	return nil
 }
 
-// choose selects the proxy's address, and the nodes' addresses unless an earlier run has saved them. If a port is taken, it
-// selects a free port instead, or fails if the user chose the ports.
+// choose selects the proxy's address. It also selects the nodes' addresses, unless an earlier run has saved them. If a default port is taken,
+// choose selects a free port instead. If a port that the user chose is taken, choose fails.
 func (f *folder) choose(opts Options) error {
 	var taken []string
 	pick := func(a addresses) (addresses, error) {
@@ -195,7 +195,7 @@ func (f *folder) makeSecretKey() error {
 	return nil
 }
 
-// isNew reports whether no node has run in the folder yet.
+// isNew reports whether no node has run in the directory yet.
 func (f *folder) isNew() bool {
 	entries, err := os.ReadDir(f.dir)
 	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), "node") })
@@ -207,7 +207,7 @@ func (f *folder) warehouseDir() string { return filepath.Join(f.dir, "warehouse"
 
 func (f *folder) backupDir() string { return filepath.Join(f.dir, "backups") }
 
-// close removes a temporary folder.
+// close removes the directory if it is temporary. Otherwise close prints where the data is kept.
 func (f *folder) close(out io.Writer) {
 	if !f.temporary {
 		fmt.Fprintf(out, "The data is kept in %s.\n", f.dir)

@@ -69,8 +69,8 @@ func newNode(opts Options, p *folder, i int) *node {
 	return n
 }
 
-// nodeEnviron returns the environment without floeberg's settings, except those of the log. It adds
-// the admin key, because arguments are visible to other users.
+// nodeEnviron returns the environment for a node's process. It removes all FLOEBERG_ variables except the logging settings. It adds the admin
+// key as a variable, because other users can see command-line arguments.
 func nodeEnviron(environ []string, key string) []string {
 	out := make([]string, 0, len(environ)+1)
 	for _, pair := range environ {

@@ -105,7 +105,7 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// order returns the nodes in the order in which to try them. The first node rotates, and unready nodes come last.
+// order returns the nodes in the order in which to try them. Each call starts with the next node in turn. Nodes that are not ready come last.
 func (p *proxy) order() []*node {
 	var ready, others []*node
 	first := int(p.requests.Add(1))

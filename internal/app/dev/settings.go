@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// Settings returns the node settings that a user may override, for example when an error message suggests one. It omits
-// the settings that differ between the nodes, and those that the proxy and the printed commands rely on.
+// Settings returns the node settings that a user may override, for example to follow the advice in an error message. It omits the settings
+// that differ between the nodes. It also omits the settings that the proxy and the printed commands rely on.
 func Settings() []config.Setting {
 	return slices.DeleteFunc(config.Settings(), func(s config.Setting) bool {
 		switch s.Name {

@@ -71,7 +71,7 @@ func APIEvents(m *ops.Metrics) middleware.Events {
 	}
 }
 
-// tableReported records the values in a client's report that have a metric.
+// tableReported updates the metrics from a client's scan report or commit report. It ignores values that have no metric.
 func tableReported(m *ops.Metrics, r *catalog.Report) {
 	timer := func(name string) *time.Duration {
 		if t, ok := r.Timers[name]; ok {

@@ -39,7 +39,7 @@ type Node struct {
 }
 
 const (
-	// gaugeTimeout is how long a scrape waits for a gauge that needs the disk. After that, it gets the previous value.
+	// gaugeTimeout is how long a scrape waits for a gauge that needs the disk. After that time, the scrape reports the gauge's previous value.
 	gaugeTimeout = time.Second
 	// countTimeout is how long a scrape waits for the record counts, which may need a scan of the state.
 	countTimeout = 5 * time.Second
@@ -162,7 +162,7 @@ func (n *Node) succession() ops.Gauges {
 	return out
 }
 
-// dataKeys returns how many of the keys that encrypt secrets this node can use.
+// dataKeys returns the gauges of the data keys, which encrypt secrets. The gauges show how many keys this node can use, and how many it can't.
 func (n *Node) dataKeys() ops.Gauges {
 	open, closed := n.Secrets.Counts()
 	return ops.Gauges{ops.SecretDataKeys: float64(open), ops.SecretDataKeysClosed: float64(closed)}

@@ -18,7 +18,7 @@ type Audit struct {
 	ledger *ledger.Ledger
 }
 
-// NewAudit returns the audit logs of all nodes.
+// NewAudit returns an Audit that reads the audit logs of all nodes.
 func NewAudit(node *cluster.Node, l *ledger.Ledger) *Audit {
 	return &Audit{&audit.Trail{Peers: cluster.ServicePeers{Node: node, Service: AuditService}}, l}
 }

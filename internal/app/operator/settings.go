@@ -82,13 +82,13 @@ func (s *Settings) Compare(replies []peers.Reply[map[string]string]) []health.Pr
 	return out
 }
 
-// LastProblems returns the differences that Run has found last.
+// LastProblems returns the differences that Run found in its latest comparison.
 func (s *Settings) LastProblems() []health.Problem {
 	problems, _ := s.last.Load().([]health.Problem)
 	return problems
 }
 
-// Run logs new differences until ctx ends.
+// Run compares the nodes' settings periodically, and logs each new difference. It returns when ctx ends.
 func (s *Settings) Run(ctx context.Context) {
 	for tick := time.Tick(settingsPoll); ctx.Err() == nil; {
 		found := s.Compare(peers.Ask[map[string]string](ctx, time.Second, s.Peers, s.Peers.Nodes(), nil))

@@ -146,7 +146,8 @@ func (r *response) WriteHeader(status int) { r.status = status }
 // Write implements http.ResponseWriter.
 func (r *response) Write(data []byte) (int, error) { return r.body.Write(data) }
 
-// listFiles lists the names, sizes and times of the files in the data directory, except those of a warehouse in it.
+// listFiles lists the names, sizes and times of the files in the data directory. It skips the subdirectory "warehouse", which holds the table
+// files of a local warehouse.
 func listFiles(root string) ([]byte, error) {
 	var out bytes.Buffer
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {

@@ -22,7 +22,7 @@ type request struct {
 	Outages []outage `json:"Outages"`
 }
 
-// outage is a period in which a node can't use a dependency. If the problem ends and recurs, it gets a new ID.
+// outage is a period in which a node can't use a dependency. If the problem ends and recurs, the recurrence is a new outage with a new ID.
 type outage struct {
 	Dependency dependency `json:"Dependency"`
 	ID         string     `json:"ID"`

@@ -38,8 +38,8 @@ const (
 type Checker interface {
 	// Unreachable returns the reason for each dependency that this node can't use, by name.
 	Unreachable() map[string]string
-	// CheckedSince reports whether the last complete check of a dependency began at or after a time.
-	// If not, it requests a check.
+	// CheckedSince reports whether the last complete check of the named dependency began at or after the given time. If not, it requests a new
+	// check.
 	CheckedSince(name string, since time.Time) bool
 }
 
@@ -48,7 +48,7 @@ type Options struct {
 	Node string
 	// Nonvoter is true if the node is configured never to vote. Such nodes may have a load balancer of their own.
 	Nonvoter bool
-	// Ready returns an error if the node should get no requests for another reason.
+	// Ready returns an error if the node should get no requests, for example during an election. Ready ignores the node's dependencies.
 	Ready    func() error
 	Checkers map[Kind]Checker
 	// Alarm must be raised when a Checker finds a problem.
@@ -58,7 +58,7 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// Alarm wakes a Rotation, which does nothing while its node has no problem.
+// Alarm wakes a Rotation. A Rotation sleeps while its node has no problem.
 type Alarm chan struct{}
 
 // NewAlarm returns an Alarm that is not raised.
@@ -140,7 +140,7 @@ func (r *Rotation) lacking() []dependency {
 	return out
 }
 
-// Run compares this node with the others whenever it has a problem, until ctx ends.
+// Run compares this node with the other nodes whenever this node can't use a dependency. It returns when ctx ends.
 func (r *Rotation) Run(ctx context.Context) {
 	for {
 		r.followOutage(ctx)
@@ -172,7 +172,7 @@ func (r *Rotation) followOutage(ctx context.Context) {
 	r.rejoin()
 }
 
-// compare asks the other nodes once, and leaves or rejoins the rotation.
+// compare asks the other nodes once which dependencies they can use. Depending on their reports, this node leaves or rejoins the rotation.
 func (r *Rotation) compare(ctx context.Context, outages map[dependency]string) {
 	wasReady := r.opts.Ready() == nil
 	substitute := r.findSubstitute(ctx, outages)

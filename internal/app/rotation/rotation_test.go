@@ -151,7 +151,8 @@ func TestWhichNodesLeave(t *testing.T) {
 	}
 }
 
-// The test enters each combination of problems, and moves from it to several other combinations.
+// At least one node stays in the rotation, whichever stores each node loses. The test sets up every combination of lost stores, and switches
+// from each to several other combinations.
 func TestRotationIsNeverEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, sets := newGroup(t, ""), []string{"", "a", "b", "ab"}

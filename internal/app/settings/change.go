@@ -156,7 +156,8 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 	return base, values, nil
 }
 
-// hasLostSecrets reports whether a version's secrets are unreadable for this node, both in the state and in its local copy.
+// hasLostSecrets reports whether this node has lost the secrets of a settings version. The secrets are lost if the node can't decrypt the
+// stored version, and does not already run with that version.
 func (s *Settings) hasLostSecrets(ctx context.Context, version *state.SettingsVersion) bool {
 	if s.running.Load().ClusterSettings().ID == version.GetId() {
 		return false
@@ -261,7 +262,7 @@ func overrides(c *config.Config, names []string) (lines []string, _ error) {
 	return lines, err
 }
 
-// messages collects the lines of several nodes, each line once.
+// messages collects the refusals or warnings of several nodes. Each distinct text appears once, with the nodes that reported it.
 type messages []message
 
 type message struct {

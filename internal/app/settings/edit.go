@@ -28,8 +28,8 @@ func hasLineWithinItem(list string) bool {
 	return false
 }
 
-// applyEdits returns a copy of before with the edits applied. An empty value in edits unsets the setting. If the STS endpoint
-// has the same URL as the S3 endpoint, a change of the S3 endpoint changes both, because "init" sets both from one flag.
+// applyEdits applies edits to a copy of the given settings, and returns the copy. An empty value in edits unsets the setting. If the STS
+// endpoint and the S3 endpoint have the same URL, an edit of the S3 endpoint changes both, because "floeberg init" sets both from one flag.
 func applyEdits(before, edits map[string]string) map[string]string {
 	values := maps.Clone(before)
 	oldStore := strings.TrimSuffix(before["s3-endpoint"], "/")

@@ -22,7 +22,7 @@ const (
 	pollInterval, rolloutInterval = time.Second, 100 * time.Millisecond
 	// maxRolloutWait is how long a node waits for the nodes before it in the rollout.
 	maxRolloutWait = time.Minute
-	// retryInterval is the pause before a node retries a version with which its services failed to start.
+	// retryInterval is the pause before a node retries a settings version, if the node's services failed to start with that version.
 	retryInterval = time.Minute
 )
 
@@ -52,9 +52,9 @@ func (s *Settings) kick() {
 	}
 }
 
-// read returns the newest settings version. paused is true in two cases in which this node must not apply that version now. In a
-// restore drill, the version would make the node use production's backup store. During a restore, applying the version would
-// restart the services and interrupt the restore.
+// read returns the newest settings version. The result paused is true if this node must not apply that version now. There are two such cases.
+// In a restore drill, the version would make the node use production's backup store. During a restore, applying the version would restart the
+// services and interrupt the restore.
 func (s *Settings) read(ctx context.Context, read ledger.Read) (rec *state.SettingsVersion, paused bool, err error) {
 	v, err := s.opts.Ledger.View(ctx, read)
 	if err != nil {
@@ -155,8 +155,8 @@ func (s *Settings) withOwn(values map[string]string) map[string]string {
 	return applyEdits(all, s.running.Load().ClusterSettings().Values)
 }
 
-// adopt writes this cluster's first settings version after an installation, a restore or a recovery. The node's local
-// copy overrides the restored values, because it has the current credentials.
+// adopt writes this cluster's first settings version after an installation, a restore or a recovery. The node's local copy of the settings
+// overrides the restored values, because the copy has the current credentials.
 func (f *follower) adopt(ctx context.Context, restored *state.SettingsVersion) error {
 	f.retryAt = time.Time{}
 	before, err := f.open(ctx, restored.GetSealed())
@@ -185,7 +185,7 @@ func (f *follower) isNextInRollout(ctx context.Context, rec *state.SettingsVersi
 	return true
 }
 
-// apply makes this node run with a version, or rolls the version back.
+// apply makes this node run with a settings version. If that fails, apply tries to undo the version on all nodes.
 func (f *follower) apply(ctx context.Context, rec *state.SettingsVersion) error {
 	f.retryAt = time.Time{}
 	running := f.running.Load()
@@ -224,8 +224,8 @@ func (f *follower) saveCopy(c *config.Config) {
 	}
 }
 
-// takeBack undoes a settings version on all nodes. A node may undo a version only if it took part in validating that version,
-// before the version was stored. Otherwise a node that returns after a week could undo settings that work for the others.
+// takeBack undoes a settings version on all nodes. A node may undo a version only if the version is recent, and the node was among those that
+// validated it. Otherwise a node that returns after a week could undo settings that work for the other nodes.
 func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
 	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxRolloutWait
 	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {

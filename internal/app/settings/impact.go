@@ -13,15 +13,15 @@ import (
 
 // breakage is something that works for clients now, and would not work after a change.
 type breakage struct {
-	// Effect is the same on all nodes that find the breakage.
+	// Effect describes what would stop working. The text is the same on all nodes that find the breakage.
 	Effect string `json:"effect"`
-	// Cause includes the fix. It may differ between nodes, for example in a request ID.
+	// Cause explains the breakage and how to fix it. The text may differ between nodes, for example if it contains a request ID.
 	Cause string `json:"cause"`
 }
 
 func (b breakage) String() string { return b.Effect + ": " + b.Cause }
 
-// impact collects the effects on clients of a change from the running configuration to the next one.
+// impact collects how clients would be affected if the next configuration replaced the running one.
 type impact struct {
 	running, next *config.Config
 	// changed has the names of the cluster settings that differ.
@@ -42,7 +42,8 @@ func (i *impact) changes(prefixes ...string) bool {
 	})
 }
 
-// assess makes all comparisons. author is the principal that makes the change.
+// assess runs all checks of how a change would affect clients, and records the findings in i. The parameter author is the principal that makes
+// the change.
 func (s *Settings) assess(ctx context.Context, i *impact, author string) error {
 	i.compareCertificates()
 	i.compareProviders()

@@ -108,9 +108,9 @@ func (s *Settings) concernedRoots(i *impact) (roots []warehouseRoot, _ error) {
 	return roots, nil
 }
 
-// probe tests writes and vended credentials with the next configuration, and returns the first failure, or nil. Only after a
-// failure does it repeat the test with the running configuration, to see whether the failure is new. It avoids that test
-// otherwise, because the current store may be lost.
+// probe tests writes and vended credentials with the next configuration, and returns the first failure, or nil. If a test fails, probe repeats
+// it with the running configuration, to see whether the failure is new. Otherwise probe does not use the running configuration, because the
+// store that it points to may be gone.
 func (r warehouseRoot) probe(ctx context.Context, before, after *warehouse.Stores) *rootFailure {
 	if err := after.CheckWrites(ctx, r.record, r.location); err != nil {
 		errBefore := before.CheckWrites(ctx, r.record, r.location)

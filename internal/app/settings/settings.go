@@ -1,5 +1,5 @@
-// Package settings keeps the settings that all nodes share in the replicated state, and applies them on this node.
-// DESIGN.md describes a change.
+// Package settings stores the cluster settings in the replicated state, and applies them on this node. Cluster settings are the settings that
+// all nodes share. DESIGN.md describes the steps of a settings change.
 package settings
 
 import (
@@ -40,7 +40,7 @@ type Options struct {
 	ClusterID func() string
 	// Peers calls Settings.Handle on the members.
 	Peers peers.Peers
-	// Apply makes the node run with a configuration. After an error, it runs with the previous configuration.
+	// Apply makes the node run with a configuration. If Apply fails, the node keeps the previous configuration.
 	Apply func(context.Context, *config.Config) error
 	// WasReset is true if the node was reset to join a running cluster. Its local copy of the settings may then come
 	// from a different cluster.
@@ -115,7 +115,8 @@ func (s *Settings) open(ctx context.Context, sealed []byte) (map[string]string, 
 	return values, json.Unmarshal(plain, &values)
 }
 
-// write stores values as the version after base, and fills in the fields of next. It fails if base is no longer the newest version.
+// write stores values as the settings version that follows base. The parameter "next" is the new version's record, and write completes its
+// fields. If base is no longer the newest version, write fails.
 func (s *Settings) write(ctx context.Context, ch ledger.Change, base, next *state.SettingsVersion, values map[string]string) error {
 	next.Version, next.Id, next.ClusterId = base.GetVersion()+1, uuid.NewString(), s.opts.ClusterID()
 	key := state.SettingsKey(next.Version)

@@ -18,7 +18,7 @@ const Service = "cluster-settings"
 
 const askTimeout = time.Second
 
-// request asks a node for its settings, or to check a proposal.
+// request asks a node either to report its settings or to check a proposed change.
 type request struct {
 	Check *proposal `json:"check,omitempty"`
 }

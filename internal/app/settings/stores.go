@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// sampleTimeout limits the search for one file. samplesAtOnce is how many warehouses are searched concurrently.
+// sampleTimeout limits the lookup of one sample metadata file, which tests the access to a warehouse. samplesAtOnce is how many warehouses are
+// tested concurrently.
 const sampleTimeout, samplesAtOnce = 4 * time.Second, 16
 
 // relativePaths returns a refusal for each named setting with a relative path, which each node would resolve in its own
@@ -33,7 +34,8 @@ func relativePaths(values map[string]string, names []string) (refusals []string)
 	return refusals
 }
 
-// checkStores compares the stores of the next configuration with the warehouses in the state.
+// checkStores checks the next configuration against the existing warehouses. The backup store must not overlap a warehouse, and the
+// warehouses' tables must stay reachable.
 func (s *Settings) checkStores(ctx context.Context, running, next *config.Config) (refusals, warnings []string, _ error) {
 	newBackups := next.SnapshotStore != running.SnapshotStore && next.SnapshotStore != ""
 	newAccess := !reflect.DeepEqual(next.Storage(), running.Storage())

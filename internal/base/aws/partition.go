@@ -7,7 +7,7 @@ import "strings"
 type Partition struct {
 	// Name is the second field of an ARN.
 	Name string
-	// Domain ends the host names of services: SERVICE.REGION.DOMAIN.
+	// Domain is the suffix of the services' host names, which have the form SERVICE.REGION.DOMAIN.
 	Domain string
 
 	regionPrefix string

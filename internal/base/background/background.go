@@ -25,7 +25,7 @@ var panics atomic.Uint64
 // Panics returns how many panics Recover has caught in this process.
 func Panics() uint64 { return panics.Load() }
 
-// Run calls f, which works until ctx ends. After a panic it calls f again.
+// Run calls f, which should keep working until ctx ends. If f panics, Run pauses and then calls f again.
 func Run(ctx context.Context, logger *slog.Logger, f func(context.Context)) {
 	pauses := backoff.Pauses{First: firstPause, Longest: longestPause}
 	for call(ctx, logger, f) != nil {
@@ -61,7 +61,8 @@ func Recover(logger *slog.Logger, err *error) {
 // The leader looks for work every leaderPoll, and waits for leaderRetry after a failure.
 const leaderPoll, leaderRetry = time.Second, 30 * time.Second
 
-// WhileLeading repeats work while this node leads, until the context ends. It logs the warning if the work fails.
+// WhileLeading calls work repeatedly while this node is the leader, until the context ends. If a call fails, WhileLeading logs the error, with
+// the parameter warning as the message.
 func WhileLeading(ctx context.Context, leads func() bool, logger *slog.Logger, work func(context.Context) error, warning string) {
 	for pause := leaderPoll; backoff.Sleep(ctx, tick.Next(pause)); {
 		if pause = leaderPoll; !leads() {

@@ -40,7 +40,8 @@ func TestAccounts(t *testing.T) {
 	if err := large.Check(64<<20 + 1); !errors.Is(err, budget.ErrTooLarge) || !strings.Contains(err.Error(), "--memory-mb leaves 64 MB") {
 		t.Errorf("beyond the limit: %v", err)
 	}
-	// A stored table of any size is admitted together with small requests, but not together with a second oversized table.
+	// A request of any size is admitted together with small requests, so that a stored table can always be loaded. A second oversized request is
+	// refused.
 	if err := errors.Join(small.Grow(1<<20), large.Grow(1<<30), m.Open(bob).Grow(1<<20)); err != nil {
 		t.Fatal(err)
 	}

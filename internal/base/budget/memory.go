@@ -19,13 +19,13 @@ var (
 type Limits struct {
 	// Total is the memory for all requests.
 	Total int64
-	// Request is the limit for a single request. Default: two thirds of Total. If the limit is higher, a request is still charged at
-	// most two thirds of Total. This charge is enough to block other large requests.
+	// Request is the limit for a single request. The default and the minimum are two thirds of Total. Even a larger request counts as only two
+	// thirds of Total against the budget. This amount is enough to block other large requests.
 	Request int64
 }
 
-// Unlimited are the limits for a node without a memory limit. They fit the largest request body and the largest
-// metadata file, unless these are crafted to expand in memory.
+// Unlimited holds the limits for a node that has no configured memory limit. They are high enough for the largest request body and the largest
+// metadata file, unless the input is crafted to expand in memory.
 var Unlimited = Limits{Total: 768 << 20, Request: 4 << 30}
 
 // Memory is the memory for requests: their bodies, the work on them, and their responses.

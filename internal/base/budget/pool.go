@@ -12,9 +12,9 @@ type Owner struct {
 	Address   netip.Prefix
 }
 
-// Pool divides a resource among owners. A quarter of the pool is the reserve. The pool has one rule: an owner may acquire more
-// only if the amount that stays free is at least min(that owner's new share, the reserve). So the first busy owner gets three
-// quarters, the second an eighth, the third a sixteenth, and some of the resource is always left for a new owner.
+// Pool divides a resource among owners. A quarter of the pool is called the reserve. An owner may acquire more only if enough stays free
+// afterwards: at least the owner's new share or the reserve, whichever is smaller. So the first busy owner gets three quarters, the second an
+// eighth, and the third a sixteenth. Some of the resource is always left for a new owner.
 type Pool struct {
 	reserve int64
 
@@ -29,8 +29,8 @@ func NewPool(most int64) *Pool {
 	return &Pool{reserve: reserve, free: most + reserve, held: make(map[Owner]int64)}
 }
 
-// Acquire adds n to an owner's share, and reports whether the rule allows that. It never waits: a
-// queue would only hide the overload from clients.
+// Acquire adds n to an owner's share if enough of the pool stays free (see Pool), and reports whether it did. It never waits: a queue would
+// only hide the overload from clients.
 func (p *Pool) Acquire(o Owner, n int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -42,7 +42,7 @@ func (p *Pool) Acquire(o Owner, n int64) bool {
 	return true
 }
 
-// overdrawn reports whether an owner holds more than the rule allows now.
+// overdrawn reports whether an owner holds more than Acquire would grant it now.
 func (p *Pool) overdrawn(o Owner) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,7 +53,7 @@ func (p *Pool) overdrawn(o Owner) bool {
 // Release returns n of an owner's share to the pool.
 func (p *Pool) Release(o Owner, n int64) { p.add(o, -n) }
 
-// add changes an owner's share, regardless of the rule.
+// add changes an owner's share by n, without checking how much of the pool stays free.
 func (p *Pool) add(o Owner, n int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

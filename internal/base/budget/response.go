@@ -29,8 +29,8 @@ func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release fun
 	switch {
 	case force:
 		m.pool.add(o, added)
-	// An owner that is over its limit may not share another owner's piece. The charge for a shared piece moves to the next owner when
-	// the first one releases the piece, so the total of an owner over its limit could otherwise grow without bound.
+	// If an owner is over its limit, it may not share a piece that another owner holds. When the other owner releases the piece, the charge
+	// moves to the next holder. Without this check, such moves could raise one owner's total without bound.
 	case joins && m.pool.overdrawn(o), added > 0 && !m.pool.Acquire(o, added):
 		return nil, m.busy()
 	}

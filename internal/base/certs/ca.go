@@ -24,7 +24,7 @@ const (
 const (
 	// DefaultCAName is the default name of a CA.
 	DefaultCAName = "floeberg cluster CA"
-	// DefaultCADays is long, because a new CA means new certificates for all nodes.
+	// DefaultCADays is a CA's default validity. It is long, because a new CA means new certificates for all nodes.
 	DefaultCADays = 3650
 	// MaxDays limits the validity, because some software misreads dates far in the future.
 	MaxDays = 36500

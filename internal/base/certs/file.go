@@ -41,8 +41,7 @@ func keyFile(path string, key *ecdsa.PrivateKey) (file, error) {
 	return file{path, pem.Block{Type: blockKey, Bytes: der}, 0o600}, nil
 }
 
-// makeFolder creates a folder without access for other users. It does not change an existing
-// one.
+// makeFolder creates a directory that other users can't access. If the directory exists, makeFolder does not change it.
 func makeFolder(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("creating the directory: %w", err)
@@ -50,8 +49,8 @@ func makeFolder(dir string) error {
 	return nil
 }
 
-// writeNew writes new files into one folder. If one of them exists, it writes none. After a crash
-// each file is complete or missing.
+// writeNew writes new files into one directory. If any of the files already exists, it writes none. After a crash, each file is either
+// complete or missing.
 func writeNew(files ...file) error {
 	for _, f := range files {
 		if _, err := os.Lstat(f.path); err == nil {
@@ -85,7 +84,7 @@ func replace(files ...file) error {
 	return disk.SyncParent(files[0].path)
 }
 
-// write writes and syncs a temporary file, and then calls put to give it its name.
+// write writes and syncs a temporary file. It then calls put, which moves that file to f.path.
 func write(f file, put func(from, to string) error) error {
 	out, err := os.CreateTemp(filepath.Dir(f.path), "."+filepath.Base(f.path)+"-*")
 	if err != nil {

@@ -21,8 +21,8 @@ const (
 	NodeKey         = "node.key"
 )
 
-// DefaultNodeDays is short, because a new certificate concerns only one node and needs no
-// restart.
+// DefaultNodeDays is the default validity of a node's certificate. It is shorter than a CA's validity, because a renewal affects only one node
+// and needs no restart.
 const DefaultNodeDays = 365
 
 // NodeOptions describe a node's new certificate.

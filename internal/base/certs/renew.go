@@ -17,12 +17,12 @@ const renewBefore = 90 * 24 * time.Hour
 // ErrOtherIssuer is returned if a certificate is due for renewal, but another CA has signed it.
 var ErrOtherIssuer = errors.New("was signed by another CA")
 
-// Renew replaces the certificate at path if it expires soon, has expired, is not valid yet or lacks one of hosts, and
-// reports whether it did. The new certificate has the same key and all the old host names, so renaming a single file
-// replaces it atomically. caFile may hold several CAs.
+// Renew replaces the certificate at path if necessary, and reports whether it did. A renewal is necessary if the certificate expires soon, has
+// expired, is not valid yet, or does not cover all the given hosts. The new certificate keeps the key and all the old host names. Only the
+// certificate file changes, so the replacement is one atomic rename. caFile may hold several CAs.
 //
-// The new certificate is valid from the CA's NotBefore, and never expires earlier than the old one. So a renewal on a
-// machine with a wrong clock does no harm.
+// The new certificate is valid from the CA's NotBefore, and never expires earlier than the old one. So a renewal on a machine with a wrong
+// clock does no harm.
 func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool, error) {
 	chain, err := readCertificates(path)
 	if err != nil {

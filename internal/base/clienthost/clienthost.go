@@ -1,4 +1,5 @@
-// Package clienthost lets the address of a store follow the host name at which a client reaches the catalog.
+// Package clienthost fills in the host name in the object store address that a client receives. It uses the host name at which that client
+// reaches the catalog.
 package clienthost
 
 import (

@@ -9,8 +9,8 @@ import (
 // ErrNoReading is returned if the first reading of a Gauge has not ended in time.
 var ErrNoReading = errors.New("the disk does not respond")
 
-// Gauge caches a status value whose reading may block on the disk, or on a lock that a write holds. So a hung disk does not
-// block the rest of the status, which operators need most when a disk hangs. The zero value is ready for use.
+// Gauge caches a status value. Reading such a value may block on the disk, or on a lock that a write holds. With a Gauge, a hung disk does not
+// block the rest of the status, which operators need most at that time. The zero value is ready for use.
 type Gauge[T any] struct {
 	mu      sync.Mutex
 	reading *reading // nil if none is in progress

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Part names a group of a node's files in messages for operators. It contains no file path.
+// Part is the name by which messages for operators refer to a group of a node's files. It contains no file path.
 type Part string
 
 // The parts that a node watches.
@@ -48,7 +48,7 @@ type access struct {
 	large bool
 }
 
-// Do carries out an access.
+// Do calls the function do, and tracks the call as a pending disk access until it returns.
 func (w *Watch) Do(a Access, do func() error) error {
 	takes := a.Timeout + time.Duration(float64(a.Bytes)/slowestRate*float64(time.Second))
 	mine := &access{part: a.Part, due: time.Now().Add(takes), large: a.Bytes >= largeBytes}

@@ -17,7 +17,7 @@ import (
 const (
 	// header begins each gzip stream.
 	header = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff"
-	// Level is the compression level. It takes a third of the time of the default level, and its output is 10 % larger.
+	// Level is the compression level. Compared with the default level, compression takes a third of the time, and the output is 10 % larger.
 	Level = 2
 )
 
@@ -28,7 +28,7 @@ type Stream struct {
 	Sum, Size uint32
 }
 
-// New returns a stream of some pieces, which must never change.
+// New compresses the pieces into a stream. The caller must never modify the pieces afterwards.
 func New(pieces [][]byte) (Stream, error) {
 	s := Stream{Blocks: make([][]byte, 1, len(pieces)+1)}
 	s.Blocks[0] = []byte(header)
@@ -57,8 +57,8 @@ type piece struct {
 	shift  uint32 // changes the CRC-32 of the text before for the length of this one
 }
 
-// key identifies a piece by its address in memory and its size. The address alone is ambiguous: the last piece of a list has no
-// trailing comma, and the same piece includes the comma once another piece follows it.
+// key identifies a piece by its address in memory and its size. The address alone is ambiguous. For example, the last piece of a JSON list has
+// no trailing comma. When the list grows, the piece at the same address includes the comma.
 type key struct {
 	start weak.Pointer[byte]
 	size  int
@@ -112,7 +112,7 @@ func compress(text []byte) (*piece, error) {
 	return &piece{bytes.Clone(out.Bytes()), crc32.ChecksumIEEE(text), shiftOf(len(text))}, nil
 }
 
-// The CRC-32 of a text is the remainder of a polynomial division. Its highest bit is the coefficient of x^0. Appending n bytes to
+// The CRC-32 of a text is the remainder of a polynomial division. The highest bit of the CRC is the coefficient of x^0. Appending n bytes to
 // the text multiplies the text's polynomial by x^8n.
 
 // multiply multiplies two polynomials.

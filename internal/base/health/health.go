@@ -89,8 +89,8 @@ func (k *Kind) Problems(messages ...string) []Problem {
 	return problems
 }
 
-// manualURL is the directory in which the installation packages put the manual. If the variable SOURCE_URL is set, the Makefile uses
-// that URL instead.
+// manualURL is the base of the links to runbooks. By default it is the directory in which the installation packages put the manual. If the
+// make variable SOURCE_URL is set, the build replaces manualURL with that value.
 var manualURL = "file:///usr/share/doc/floeberg"
 
 // RunbookURL returns the address of the runbook in the manual.
@@ -146,7 +146,7 @@ func Messages(problems []Problem) []string {
 	return messages
 }
 
-// Infallible adapts a function that can't fail, because it reads only memory, to a Check.
+// Infallible converts a function that returns no error to a Check. It suits checks that read only memory.
 func Infallible(find func() []Problem) Check {
 	return func(context.Context) ([]Problem, error) { return find(), nil }
 }

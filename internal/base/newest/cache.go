@@ -34,7 +34,7 @@ func New[T any](bytes int64) (*Cache[T], error) {
 	return &Cache[T]{generations: generations}, nil
 }
 
-// Get returns the generation of an object with that revision, if the cache has it.
+// Get returns the cached value of the named object, if that value has exactly the given revision.
 func (c *Cache[T]) Get(name string, revision uint64) (value T, ok bool) {
 	g, found := c.generations.GetIfPresent(name)
 	if !found || g.revision != revision {

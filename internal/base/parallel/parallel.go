@@ -1,4 +1,4 @@
-// Package parallel has the loop for work on several items at a time.
+// Package parallel provides loops that process several items concurrently.
 package parallel
 
 import (
@@ -15,7 +15,7 @@ import (
 // Limit limits how many extra goroutines the function Each starts, besides the calling goroutine. Several loops can share one Limit.
 type Limit struct{ helpers *semaphore.Weighted }
 
-// AtOnce returns a limit with which a loop makes up to n calls at a time.
+// AtOnce returns a Limit that allows a loop up to n concurrent calls.
 func AtOnce(n int) Limit { return Limit{semaphore.NewWeighted(int64(max(n, 1) - 1))} }
 
 // Each calls the function do for every item, and returns when all calls have ended. The calling goroutine processes items too, so the

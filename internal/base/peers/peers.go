@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Peers reaches one component on all nodes, including this one.
+// Peers sends requests to one component, such as the audit log, on any node of the cluster, including this node.
 type Peers interface {
 	// Nodes returns the ids of the nodes.
 	Nodes() []string

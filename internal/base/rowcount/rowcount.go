@@ -1,4 +1,5 @@
-// Package rowcount estimates the rows of an Iceberg snapshot from its summary. The node and its clients share it.
+// Package rowcount estimates the number of rows in an Iceberg snapshot from the snapshot's summary. Both the node and its clients use this
+// package.
 package rowcount
 
 import "strconv"

@@ -11,5 +11,5 @@ func Next(interval time.Duration) time.Duration {
 	return now.Add(interval).Round(interval).Sub(now)
 }
 
-// After is time.After with the pause of Next.
+// After is like time.After, but waits for the pause that Next returns.
 func After(interval time.Duration) <-chan time.Time { return time.After(Next(interval)) }

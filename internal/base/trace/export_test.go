@@ -22,8 +22,8 @@ type call struct {
 	body string
 }
 
-// failOnce runs a collector whose first response comes from fail. It returns the options of a tracer, and the
-// collector's calls.
+// failOnce starts a fake collector, which responds to its first request by calling the function fail. failOnce returns tracer options for that
+// collector, and a channel of the requests that the collector receives.
 func failOnce(t *testing.T, fail func(http.ResponseWriter)) (trace.Options, <-chan call) {
 	t.Helper()
 	calls := make(chan call, 100)
@@ -49,7 +49,7 @@ func respond(status int, retryAfter string) func(http.ResponseWriter) {
 	}
 }
 
-// next waits for a call of the collector.
+// next waits for the next request that the collector receives.
 func next(t *testing.T, calls <-chan call) call {
 	t.Helper()
 	select {

@@ -1,5 +1,5 @@
-// Package trace measures how long a request waits for each part of the node, and sends the spans of traced requests to
-// an OpenTelemetry collector. Any package can measure a wait of the request in its context.
+// Package trace measures how long a request waits for each part of the node, and sends the spans of traced requests to an OpenTelemetry
+// collector. The measurements are carried in the request's context, so any package can add to them.
 package trace
 
 import (
@@ -13,7 +13,7 @@ import (
 // Phase is something that a request waits for.
 type Phase uint8
 
-// The phases, besides authorization and writing the response.
+// The phases in which a request waits. Authorization and writing the response are measured separately.
 const (
 	Body        Phase = iota // receiving the request's body
 	Queue                    // waiting behind other changes of the same entity, or other large documents

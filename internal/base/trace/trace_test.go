@@ -121,8 +121,8 @@ func TestWhoDecidesWhetherARequestIsTraced(t *testing.T) {
 	}
 }
 
-// An OpenTelemetry sampler whose name lacks "parentbased" continues the caller's trace, but makes its own sampling decision from the
-// trace ID.
+// With IgnoreCaller, a node continues the caller's trace, but decides from the trace ID whether to sample it. So all nodes make the same
+// decision. OpenTelemetry's samplers without "parentbased" in their names behave this way.
 func TestIgnoringTheCallersDecision(t *testing.T) {
 	t.Parallel()
 	const requests = 4000

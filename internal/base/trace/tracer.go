@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// queueLength is how many requests' spans wait while the collector is slow.
+	// queueLength is how many finished requests can wait for their spans to be sent, if the collector is slow.
 	queueLength = 1024
-	// A batch is sent when it has batchSpans, or batchPause after its first span.
+	// A batch is sent when it is full (batchSpans), or when its first span has waited for batchPause.
 	batchSpans = 2048
 	batchPause = time.Second
 )
@@ -23,7 +23,7 @@ type Options struct {
 	Collector string
 	// Headers are sent with each call to the collector.
 	Headers map[string]string
-	// Ratio is the share of requests that are traced if the caller does not decide it.
+	// Ratio is the fraction of requests that are traced. It applies to the requests for which the caller has made no sampling decision.
 	Ratio float64
 	// IgnoreCaller applies Ratio also to requests whose caller has already made a sampling decision.
 	IgnoreCaller bool
@@ -35,7 +35,7 @@ type Options struct {
 	Logger   *slog.Logger
 }
 
-// Tracer sends spans to a collector. Requests never wait for it: it drops spans if the collector is slow or fails.
+// Tracer sends spans to a collector. Requests never wait for the Tracer. If the collector is slow or fails, the Tracer drops spans.
 type Tracer struct {
 	opts    Options
 	queue   chan []*Span

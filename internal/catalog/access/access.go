@@ -43,9 +43,9 @@ func New(stores Stores, defaultWarehouse func() string) (*Access, error) {
 	return &Access{Logger: slog.Default(), stores: stores, defaultWarehouse: defaultWarehouse, issued: issued}, nil
 }
 
-// Offer is the way in which a client gets access to the files of a warehouse.
+// Offer describes how a client gets access to the files of a warehouse.
 type Offer struct {
-	// Way is DelegateNothing if the client must have its own access.
+	// Way is the method of access, such as vended credentials. It is DelegateNothing if the client must use its own credentials.
 	Way warehouse.Delegation
 	// Store has the warehouse's store.
 	Store *warehouse.Store

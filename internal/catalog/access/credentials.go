@@ -19,17 +19,18 @@ const maxCredentials = 10_000
 // Credentials are credentials for a table.
 type Credentials struct {
 	storage.Issued
-	// Locations lists the locations of the grant to which the credentials give access.
+	// Locations lists the locations that the credentials cover. It may omit some of the requested locations.
 	Locations []string
 	// Write is false if the grant or the store allows only reads.
 	Write bool
 }
 
-// cached are credentials that are kept for the period in which they were issued.
+// cached is a cache entry. It holds credentials and the time period in which they were issued (see Offer.Period).
 type cached struct {
 	Credentials
 	period int64
-	// renew is when half of the credentials' lifetime has passed. A store may issue credentials that expire sooner than usual.
+	// renew is the time at which half of the credentials' lifetime has passed. The entry is not used after that time. The period alone is not
+	// enough, because a store may issue credentials that expire sooner than usual.
 	renew time.Time
 }
 
@@ -66,7 +67,7 @@ func (o *Offer) Credentials(ctx context.Context, g storage.Grant, needed int) (C
 	if c, ok := kept(); ok {
 		return c, nil
 	}
-	// The request must not end with the first caller, because others wait for it too.
+	// The request to the store must continue if the first caller cancels, because other callers wait for the same result.
 	unending := context.WithoutCancel(ctx)
 	result := a.issuing.DoChan(key, func() (any, error) {
 		if c, ok := kept(); ok {

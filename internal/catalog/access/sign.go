@@ -34,10 +34,10 @@ type Signed struct {
 	Headers http.Header `json:"headers"`
 }
 
-// Sign signs a request with the credentials of the warehouse's store. It refuses the request unless it concerns
-// only files below the given locations of a table. The locations must be canonical.
+// Sign signs a request with the credentials of the warehouse's store. The parameter locations lists a table's locations, which must be
+// canonical. If the request concerns anything but files below these locations, Sign refuses it.
 //
-// It signs and returns a canonical form, so that the store can't interpret the request differently from this check.
+// Sign signs and returns a canonical form of the request. So the store can't interpret the request differently than Sign did.
 func (a *Access) Sign(ctx context.Context, warehouse string, locations []string, r *SignRequest) (*Signed, error) {
 	store, err := a.stores.Of(ctx, warehouse)
 	if err != nil {
@@ -46,7 +46,8 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 	if !r.Reads() && store.Config.IsReadOnly() {
 		return nil, ledger.DrillRefusal()
 	}
-	// A host name can select a bucket, so the client must not choose it.
+	// Refuse an endpoint that takes its host name from the client's request. A host name can select a bucket, so the client must not choose the
+	// host name.
 	if strings.Contains(store.Settings[clienthost.Setting], clienthost.Placeholder) {
 		return nil, ledger.Refuse(ledger.KindUnsupported,
 			"Remote signing needs a fixed address of the store: use vended credentials, or remove {host} from the warehouse's s3.endpoint")
@@ -92,7 +93,7 @@ func endpoints(configured, region string) []string {
 	return []string{"https://" + aws.Host("s3", region), "https://" + aws.Host("s3.dualstack", region), "https://s3.amazonaws.com"}
 }
 
-// refuse returns the error for a request that is not signed.
+// refuse returns the error with which Sign declines to sign a request.
 func refuse(format string, args ...any) error {
 	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: the request is not signed: "+format, args...)
 }

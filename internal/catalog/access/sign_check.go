@@ -35,7 +35,7 @@ type operation struct {
 	optional []string
 }
 
-// operations are the requests that are signed. All others are refused.
+// operations lists the kinds of requests that the catalog may sign. It refuses all others.
 var operations = []operation{
 	{method: http.MethodGet, object: true, optional: responseParams},
 	{method: http.MethodHead, object: true, optional: responseParams},
@@ -165,7 +165,7 @@ func isAllowed(method string, object bool, query url.Values) bool {
 	})
 }
 
-// checkHeader returns the headers to sign.
+// checkHeader returns the headers to sign. It returns an error if a header is not allowed, or if a copy's source is outside the table.
 func (f *tableFiles) checkHeader(header http.Header) (http.Header, error) {
 	signed := http.Header{}
 	for name, values := range header {
@@ -179,7 +179,7 @@ func (f *tableFiles) checkHeader(header http.Header) (http.Header, error) {
 		}
 	}
 	if sources, ok := signed["X-Amz-Copy-Source"]; ok {
-		// A plus sign may mean a space, and a question mark starts a version.
+		// Refuse a source that contains "+" or "?". The store may read "+" as a space, and "?" starts the ID of an object version.
 		source, err := url.PathUnescape(sources[0])
 		if err != nil || len(sources) != 1 || strings.ContainsAny(sources[0], "+?") || !f.has(strings.TrimPrefix(source, "/")) {
 			return nil, refuse("the source %q of the copy is not below the table's location", sources)

@@ -34,7 +34,7 @@ func newClient(t *testing.T) *client {
 	return &client{t: t, access: a, bucket: server.Endpoint + "/lake"}
 }
 
-// do signs a request, lets change alter it, and returns the response of the store.
+// do signs a request, sends it, and returns the store's response. The function change, if not nil, modifies the request after signing.
 func (c *client) do(method, uri, body string, header http.Header, change func(*http.Request)) (status int, response string) {
 	c.t.Helper()
 	r := &access.SignRequest{Method: method, URI: c.bucket + uri, Headers: header}

@@ -97,8 +97,9 @@ func (s *Set) requireAddedApart(folders []*state.Folder) error {
 	return nil
 }
 
-// WithoutReleased takes a table's directories at an earlier time (then) and now (today). It returns the earlier ones, except each
-// added directory that the table no longer has. Such a directory was released, and contains files of other clients.
+// WithoutReleased returns the directories that a table had at an earlier time (the parameter then), without those that were released since. A
+// directory counts as released if it has the Added flag and is missing from the table's current directories (the parameter today). Such a
+// directory contains files of other clients.
 func WithoutReleased(then, today []*state.Folder) []*state.Folder {
 	return slices.DeleteFunc(slices.Clone(then), func(f *state.Folder) bool { return f.Added && !hasFolder(today, f.Location) })
 }

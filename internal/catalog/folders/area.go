@@ -12,7 +12,8 @@ import (
 // SetPermissions sets the permissions of the caller. Without permissions, the caller may not use any directory.
 func (x *Index) SetPermissions(may ledger.Permissions) { x.may = may }
 
-// AllowAnyArea disables RequireInArea. Use it for an object that only gets its former directories back.
+// AllowAnyArea turns off the check that the caller may choose directories in a namespace (see RequireInArea). Use it for an object that only
+// gets its former directories back.
 func (x *Index) AllowAnyArea() { x.anyArea = true }
 
 // RequireInArea checks that the caller may use a canonical directory. It finds the namespace whose location most closely encloses the

@@ -13,7 +13,7 @@ import (
 
 // Limits of the search for a table's earlier paths.
 const (
-	// maxEarlierFiles and maxEarlierBytes bound all metadata files that are read.
+	// maxEarlierFiles and maxEarlierBytes limit the total number and size of the metadata files that one search reads.
 	maxEarlierFiles, maxEarlierBytes = 1000, 160 << 20
 	// maxFilesOfLog and maxBytesOfLog bound the files that are read from one metadata log. If a log is larger, only a sample of its files is read.
 	maxFilesOfLog, maxBytesOfLog = 100, 16 << 20

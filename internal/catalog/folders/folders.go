@@ -52,7 +52,7 @@ func (all Folders) Locations() []string {
 	return locations
 }
 
-// Location returns the folder of a table's location. paths are the table's current paths.
+// Location returns the Folder for a table's own location. The parameter paths holds the table's current paths, starting with that location.
 func Location(canonical string, paths []iceberg.NamedLocation) Folder {
 	return Folder{Location: canonical, Spelling: strings.TrimSuffix(paths[0].Location, "/"), Current: true}
 }
@@ -95,13 +95,15 @@ func (x *Index) Of(rec *state.Table, paths []iceberg.NamedLocation) (Folders, er
 	return all, nil
 }
 
-// Own returns the folders in a table's record in which files may be deleted.
+// Own returns the directories in which the catalog may delete a table's files. It takes them from the table's record, and omits directories
+// that are added, shared or outside the warehouse.
 func (x *Index) Own(rec *state.Table) (Folders, error) {
 	all, err := x.Of(rec, []iceberg.NamedLocation{{Location: rec.Location}})
 	return slices.DeleteFunc(all, func(f Folder) bool { return f.Added }).Own(), err
 }
 
-// Added returns the added folders in a table's record whose files may be read.
+// Added returns a table's added directories, from the table's record. It omits directories that are shared or outside the warehouse, because
+// the files there must not be read for this table.
 func (x *Index) Added(rec *state.Table) (Folders, error) {
 	all, err := x.Of(rec, []iceberg.NamedLocation{{Location: rec.Location}})
 	return slices.DeleteFunc(all, func(f Folder) bool { return !f.Added }).Own(), err

@@ -23,9 +23,9 @@ type Index struct {
 	wh   *Warehouse
 	// claimed has the locations and folders that the plan assigns.
 	claimed []neighbour
-	// leaving has the ids that were passed to Leaves.
+	// leaving holds the ids of the tables and views that the plan drops.
 	leaving map[string]bool
-	// mayTake is the callback that OnClaim has set.
+	// mayTake decides whether the caller may take over the files that a claim covers. OnClaim sets it.
 	mayTake func(claims.Claim) (bool, error)
 	may     ledger.Permissions
 	anyArea bool
@@ -42,8 +42,8 @@ func (x *Index) Leaves(id []byte) {
 	x.leaving[string(id)] = true
 }
 
-// neighbour is an entry of the index of locations that overlaps a folder and belongs to another
-// table or view.
+// neighbour is an entry in the index of locations. Its directory overlaps the directory that is being checked, and belongs to another table or
+// view.
 type neighbour struct {
 	*state.LocationOwner
 	folder string
@@ -172,7 +172,8 @@ func occupied(location string, n neighbour) error {
 // now or when the plan applies, and must contain no namespace.
 func (x *Index) Claim(canonical string, id []byte) error { return x.claim(canonical, id, id) }
 
-// claim is Claim for an entry that replaces the entry old.
+// claim is like Claim, for a table or view that replaces another one. The parameter "old" is the id of the replaced object. The replaced
+// object's directories don't count as overlaps.
 func (x *Index) claim(canonical string, id, old []byte) error {
 	if err := x.RequireInArea(canonical); err != nil {
 		return err

@@ -25,7 +25,7 @@ const (
 	credentialFolders, credentialCharacters = 10, 700
 )
 
-// Outside is a folder that contains files of a table but is not one of the table's folders.
+// Outside is a directory that contains files of a table, but does not belong to the table.
 type Outside struct {
 	Location string
 	Files    int64
@@ -43,7 +43,7 @@ type Tally struct {
 	files    map[string]int64
 	overflow int64
 	counted  map[uint64]struct{}
-	// blockers caches the results of blocker.
+	// blockers caches, for each directory, the reason why it can't be added to the table, or nil.
 	blockers map[string]error
 }
 
@@ -52,7 +52,7 @@ func (s *Set) Tally(has Folders) *Tally {
 	return &Tally{set: s, has: has, files: map[string]int64{}, counted: map[uint64]struct{}{}, blockers: map[string]error{}}
 }
 
-// Count adds a file to the tally, unless it is in the table's folders. The location need not be canonical.
+// Count adds a file to the tally, unless the file is in one of the table's directories. The file's location need not be canonical.
 func (t *Tally) Count(file string) {
 	if canonical, err := storepath.CanonicalObject(file); err == nil {
 		file = canonical

@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// RequireNoPurges refuses a table whose files a running purge may delete. Otherwise old metadata could bring back a table whose files
-// are being deleted. No purge may overlap one of the table's directories, or cover a location in the argument named. Each of these
-// locations must also pass RequireTakeable.
+// RequireNoPurges refuses a table if a running purge may delete the table's files. Otherwise old metadata could bring back a table while its
+// files are being deleted. No purge may overlap one of the table's directories. The second parameter lists further locations that the metadata
+// refers to. No purge may cover one of these locations either, and the caller must be allowed to take over the files there.
 func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation) error {
 	checked := map[string]bool{}
 	checkAbove := func(location string) error {

@@ -15,9 +15,8 @@ import (
 // maxFolders bounds the folders of a table besides its location, because each commit rewrites the list of folders.
 const maxFolders = 100
 
-// PropReleased is the prefix of the table properties that record released directories. If the table is registered again, these
-// properties keep it from getting those directories back. The directory follows the prefix in the property's name, and the value is
-// the time of the release.
+// PropReleased is the prefix of the table properties that record released directories. The rest of a property's name is the directory, and the
+// value is the time of the release. If the table is registered again, these properties prevent the table from getting those directories back.
 const PropReleased = "floeberg.released."
 
 // Set changes the folders of one table, in its record and in the index of locations.
@@ -26,7 +25,8 @@ type Set struct {
 	namespace []string
 	name      string
 	record    *state.Table
-	// own is the id under which the current state stores the table. If the table replaces another one, it is the replaced table's id.
+	// own is the id under which the current state stores the table. If the table replaces another table, this field holds the replaced table's
+	// id.
 	own []byte
 	// registered is true if the table is being registered. Its files already exist, so it can't choose other directories.
 	registered bool
@@ -92,7 +92,7 @@ func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]ice
 	return s.Add(added)
 }
 
-// Reclaim claims the location and the folders in the record of a dropped table again.
+// Reclaim gives a dropped table its directories back. It claims the location and the other directories that the table's record lists.
 func (s *Set) Reclaim() error {
 	x, rec := s.index, s.record
 	if err := x.Claim(rec.Location, rec.Id); err != nil {
@@ -119,7 +119,8 @@ func (s *Set) Reclaim() error {
 	return x.RequireNoPurges(rec, nil)
 }
 
-// Remove removes a canonical folder from the table. It returns false if the table has no such folder. The table's location does not count.
+// Remove removes a canonical directory from the table. It returns false if the table has no such directory. It can't remove the table's own
+// location, and returns false for that location too.
 func (s *Set) Remove(folder string) (bool, error) {
 	i := slices.IndexFunc(s.record.Folders, func(f *state.Folder) bool { return f.Location == folder })
 	if i < 0 {
@@ -127,7 +128,8 @@ func (s *Set) Remove(folder string) (bool, error) {
 	}
 	s.index.unindexFolders(s.record.Id, s.record.Folders[i])
 	s.record.Folders = slices.Delete(s.record.Folders, i, i+1)
-	// Folders that differ by a doubled slash have one entry in the index.
+	// Write the index entries of the remaining directories again. Two directories that differ only by a doubled slash share one entry, which may
+	// just have been deleted.
 	return true, s.index.Put(s.namespace, s.name, s.record.Id, s.record.Folders...)
 }
 
@@ -142,8 +144,8 @@ func (s *Set) claimLocation(t *iceberg.Table) (err error) {
 	}
 	s.record.FoldersComplete = x.keepsFolders()
 	if !s.record.FoldersComplete {
-		// This table's directories are not recorded yet, and the Upgrade that records them could miss a table that is created after it
-		// has begun. So require that it has not begun.
+		// This table's directories are not recorded yet. Upgrade records them later, but could miss a table that is created after Upgrade has
+		// begun. So require that Upgrade has not begun.
 		x.plan.Require(command.KeyAbsent(state.FolderUpgradeKey()))
 	}
 	return nil
@@ -211,7 +213,8 @@ func hasFolder(folders []*state.Folder, location string) bool {
 	return slices.ContainsFunc(folders, func(f *state.Folder) bool { return f.Location == location })
 }
 
-// claim adds paths that are new to the table. Each path must pass Set.check.
+// claim adds paths that are new to the table. It refuses a path that the caller may not use, or that conflicts with another table, view or
+// namespace.
 func (s *Set) claim(paths []iceberg.NamedLocation) error {
 	for _, n := range paths {
 		f := s.missing(n.Location)

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// maxSingleChecks is the number of folders above which SharedAmong first reads all keys of the index.
+// maxSingleChecks is the most directories that SharedAmong looks up one by one without filtering. For more directories, SharedAmong first
+// reads all keys of the index, to skip the directories that can't overlap.
 const maxSingleChecks = 256
 
 // SharedAmong reports, for each folder, whether it overlaps a folder of any table or view. Use it only

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// upgradePoll is how often a node checks whether it can upgrade the tables. After the upgrade it
-	// checks every upgradedPoll, because a restore can bring older tables at any time.
+	// upgradePoll is how often a node checks whether it can upgrade the tables. upgradedPoll is the interval after the upgrade has finished. The
+	// checks continue, because a restore can bring back older tables at any time.
 	upgradePoll, upgradedPoll = 250 * time.Millisecond, 2 * time.Second
 	// upgradeRetry is the pause after an attempt that has failed.
 	upgradeRetry = 30 * time.Second
@@ -132,7 +132,7 @@ func (u *Upgrade) upgradeAll(ctx context.Context) (found int, err error) {
 	}
 }
 
-// incompleteTables returns the keys of up to upgradePage tables in a range whose folders are not recorded yet.
+// incompleteTables scans a key range for tables that have no recorded directories yet. It returns the keys of up to upgradePage such tables.
 func (u *Upgrade) incompleteTables(ctx context.Context, r state.KeyRange) (keys [][]byte, err error) {
 	v, err := u.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
@@ -152,7 +152,7 @@ func (u *Upgrade) incompleteTables(ctx context.Context, r state.KeyRange) (keys 
 	return keys, nil
 }
 
-// olderTable is the name of a table whose record lacks its folders.
+// olderTable identifies a table from an older release. The table's record does not list the table's directories yet.
 type olderTable struct {
 	key             []byte
 	warehouse, name string
@@ -192,7 +192,8 @@ func (u *Upgrade) pathsEver(ctx context.Context, t *olderTable) ([]byte, []icebe
 	return rec.Id, paths, err
 }
 
-// read returns a table of this node's state, or nil. It bypasses the cache, which is for the tables in use.
+// read reads a table from this node's state. The results are nil if the table does not exist. read bypasses the cache, so that the upgrade
+// does not evict the tables that are in use.
 func (u *Upgrade) read(t *olderTable) (wh *Warehouse, rec *state.Table, table *iceberg.Table, err error) {
 	v, err := u.Ledger.Local()
 	if err != nil {

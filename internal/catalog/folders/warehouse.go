@@ -112,9 +112,9 @@ func (wh *Warehouse) MetadataFolder(m version) (string, error) {
 	return strings.TrimSuffix(path, "/"), err
 }
 
-// ViewFolder is like MetadataFolder, for a view. A view has no directories besides its location, so ViewFolder refuses a metadata path
-// outside of the location. The exception is a path that the previous version, base, already has from its registration. ViewFolder then
-// returns the default directory.
+// ViewFolder is like MetadataFolder, for a view. A view has no directories besides its location, so ViewFolder refuses a metadata path outside
+// of the location. There is one exception, because a view may have been registered with such a path. If the view's previous version (the
+// parameter base) has the same path, ViewFolder returns the default directory.
 func (wh *Warehouse) ViewFolder(base, view *iceberg.View) (string, error) {
 	folder, err := wh.MetadataFolder(view)
 	own, _ := storepath.Canonical(view.Location())

@@ -29,14 +29,14 @@ type Cache struct {
 	// share one copy, and only one large table is decoded at a time.
 	shared   singleflight.Group
 	decoding sync.Mutex
-	// joining limits the documents that are read from the state at once.
+	// joining limits how many documents are read from the state at once.
 	joining chan struct{}
 	// lent limits the extra memory that commits may borrow to hold the text of tables. A commit borrows when its own memory account is
 	// full; see ReserveText.
 	lent *semaphore.Weighted
 }
 
-// joinsAtOnce limits the documents that are read from the state at once. This many reads keep a disk busy.
+// joinsAtOnce limits how many documents are read from the state at once. This many reads keep a disk busy.
 const joinsAtOnce = 16
 
 // NewCache returns a cache whose total size is 2.125 times bytes. If lookup is not nil, it is called for each lookup of a document.
@@ -151,7 +151,8 @@ func (c *Cache) Table(v *state.View, id []byte, revision uint64) (*iceberg.Table
 	return t, err
 }
 
-// Outline returns a table version from the cache, or else the result of ReadOutline without snapshots.
+// Outline returns a table version, possibly without its snapshots and logs. If the decoded table is in the cache, Outline returns the whole
+// table. Otherwise it decodes the table without snapshots and logs.
 func (c *Cache) Outline(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
 	if t, _ := c.tables.Get(string(cachedAs(v, id, revision)), revision); t != nil {
 		return t, nil
@@ -203,7 +204,7 @@ func (c *Cache) PutTable(id []byte, revision uint64, t *iceberg.Table, bytes int
 	c.tables.Keep(string(id), revision, t, fixed+bytes+bytes/8+int(t.DecodedBytes()))
 }
 
-// Size returns the size of a document in pieces.
+// Size returns the total number of bytes in the pieces of a document.
 func Size(doc [][]byte) int {
 	n := 0
 	for _, piece := range doc {

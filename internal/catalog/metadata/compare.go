@@ -20,7 +20,7 @@ const (
 	maxDifferenceBytes = 256
 )
 
-// Verification compares a table's metadata in the catalog with the table's metadata file.
+// Verification is the result of comparing a table's metadata in the catalog with the table's metadata file.
 type Verification struct {
 	MetadataLocation string `json:"metadata_location"`
 	// Matches reports whether the catalog and the file have the same metadata. Order and spelling may differ.

@@ -170,7 +170,7 @@ func (f *Files) Store(ctx context.Context, warehouse string) (Store, error) {
 	return store, nil
 }
 
-// WriteEmptyList writes the manifest list of a snapshot without files.
+// WriteEmptyList writes an empty manifest list for a snapshot that has no files.
 func (f *Files) WriteEmptyList(ctx context.Context, warehouse string, t *iceberg.Table, s *iceberg.Snapshot) error {
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {

@@ -54,12 +54,12 @@ func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse stri
 // comparedFiles bounds the metadata files that are read to find another version of a table.
 const comparedFiles = 16
 
-// ForeignCommit returns the metadata file of another catalog's commit to a table, or "". It calls load only if it finds
-// a metadata file that this catalog has not written. dropped is nil for a table in the catalog.
+// ForeignCommit checks whether another catalog has committed to a table. It returns the metadata file of such a commit, or "". It calls load
+// only if it finds a metadata file that this catalog has not written. If the table has not been dropped, the parameter dropped is nil.
 func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table, dropped *state.Dropped, load func() (*iceberg.Table, error)) (string, error) {
 	own, listed, err := f.list(ctx, v, warehouse, rec)
-	// A drop from before own.Inherited came from another cluster's backup. The other cluster may have undropped the table and may
-	// still run, so count all its files as foreign.
+	// own.Inherited is the time when this cluster took over the state of another cluster. If the table was dropped before that time, the other
+	// cluster dropped it. That cluster may still run and may have undropped the table, so count all files of that cluster as foreign.
 	if dropped != nil && state.Time(dropped.DroppedMs).Before(own.Inherited) {
 		own.Inherited = time.Time{}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// read reads a metadata file of at most maxBytes, decompressed.
+// read reads a metadata file and decompresses it if necessary. The limit maxBytes applies both before and after decompression.
 func (f *Files) read(ctx context.Context, warehouse string, location string, maxBytes int64) ([]byte, error) {
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
@@ -82,7 +82,8 @@ func (f *Files) ReadOld(ctx context.Context, warehouse string, location string, 
 		err = reserveStored(ctx, int64(len(doc)))
 		leave()
 	}
-	// The change was applied earlier. The following error kinds would suggest to the client that it was not, so replace them.
+	// The client is repeating a request that has already been applied. The following error kinds would suggest that the request was not applied,
+	// so replace them.
 	switch ledger.KindOf(err) {
 	case ledger.KindNotFound, ledger.KindInvalid:
 		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The change was made before; its result has been deleted since")
@@ -109,9 +110,9 @@ func (f *Files) CheckExists(ctx context.Context, warehouse, location string) err
 	return nil
 }
 
-// ReadTable reads and parses a metadata file. The caller must call the returned function leave, as for readInSteps. Old files of
-// format version 1 have no UUID. Such a table gets the UUID in the argument uuid, because clients assert the table's UUID in each
-// commit.
+// ReadTable reads and parses a metadata file. The caller must call the returned function leave, which releases the lock for large files. Old
+// files of format version 1 have no UUID, but clients assert the table's UUID in each commit. If the file has no UUID, the table gets the
+// value of the parameter uuid.
 func (f *Files) ReadTable(ctx context.Context, warehouse string, location, uuid string) (t *iceberg.Table, leave func(), err error) {
 	doc, leave, err := f.readInSteps(ctx, warehouse, location, f.opts.MaxBytes)
 	if err != nil {
@@ -171,8 +172,8 @@ func (f *Files) ReadEarlier(ctx context.Context, warehouse string, location, uui
 	return old.WithUUID(uuid), nil
 }
 
-// readSmall reads a metadata file that is too small to need the lock. It returns nil if the file does not fit into
-// memory or can't be parsed.
+// readSmall reads and parses a metadata file of at most smallDocument bytes, without taking the lock for large files. If the file does not fit
+// into memory or can't be parsed, readSmall returns nil.
 func (f *Files) readSmall(ctx context.Context, warehouse, location string) (*iceberg.Table, error) {
 	doc, err := f.read(ctx, warehouse, location, smallDocument)
 	cost := iceberg.FileCost(doc)

@@ -48,7 +48,7 @@ func (j *janitor) start() {
 	}
 }
 
-// run deletes files until the janitor is closed, and then those that are still queued.
+// run deletes queued files until the janitor is closed. Before it returns, it deletes the files that are still queued.
 func (j *janitor) run(context.Context) {
 	for {
 		select {
@@ -89,7 +89,7 @@ func (j *janitor) enqueue(job func(context.Context)) error {
 	}
 }
 
-// enqueueAfter queues a job after a delay. If the job can't be queued then, it calls the function refused from another goroutine.
+// enqueueAfter queues a job after a delay. If the job can't be queued at that time, another goroutine calls the callback named refused.
 func (j *janitor) enqueueAfter(delay time.Duration, job func(context.Context), refused func()) {
 	j.waiting.Add(1)
 	time.AfterFunc(delay, func() {

@@ -16,7 +16,8 @@ func reserve(ctx context.Context, what string, bytes int64) error {
 	return reserveStored(ctx, bytes)
 }
 
-// reserveStored is like reserve, for an existing table or view. It never refuses the object as too large, because no request could then shrink it.
+// reserveStored is like reserve, for an existing table or view. It never refuses the object as too large. Otherwise even a request that makes
+// the object smaller would be refused.
 func reserveStored(ctx context.Context, bytes int64) error {
 	if err := budget.Of(ctx).Grow(bytes); err != nil {
 		return ledger.Refuse(ledger.KindBusy, "Too many large requests are under way: %v", err)
@@ -41,9 +42,9 @@ func ReserveFor(ctx context.Context, p *ledger.Plan, bytes int64) error {
 	return nil
 }
 
-// ReserveText is like ReserveFor, for the text of a stored table. A commit shares the text with the cache, but keeps the text in
-// memory even if the cache evicts it. The text thus usually costs no extra memory. So if the client's account is full, the commit may
-// borrow from a shared allowance that is as large as the table cache.
+// ReserveText is like ReserveFor, for the JSON text of a stored table. A commit shares the text with the cache. The text costs extra memory
+// only in the rare case that the cache evicts it during the commit. So if the client's account is full, the commit may borrow from a shared
+// allowance. The allowance is as large as the table cache.
 func (c *Cache) ReserveText(ctx context.Context, p *ledger.Plan, bytes int64) error {
 	err := ReserveFor(ctx, p, bytes)
 	if err == nil || !c.lent.TryAcquire(bytes) {

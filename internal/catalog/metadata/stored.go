@@ -64,8 +64,8 @@ func ReadHeadOverview(v *state.View, id []byte) (iceberg.HeadOverview, error) {
 	return overview, err
 }
 
-// NewestSnapshots yields the stored snapshots whose ordinals are in the range [next-ordinals, next), the newest
-// first. It reads them in pages of growing size, because most callers stop early.
+// NewestSnapshots yields a range of a table's stored snapshots, the newest first. Each stored snapshot has a position, its ordinal. The range
+// of positions is [next-ordinals, next). The snapshots are read in pages of growing size, because most callers stop early.
 func NewestSnapshots(v *state.View, id []byte, next, ordinals uint64) iter.Seq2[[]byte, error] {
 	const maxPage = 128
 	return func(yield func([]byte, error) bool) {
@@ -119,7 +119,8 @@ func partsSize(parts []iceberg.Part) int {
 	return size
 }
 
-// WriteParts adds the writes that store a change of a table's metadata to the plan.
+// WriteParts plans the writes that store a change of a table's metadata. It replaces the table's head (see iceberg.Table.Head), and writes or
+// deletes the parts that ch lists.
 func WriteParts(p *ledger.Plan, id []byte, t *iceberg.Table, ch iceberg.Changes) {
 	p.Write(command.PutValue(state.HeadKey(id), t.Head()))
 	for _, key := range ch.Delete {

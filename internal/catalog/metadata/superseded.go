@@ -12,7 +12,7 @@ import (
 // deletes the file later.
 const maxBacklogs, maxBacklogFiles = 256, 256
 
-// Filter selects the files that may be deleted now. If decided is false, all files wait until a later commit.
+// Filter selects the files that may be deleted now. If the result decided is false, all files wait until a later commit.
 type Filter func(ctx context.Context, files []string) (allowed []string, decided bool)
 
 // backlogs has the superseded metadata files that wait for their deletion, by table id.

@@ -61,10 +61,11 @@ func (u *Upload) WriteParts(ctx context.Context, p *ledger.Plan, id []byte, t *i
 	return nil
 }
 
-// Keep makes Discard do nothing, because the parts may belong to the table.
+// Keep makes Discard do nothing. Call it if the outcome of the table's creation is unknown, because the table may then exist and need the
+// parts.
 func (u *Upload) Keep() { u.pending = false }
 
-// run uploads the parts under the identity that the table will have.
+// run uploads the parts under the id that the table will have.
 func (u *Upload) run(ctx context.Context, parts []iceberg.Part, id []byte) error {
 	u.deleteAbandoned(ctx)
 	u.id, u.pending = id, true

@@ -12,8 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// cache has the parsed content of files, which never change. Concurrent calls for a file share
-// one read.
+// cache holds the parsed content of files. The files never change. Concurrent lookups of the same file share one read.
 type cache struct {
 	entries      bounded.Cache[string, entry]
 	reading      singleflight.Group
@@ -33,7 +32,7 @@ func newCache(bytes int64) (*cache, error) {
 	return &cache{entries: entries}, err
 }
 
-// errLeft is returned to the requests that wait for a shared read, if the request that performed the read has ended.
+// errLeft means that the request that performed a shared read has ended. The other requests that wait for this read get errLeft.
 var errLeft = errors.New("the request that read the file has ended")
 
 // lacksRoom reports whether a read failed because the reading request ran out of memory or hit another limit. The same read may

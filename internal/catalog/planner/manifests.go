@@ -66,7 +66,7 @@ func (r *reader) list(ctx context.Context, s iceberg.Snapshot) ([]manifest.File,
 // listEntryBytes is the memory size of an entry of a manifest list without its path.
 const listEntryBytes = 300
 
-// manifests returns the content of manifests in the same order.
+// manifests reads the given manifest files, and returns their content in the order of the files.
 func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Manifest, error) {
 	return parallel.Map(ctx, parallel.AtOnce(maxReads), files, func(ctx context.Context, f listed) (*manifest.Manifest, error) {
 		return read(ctx, r, f.Path, inherited(f.File), f.Encrypted, func(in io.Reader) (*manifest.Manifest, int, error) {

@@ -91,7 +91,8 @@ type Result struct {
 	Rest  []Part
 }
 
-// Plan plans a part of a scan, or the beginning of it.
+// Plan plans a part of a scan. If the part is too much work for one request, Plan plans only its beginning, and returns the remainder in
+// Result.Rest.
 func (p *Planner) Plan(ctx context.Context, t Table, s *scan.Scan, part Part) (*Result, error) {
 	leave, err := p.enter(ctx, t.Warehouse)
 	if err != nil {

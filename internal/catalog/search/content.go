@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// content is the index of one state. It is never changed: searches may read it while the next one is made.
+// content is the search index for one version of the catalog's state. A content is never changed, so searches may read it while an update
+// builds the next one.
 type content struct {
 	// index and revision identify the state that was indexed. They are 0 if the content is not complete.
 	index, revision uint64
@@ -20,7 +21,7 @@ type content struct {
 	known *known
 }
 
-// text is a Match with its folded text.
+// text is a Match together with a copy of Match.Text that is normalized for comparison (see fold).
 type text struct {
 	Match
 	folded string
@@ -31,7 +32,7 @@ type entry struct {
 	key string // in the state
 	// path has the folded names, joined by dots.
 	path string
-	// revision and labels are the revisions of its record and of its labels.
+	// revision is the revision of the entry's record. labels is the revision of the entry's labels.
 	revision, labels uint64
 	texts            []uint32
 	identity         *identity // nil if the index has only names
@@ -40,7 +41,8 @@ type entry struct {
 // These are the approximate memory overheads of an entry (without its key and texts), an identity, and a text (without its bytes).
 const entryBytes, identityBytes, textBytes = 96, 48, 166
 
-// known assigns a number to each distinct column, comment, property, label and folder. Many tables share these texts, so each is stored only once.
+// known assigns a number to each distinct text: a column, comment, property, label or directory. Many tables share these texts, so each is
+// stored only once.
 type known struct {
 	texts   []text
 	numbers map[Match]uint32

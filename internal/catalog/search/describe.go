@@ -18,7 +18,7 @@ type description struct {
 	properties           map[string]string
 }
 
-// describe reads the entry with a key.
+// describe returns the searchable parts of the namespace, table or view that is stored under key.
 func describe(v *state.View, key string, value state.Value) (*description, error) {
 	hit, err := parseKey(key)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 type identity struct {
 	uuid   uuid.UUID // zero for a namespace
 	folder uint32    // the number of the text with which the location begins
-	// nameBytes is the length of the folded name, or 0 if the location has no such part.
+	// nameBytes is the length of the NAME part of the location, after folding. It is 0 if the location has no NAME part.
 	nameBytes uint32
 	random    [16]byte // zero if the location has no such part
 }
@@ -74,7 +74,7 @@ func (c content) identityPlace(e *entry, word string) Place {
 	return ""
 }
 
-// matchIdentity returns the UUID or the location of an entry if it has a word.
+// matchIdentity returns a Match for an entry's UUID or location, if one of them contains the word.
 func (c content) matchIdentity(e *entry, name, word string) (Match, bool) {
 	id, in := e.identity, c.identityPlace(e, word)
 	switch {

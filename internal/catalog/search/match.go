@@ -13,7 +13,7 @@ const (
 	identityHasWord
 )
 
-// found is an entry that has all words.
+// found is an entry that contains all words of the query.
 type found struct {
 	place
 	entry *entry
@@ -40,7 +40,7 @@ func (c content) find(words []string) []found {
 	return out
 }
 
-// rank returns how well an entry fits, or 0 if it lacks a word.
+// rank returns how well an entry matches the words of a query; a lower rank is better. If the entry lacks one of the words, rank returns 0.
 func (c content) rank(e *entry, words []string, in []uint8) byte {
 	path, worst, exact := e.path, nameHasWords, false
 	for i, word := range words {

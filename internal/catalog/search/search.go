@@ -202,7 +202,7 @@ func parseToken(token string) (place, error) {
 
 var errUnknownKey = errors.New("search: unknown kind of key")
 
-// parseKey returns the hit that an entry's key names.
+// parseKey converts the state key of a namespace, table or view into a Hit.
 func parseKey(key string) (hit *Hit, err error) {
 	hit = &Hit{}
 	raw := []byte(key)

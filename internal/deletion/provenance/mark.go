@@ -14,9 +14,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Mark identifies the table and the cluster that have written a metadata file. The file's name contains a UUID, whose first digits are
-// a hash of the table's id, and whose last digits are a hash of the cluster's id. A restore keeps the table's id; a registration
-// assigns a new one.
+// Mark identifies the cluster that has written a metadata file, and the table that the file belongs to. The file's name contains a UUID. The
+// first digits of the UUID are a hash of the table's id, and the last digits are a hash of the cluster's id. A restore keeps the table's id; a
+// registration assigns a new one.
 type Mark struct {
 	Table   string `json:"Table"`
 	Cluster string `json:"Cluster"`
@@ -50,7 +50,7 @@ func markIn(location string) Mark {
 	return Mark{uuid[:markDigits], uuid[uuidLength-markDigits : uuidLength]}
 }
 
-// Own recognizes this catalog's metadata files of a table by their names. A node sends it to its workers.
+// Own recognizes the metadata files that this catalog has written for a table. It goes by the file names. A node sends an Own to its workers.
 type Own struct {
 	Mark Mark `json:"Mark"`
 	// Clusters lists the Mark.Cluster values of this cluster, and of the clusters from which it was recovered or
@@ -58,7 +58,7 @@ type Own struct {
 	Clusters []string `json:"Clusters"`
 	// Inherited is when this cluster took over the state of another one. The other cluster may still run, so its later files are foreign.
 	Inherited time.Time `json:"Inherited"`
-	// Overwritten is a copy of state.Table.Overwritten.
+	// Overwritten lists the table's metadata files that a registration has replaced with an older file. It is a copy of state.Table.Overwritten.
 	Overwritten []string `json:"Overwritten"`
 }
 
@@ -87,7 +87,8 @@ func (own Own) Wrote(o storage.Object) bool {
 	return mark == own.Mark || (mark.Table == own.Mark.Table && o.Modified.Before(own.Inherited))
 }
 
-// IsMarked reports whether this catalog, or a copy of it, has written a file for any table.
+// IsMarked reports whether this catalog has written the metadata file at location, for any table. Files from a restored or recovered copy of
+// this catalog count too.
 func (own Own) IsMarked(location string) bool {
 	mark := markIn(location)
 	return mark.Table == own.Mark.Table || slices.Contains(own.Clusters, mark.Cluster)
@@ -96,7 +97,8 @@ func (own Own) IsMarked(location string) bool {
 // maxOverwritten limits the number of files in state.Table.Overwritten.
 const maxOverwritten = 8
 
-// Overwritten returns the value of state.Table.Overwritten for rec, which replaces the record old.
+// Overwritten returns the metadata files that registrations have replaced with an older file. The parameter rec is the record of a newly
+// registered table, and the parameter old is the record that it replaces. The caller stores the result in rec.Overwritten.
 func Overwritten(old, rec *state.Table) []string {
 	if old.Uuid != rec.Uuid {
 		return nil

@@ -58,7 +58,7 @@ type History struct {
 	next map[string]iceberg.MetadataLogEntry
 }
 
-// New returns the history of a table whose current metadata file is at a location.
+// New returns the history of the table t. The parameter location names the table's current metadata file.
 func New(own Own, t *iceberg.Table, location string, listed []storage.Object) *History {
 	h := &History{own: own, table: t, oldest: t.OldestMetadataVersion(location), next: map[string]iceberg.MetadataLogEntry{}}
 	h.listed = slices.SortedFunc(slices.Values(listed), highestFirst)
@@ -110,7 +110,8 @@ func (h *History) Suspects(toDelete func(storage.Object) bool) (suspects []stora
 	return suspects
 }
 
-// IsOfTable reports whether the metadata other belongs to the table. It is also true if other has no UUID, as in old files of format 1.
+// IsOfTable reports whether the metadata in the parameter other belongs to this history's table. If that metadata has no UUID, as in old files
+// of format 1, the result is true.
 func (h *History) IsOfTable(other *iceberg.Table) bool {
 	return other.UUID() == "" || strings.EqualFold(other.UUID(), h.table.UUID())
 }
@@ -143,7 +144,8 @@ func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 	}
 }
 
-// lacksHeadOf reports whether the table lacks other's current snapshot, but contains that snapshot's parent.
+// lacksHeadOf looks at the current snapshot of the metadata in the parameter other. It reports whether this history's table lacks that
+// snapshot, but contains the snapshot's parent.
 func (h *History) lacksHeadOf(other *iceberg.Table) bool {
 	id, ok := other.CurrentSnapshotID()
 	head, _ := other.Snapshot(id)

@@ -26,8 +26,8 @@ var (
 	ErrCorrupt = errors.New("corrupt")
 )
 
-// fault is an error with a text for the client and a class for the calling code. The text does not contain the class,
-// because clients compare the text with that of other catalogs.
+// fault is an error with a text for the client and a class for the calling code. The text does not name the class, because clients expect the
+// same error texts as from other catalogs.
 type fault struct {
 	class error
 	text  string

@@ -11,8 +11,8 @@ import (
 	"sync"
 )
 
-// Appended describes how a snapshot changed the manifests of its parent. It added files, and may have
-// rewritten manifests, as clients do to merge manifests and to compact data files.
+// Appended describes how a snapshot changed the manifests of its parent. The snapshot added files. It may also have rewritten manifests, as
+// clients do when they merge manifests or compact data files.
 type Appended struct {
 	own       []listEntry // the manifests that the snapshot wrote
 	kept      digest      // the other ones
@@ -113,7 +113,7 @@ type digest struct {
 	rows      int64
 }
 
-// seed makes it impossible to choose paths with equal hashes.
+// seed is random, so that a client can't choose paths with equal hashes.
 var seed = maphash.MakeSeed()
 
 func (d *digest) add(e *listEntry) {
@@ -171,7 +171,8 @@ func (a *Appended) SpecIDs() []int {
 	return ids
 }
 
-// otherManifests returns a block with the entries of a manifest list. It omits empty manifests, and those that the given snapshot wrote.
+// otherManifests returns an Avro block with the entries of a manifest list. It omits empty manifests, and the manifests that the given
+// snapshot wrote.
 func otherManifests(body []byte, version int, snapshot int64) ([]byte, error) {
 	var others int
 	var entries []byte
@@ -192,7 +193,7 @@ type List struct {
 	emptied []byte // a block of the snapshot's own manifests without files, which the next list does not have
 }
 
-// listed describes the manifests of a snapshot. The lists of later snapshots share it.
+// listed describes the manifests of one snapshot. The Lists of later snapshots refer to this description as an ancestor, and don't copy it.
 type listed struct {
 	snapshot int64
 	digest
@@ -286,8 +287,8 @@ func (l *List) Follows(snapshot int64) bool {
 	return s != nil
 }
 
-// Append rebases a snapshot that a client has built on the snapshot with the id parent. It returns the snapshot's new list, on top of
-// all snapshots that were committed since. It returns false in these cases:
+// Append rebases a client's snapshot onto all snapshots that were committed after its parent, and returns the snapshot's new list. It returns
+// false in these cases:
 //
 //   - The client did not keep all rows of the parent.
 //   - The history of l does not reach back to the parent.
@@ -328,7 +329,7 @@ func (l *List) Append(a *Appended, parent, snapshot, sequence, firstRowID int64)
 	return l.next(s, once, l.blocks, block), true
 }
 
-// appendNumbered appends the entry of a new manifest, with the numbers that its snapshot gets.
+// appendNumbered appends the entry of a new manifest to dst, with the given sequence number and first row id.
 func (e *listEntry) appendNumbered(dst []byte, version int, sequence, firstRowID int64) []byte {
 	numbers := e.numbers
 	if numbers[listMinSequence] == numbers[listSequence] {

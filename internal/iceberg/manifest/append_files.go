@@ -70,7 +70,7 @@ func (a *Appended) ReadFiles(read func(path string) ([]byte, error)) error {
 	return nil
 }
 
-// readAddedPath reads an entry of a manifest. It returns "" if an earlier snapshot added the file.
+// readAddedPath reads an entry of a manifest, and returns the path of the added file. If the entry's status is not "added", it returns "".
 func readAddedPath(d *decoder, s *schema) (path string, err error) {
 	status, firstRowID := int64(-1), int64(-1)
 	err = d.readFields(s, fields{"status": &status, "data_file": func(d *decoder, s *schema) error {

@@ -93,7 +93,8 @@ func TestListsOfDuckDB(t *testing.T) {
 	}
 }
 
-// The expiry of a snapshot deletes the manifests that only record its removed files, so no later list may have them.
+// A manifest that only records removed files is deleted when the snapshot that wrote it expires. Therefore the lists of later snapshots must
+// omit this manifest.
 func TestEmptiedManifestsStayWithTheirSnapshot(t *testing.T) {
 	t.Parallel()
 	check := func(list *manifest.List, want ...string) {
@@ -143,7 +144,8 @@ func TestMergeOfSomeManifests(t *testing.T) {
 	}
 }
 
-// An append may be a thousand snapshots late. A list forgets older parents, so that its memory has a limit.
+// An append is accepted if its parent snapshot is 1000 snapshots behind the head, and refused at 2000. A list forgets old parents to limit its
+// memory.
 func TestHowLateAnAppendMayBe(t *testing.T) {
 	t.Parallel()
 	const late = -2 // the id of its snapshot

@@ -167,7 +167,7 @@ func (b *builder) column(id int64) (*columnList, error) {
 	return b.columns[b.expected-1], nil
 }
 
-// readPairs reads a map from column ids, which is an array of records with a key and a
+// readPairs returns a function that reads a map with column ids as keys. Avro stores such a map as an array of records, each with a key and a
 // value.
 func (b *builder) readPairs(add func(d *decoder, c *columnList, s *schema) error) func(*decoder, *schema) error {
 	return func(d *decoder, s *schema) error {
@@ -223,7 +223,7 @@ func pad[N int32 | int64](values []N, n int) []N {
 	return values
 }
 
-// readPartition reads the partition values. Neighbours in the same partition share them.
+// readPartition reads the partition values of an entry. If the previous entry is in the same partition, the values are not stored again.
 func (b *builder) readPartition(d *decoder, s *schema) error {
 	s, err := d.unionBranch(s)
 	if err != nil || s.kind == kindNull {

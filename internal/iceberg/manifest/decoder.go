@@ -8,7 +8,7 @@ import (
 type decoder struct {
 	data []byte
 	pos  int // of the next value
-	// left limits the number of values, because some types have values of zero bytes.
+	// left is how many more values may be read. The size of the block does not limit their number, because some types take zero bytes.
 	left  int
 	depth int
 	value [8]byte // of readValue

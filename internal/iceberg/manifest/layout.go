@@ -64,9 +64,9 @@ func (l *Layout) HasDisputedOrder(position int) bool {
 	return l.types[position].IsFloat() || l.types[position].Kind == types.KindUUID
 }
 
-// HidingField checks that the partition summaries of a manifest, listed, cover the partition values of r, a file of that manifest. It
-// returns the name of a partition field whose summary wrongly excludes the file's value, or "". Missing bounds exclude every non-null
-// value, because clients take them to mean that all values are null.
+// HidingField checks that the partition summaries of a manifest cover the file r. The parameter "listed" is the manifest's entry in the
+// manifest list. If a summary wrongly excludes the file's partition value, HidingField returns the name of that partition field. Otherwise it
+// returns "". Missing bounds exclude every non-null value, because clients then assume that all values are null.
 func (l *Layout) HidingField(listed *Listed, r *Record) string {
 	for i, s := range listed.summaries[:min(len(listed.summaries), len(r.Partition))] {
 		hides := !listed.MayHaveNull(i)

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// Listed is an entry of a manifest list with all its fields. File.Partitions is always nil, because the field summaries keeps the
-// partition summaries in their stored form.
+// Listed is an entry of a manifest list with all its fields. File.Partitions is always nil. Instead, Listed.summaries holds the partition
+// summaries in their stored form.
 type Listed struct {
 	File
 	MinSequenceNumber, DeletedFiles      int64
@@ -30,7 +30,8 @@ func (l *Listed) MayHaveNull(position int) bool {
 	return position >= len(l.summaries) || l.summaries[position].hasNull[0] != 0
 }
 
-// MayHaveOnlyNull is false if the summaries show a value in the partition field at a position.
+// MayHaveOnlyNull reports whether the partition field at the given position may be null for all files. If the field's summary has a lower
+// bound, the result is false.
 func (l *Listed) MayHaveOnlyNull(position int) bool {
 	return position >= len(l.summaries) || l.summaries[position].lower == nil
 }

@@ -15,7 +15,8 @@ var (
 	// ErrMalformed is returned if a file violates the Avro format or lacks a required
 	// field.
 	ErrMalformed = errors.New("malformed Avro file")
-	// ErrUnsupported is returned if a file uses an unknown compression codec.
+	// ErrUnsupported is returned if a file uses something that this package can't read, copy or write. Examples are an unknown compression codec
+	// and an unknown field.
 	ErrUnsupported = errors.New("unsupported Avro file")
 )
 
@@ -36,12 +37,11 @@ type File struct {
 	// Encrypted is true if the manifest has key metadata and can't be read without the
 	// key.
 	Encrypted bool
-	// SequenceNumber and SnapshotID belong to the snapshot that added the manifest. Its
-	// entries inherit them.
+	// SequenceNumber and SnapshotID belong to the snapshot that added the manifest. The manifest's entries inherit both values.
 	SequenceNumber, SnapshotID int64
 	// AddedFiles and ExistingFiles count the entries with that status; -1 is unknown.
 	AddedFiles, ExistingFiles int64
-	// FirstRowID is the first row id of the data files without one, or nil.
+	// FirstRowID is the start of the row ids for those data files that have no first row id of their own. It may be nil.
 	FirstRowID *int64
 	// Partitions summarizes the partition values, one element for each field of the spec.
 	// It is nil if it is unknown.

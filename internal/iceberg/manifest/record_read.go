@@ -41,7 +41,7 @@ func (l *Layout) StoredRecords(r io.Reader) iter.Seq2[*Record, error] {
 	return readObjects(r, l.newRecordReader().read)
 }
 
-// inherit sets the fields that a record leaves to the entry of the manifest list.
+// inherit fills in the unset fields of a record from f, the manifest's entry in the manifest list.
 func (r *Record) inherit(f *File, nextRowID *int64) error {
 	if r.SnapshotID == -1 {
 		r.SnapshotID = f.SnapshotID
@@ -148,7 +148,7 @@ func readClone(v *[]byte) func(*decoder, *schema) error {
 	}
 }
 
-// readArray reads an optional array. The function each appends an item to the list.
+// readArray returns a function that reads an optional array. The callback must read one item and append that item to the list.
 func readArray[T any](list *[]T, each func(*decoder, *schema) error) func(*decoder, *schema) error {
 	capacity := 0 // Most entries of a manifest have equally long lists.
 	return func(d *decoder, s *schema) error {
@@ -180,7 +180,8 @@ func readNumbers(list *[]int64) func(*decoder, *schema) error {
 	})
 }
 
-// readMap reads a map from column ids. It leaves out null values, which mean the same as missing ones.
+// readMap returns a function that reads a map with column ids as keys. The function leaves out null values, which mean the same as missing
+// values.
 func readMap[V any](pairs *[]Pair[V], value func(*decoder, *schema) (V, error)) func(*decoder, *schema) error {
 	return readArray(pairs, func(d *decoder, s *schema) error {
 		s, err := d.unionBranch(s)

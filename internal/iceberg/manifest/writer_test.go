@@ -56,7 +56,7 @@ func copyOf(l *manifest.Layout, version int, body []byte, f manifest.File) ([]by
 	return nil, f, errors.New("the list is empty")
 }
 
-// described returns all that a scan reads of the files in a manifest.
+// described returns everything that a scan learns about the files in a manifest.
 func described(t *testing.T, body []byte, f manifest.File) (all []any) {
 	t.Helper()
 	m, err := manifest.Read(bytes.NewReader(body), &f)
@@ -127,7 +127,7 @@ func TestCopyKeepsEveryField(t *testing.T) {
 	if _, _, err := copyOf(l, 1, old, manifest.File{SequenceNumber: 7}); !errors.Is(err, manifest.ErrUnsupported) {
 		t.Errorf("version 1 with a sequence number: got %v", err)
 	}
-	// Format version 2 has no place for the offset of a vector.
+	// Format version 2 has no field for the offset of a deletion vector.
 	l, _ = layoutOf(t, 2, "string", "identity")
 	if _, _, err := copyOf(l, 2, cases["deletes"], manifest.File{Deletes: true}); !errors.Is(err, manifest.ErrUnsupported) {
 		t.Errorf("got %v", err)

@@ -11,7 +11,8 @@ import (
 // summary has the counts and the extremes of some entries of a column.
 type summary struct {
 	entries, nulls, nans int64
-	// lower and upper have the same encoding as an element of the Go type "values". They are valid only if bounded is true, and are never NaN.
+	// lower and upper use the encoding of the Go type "values": numbers are little-endian, and a boolean is one byte. Both bounds are valid only
+	// if the field "bounded" is true. They are never NaN.
 	lower, upper []byte
 	bounded      bool
 	// javaLower and javaUpper are the extremes of UUIDs in Java's order.

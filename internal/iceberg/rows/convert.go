@@ -164,8 +164,8 @@ func widenFloat(dst, value []byte) ([]byte, bool) {
 	return binary.LittleEndian.AppendUint64(dst, math.Float64bits(readFloat(value))), true
 }
 
-// appendDecimal appends a big-endian number in two's complement in the form of a leaf. It returns
-// false if the number does not fit.
+// appendDecimal converts a number to the form that the given leaf column stores, and appends the result to dst. The number must be big-endian
+// and in two's complement. If the number does not fit, appendDecimal returns false.
 func appendDecimal(dst, number []byte, to *format.SchemaElement) ([]byte, bool) {
 	number = trimDecimal(number)
 	width := widthOf(to)

@@ -24,7 +24,7 @@ func withFooter(t *testing.T, body []byte, change func(*format.FileMetaData)) []
 	return slices.Concat(body[:start], text, binary.LittleEndian.AppendUint32(nil, uint32(len(text))), []byte("PAR1"))
 }
 
-// The rows of each column are counted, even if the footer agrees with the manifest.
+// A file is refused if a column has more or fewer rows than the footer says, even if the footer agrees with the manifest.
 func TestRowsOfColumns(t *testing.T) {
 	t.Parallel()
 	for _, c := range []field{required(1, "id", "long"), optional(2, "l", "list", optional(3, "element", "long"))} {
@@ -56,7 +56,7 @@ func TestRefusedFooters(t *testing.T) {
 	}
 }
 
-// Old writers have only converted types.
+// A file without Parquet's logical types is read correctly. Old writers set only ConvertedType, the predecessor of logical types.
 func TestWithoutLogicalTypes(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, optional(1, "n", "long"), optional(2, "word", "string"), optional(3, "price", "decimal(12,2)"), optional(4, "at", "timestamp"))

@@ -79,10 +79,10 @@ type keySet struct {
 	scope   string
 	ids     []int64
 	columns []*column
-	// deleted has the sequence number of each key's last deletion. newest is the highest one.
+	// deleted maps each key to the sequence number of its last deletion. newest is the highest of these numbers.
 	deleted map[string]int64
 	newest  int64
-	// filter has the same keys during a flush.
+	// filter is a Bloom filter of the deleted keys. It is built when matcher.flush searches the data files.
 	filter keyFilter
 }
 

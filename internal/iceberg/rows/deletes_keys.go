@@ -78,8 +78,8 @@ func (b *keyBuffer) read(r *reader, first int, columns []*column) ([][]byte, err
 	return keys, nil
 }
 
-// keyFilter is a Bloom filter for the keys of a map, with two bits per key. It rules out most keys that are not in the map, and
-// fits into the CPU cache even when the map does not.
+// keyFilter is a Bloom filter for the keys of a map. Each key sets two bits. The filter rules out most keys that are not in the map, and fits
+// into the CPU cache even when the map does not.
 type keyFilter struct {
 	seed  maphash.Seed
 	words []uint64 // Their number is a power of two.

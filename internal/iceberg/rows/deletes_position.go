@@ -52,7 +52,7 @@ func (m *rowMask) appendRange(dst []bool, first int64, rows int) []bool {
 // keeps its positions for later data files.
 type positionDeletes struct {
 	store Store
-	// pending has the masks of the data files that were not taken yet, by their paths.
+	// pending maps the path of a data file to the file's mask. A call of take() removes the entry.
 	pending map[string]*rowMask
 	// unread maps the path of each unread delete file to the masks of the data files to which it applies.
 	unread map[string]map[string]*rowMask

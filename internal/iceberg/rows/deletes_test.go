@@ -54,7 +54,7 @@ func TestPositionDeletes(t *testing.T) {
 		paths = append(paths, f.add(f.fields, numbers(3)).Task.File.Path)
 	}
 	shared := f.positionDeletes(map[string][]int{paths[0]: {0}, paths[1]: {0, 1, 2}, paths[2]: {2, 2}, "s3://b/other": {1, 77}})
-	// The file does not apply to the second input, whatever its rows say.
+	// The shared delete file has rows for the second input, but is not among that input's deletes. So these rows must be ignored.
 	f.inputs[0].Task.Deletes = []*scan.File{shared, f.positionDeletes(map[string][]int{paths[0]: {0, 1}})}
 	f.inputs[2].Task.Deletes = []*scan.File{shared}
 	f.expect(column(int64(2), int64(0), int64(1), int64(2), int64(0), int64(1)))

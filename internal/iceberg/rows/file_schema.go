@@ -19,7 +19,7 @@ type node struct {
 	byID           map[int]*node // of a struct's children, made on first use
 }
 
-// maxFileDepth keeps levels within a byte, and below noLevel.
+// maxFileDepth limits the nesting of a file's schema, so that repetition and definition levels fit into a byte and stay below noLevel.
 const maxFileDepth = 250
 
 // parseTree returns the root and the leaves of a schema.
@@ -99,7 +99,7 @@ func (n *node) members() ([]*node, error) {
 	return repeated.children, nil
 }
 
-// field returns the child of a struct that has an id, or nil.
+// field returns the child with the given id, or nil. n must be a struct.
 func (n *node) field(id int) (*node, error) {
 	if n.byID == nil {
 		byID := make(map[int]*node, len(n.children))

@@ -81,7 +81,7 @@ type fixture struct {
 	t       testing.TB
 	store   *store
 	version int
-	// fields is the current schema, and earlier another one.
+	// fields is the table's current schema, and earlier is an older schema.
 	fields, earlier []field
 	// identity is the column by which the table is partitioned, or 0. partition is its value in JSON.
 	identity   int

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// headReadBytes replaces readBufferBytes, because a Head needs only the first page of each column.
+	// headReadBytes is the size of a read from a column. It is smaller than the usual readBufferBytes, because a Head needs only the first page
+	// of each column.
 	headReadBytes = 64 << 10
 	// headColumnsAtOnce is the number of columns whose first pages are fetched together.
 	headColumnsAtOnce = 8

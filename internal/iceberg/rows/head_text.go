@@ -11,7 +11,7 @@ import (
 // assembler turns the vectors of a batch into rows of text.
 type assembler struct {
 	cursors []*leafCursor
-	// below has the cursors at and below each field, by its id.
+	// below maps a field id to the cursors of all leaf columns within that field. A primitive field is its own leaf.
 	below map[int][]*leafCursor
 	// mismatch is true if the levels of the columns contradict each other.
 	mismatch bool
@@ -118,7 +118,7 @@ func (a *assembler) appendMembers(dst []byte, fields []types.Field, at levels) [
 	return dst
 }
 
-// appendItems appends the elements of a list, or the pairs of a map. It converts keys of other types to strings.
+// appendItems appends the elements of a list, or the pairs of a map. If a map's key is not a string, appendItems converts the key to a string.
 func (a *assembler) appendItems(dst []byte, f *types.Field, at levels) []byte {
 	first, fields := a.below[f.ID][0], f.Type.Fields
 	if first.vector.def[first.entry] <= at.def {

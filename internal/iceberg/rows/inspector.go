@@ -11,9 +11,10 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Inspector finds the data files of a table that must stay as they are. It is safe for concurrent use.
+// Inspector finds the data files that must not be rewritten. It is safe for concurrent use.
 type Inspector struct {
-	// AnyEqualityKey turns ErrEqualityKey off.
+	// AnyEqualityKey allows equality deletes on any column, even if some client applies them wrongly. The inspector then never returns
+	// ErrEqualityKey.
 	AnyEqualityKey bool
 
 	store   Store
@@ -99,7 +100,8 @@ func (in *Inspector) checkFile(ctx context.Context, f *file, data *scan.File, ke
 	return cmp.Or(refused, f.root.requireCurrentField(in.fields))
 }
 
-// open fetches a small file with one call if Inspect is likely to read columns, and otherwise only the footer.
+// open opens a data file. If the table has a name mapping, Inspect is likely to read columns, so open fetches a small file whole with one
+// call. In all other cases, open fetches only the footer.
 func (in *Inspector) open(ctx context.Context, data *scan.File) (f *file, err error) {
 	src := newRangeSource(ctx, in.store, data.Path, data.Size)
 	if in.mapping != nil {

@@ -7,8 +7,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// ErrEqualityKey marks the refusal of equality deletes that some client applies wrongly. The refusal also wraps ErrUnsafe. A
-// rewrite applies the deletes as the specification requires (see MatchKeys), so that client would see different rows afterwards.
+// ErrEqualityKey means that some client applies the table's equality deletes wrongly. A rewrite applies the deletes as the specification
+// requires (see MatchKeys), so such a client would see different rows after the rewrite. A refusal that wraps ErrEqualityKey also wraps
+// ErrUnsafe.
 var ErrEqualityKey = errors.New("equality deletes use the column")
 
 // CheckKeys returns ErrEqualityKey if some client mishandles equality deletes that use these key columns. It runs only the checks

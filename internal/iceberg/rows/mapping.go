@@ -39,9 +39,9 @@ func parseNameMapping(t *iceberg.Table) (m nameMapping, err error) {
 	return m, nil
 }
 
-// markReused marks the names in the mapping that belonged to another column in fields, the next older schema. If a column takes
-// over another column's name, clients also move that name in the mapping. From then on, they read the values in older files into
-// the wrong column.
+// markReused compares the mapping with the fields of one schema. If the schema gives a mapped name to another column, markReused marks that
+// name. The caller passes the schemas from the newest to the oldest. If a column takes over another column's name, clients also move that name
+// in the mapping. From then on, clients read the values of older files into the wrong column.
 func (m nameMapping) markReused(fields []types.Field) {
 	ids, inner := map[string]int{}, map[int][]types.Field{}
 	for _, f := range fields {

@@ -106,7 +106,7 @@ type shredder struct {
 	columns [][]parquet.Value
 }
 
-// add adds the value of a node whose first leaf is column, and returns the column after its last leaf.
+// add adds the value of the node n. The parameter column is the index of n's first leaf. The result is the index after n's last leaf.
 func (s *shredder) add(n parquet.Node, value any, column, rep, def, depth int) int {
 	if items, ok := value.([]row); ok && n.Repeated() && len(items) > 0 {
 		end := 0

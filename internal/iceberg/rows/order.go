@@ -122,7 +122,8 @@ func extremeFloats(v *values) (lower, upper, nans int) {
 	return lower, upper, nans
 }
 
-// extremeBytes compares unsigned bytes, or big-endian numbers of one width if signed is true.
+// extremeBytes returns the indexes of the lowest and the highest value. It compares the values as unsigned bytes. If signed is true, it
+// compares them as signed big-endian numbers of equal width.
 func extremeBytes(v *values, signed bool) (lower, upper int) {
 	var sign uint64
 	if signed {

@@ -76,7 +76,7 @@ func (o *output) finish(ctx context.Context) (Output, error) {
 		return Output{}, fmt.Errorf("the store has %d of its %d bytes", o.size, file.Size)
 	}
 	if err := o.verify(ctx); errors.Is(err, ErrRefused) {
-		// The fault is not in the table, so a retry may succeed.
+		// The new file is bad, not the table, so a retry may succeed. Therefore the error must not wrap ErrRefused.
 		return Output{}, errors.New("it can't be read back: " + err.Error())
 	} else if err != nil {
 		return Output{}, err

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// noLevel stands for a null in a field that the table requires.
+// noLevel is a definition level that marks an invalid null: the file has a null in a field that the table requires.
 const noLevel = 255
 
 // projection describes how to read a column of the table from a leaf column of a Parquet file.
@@ -41,7 +41,8 @@ func (f *file) project(c *column, identities map[int][]byte) (*projection, error
 			if child, err = n.field(field.ID); err != nil {
 				return nil, err
 			}
-			// The specification prefers the partition value to the name mapping, but PyIceberg reads the stored values.
+			// Use the partition value only if the file lacks the column. The specification prefers the partition value to a column found by the name
+			// mapping, but PyIceberg reads the stored values.
 			if child == nil {
 				if i > 0 {
 					p.leaf = n.anyLeaf()
@@ -119,7 +120,8 @@ func (p *projection) fill(field *types.Field, depth byte, identities map[int][]b
 func (p *projection) apply(v *vector, spare *values) error {
 	c := p.column
 	if p.missing {
-		// An entry with a higher repetition level continues a list within the struct.
+		// The substitute leaf may be in a list within the enclosing struct. Drop the entries that only continue such a list. They have a
+		// repetition level above p.depth.
 		kept := 0
 		for i, rep := range v.rep {
 			if rep <= p.depth {

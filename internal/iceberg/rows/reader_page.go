@@ -53,7 +53,8 @@ func (r *chunkReader) readDictionary(header *format.DictionaryPageHeader, body [
 	return nil
 }
 
-// splitVersion1 splits the decompressed body of a version 1 page. In that body, each kind of levels begins with its length.
+// splitVersion1 splits the decompressed body of a version 1 page. In that body, the repetition levels and the definition levels each have a
+// length prefix.
 func (r *chunkReader) splitVersion1(header *format.DataPageHeader, body []byte) (p pageParts, err error) {
 	p = pageParts{entries: int(header.NumValues), encoding: header.Encoding, values: body}
 	cutLevels := func(highest byte, kind format.Encoding) (levels []byte) {

@@ -36,7 +36,7 @@ type Output struct {
 	SplitOffsets  []int64
 	// Stats are ordered by field id.
 	Stats []scan.Stats
-	// SortOrderID is the order of the rows, or 0 if they are not sorted.
+	// SortOrderID is the id of the sort order that the rows follow, or 0 if the rows are not sorted.
 	SortOrderID int
 }
 

@@ -95,7 +95,8 @@ func noise(count, size int) (out []row) {
 	return out
 }
 
-// The input has one row group, and is large enough to be read in ranges.
+// New files and their row groups have about the sizes that the table's properties set. The input has one row group, and is large enough to be
+// read in ranges.
 func TestSizes(t *testing.T) {
 	t.Parallel()
 	const target, rowGroup = 2 << 20, 512 << 10
@@ -114,7 +115,8 @@ func TestSizes(t *testing.T) {
 	}
 }
 
-// The footer must show that a chunk has plain pages, or readers skip it by its dictionary.
+// If a chunk's dictionary overflows, the footer must show that the chunk also has plain pages. Otherwise a reader would skip the chunk when
+// the dictionary lacks the wanted value.
 func TestDictionaryOverflow(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, optional(1, "blob", "binary"))

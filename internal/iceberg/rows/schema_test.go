@@ -56,7 +56,8 @@ func TestSchemaOfNewFiles(t *testing.T) {
 	}
 }
 
-// testdata/make.py wrote the files. DuckDB's file has the encoding PLAIN_DICTIONARY.
+// A rewrite keeps the rows of files from other writers, and uses only encodings that Spark can read. testdata/make.py wrote the input files.
+// DuckDB's file has the encoding PLAIN_DICTIONARY.
 func TestFilesOfOtherWriters(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, required(1, "n", "long"), optional(2, "word", "string"), optional(3, "price", "decimal(12,2)"),

@@ -27,7 +27,7 @@ type outputs struct {
 	store   Store
 	layout  *layout
 	newPath func() string
-	// sortOrderID is the order in which the rows arrive.
+	// sortOrderID is the id of the sort order that the incoming rows follow.
 	sortOrderID int
 
 	current *output // nil until there is a row for it

@@ -27,10 +27,10 @@ type TempFile interface {
 }
 
 const (
-	// maxRuns limits the buffers of a merge to 32 MiB.
+	// maxRuns limits the number of sorted runs in one merge, so that their read buffers take at most 32 MiB.
 	maxRuns = 256
-	// leastTempFiles sets the least space that a sort needs: a full temporary file must be this many times the target size of a
-	// data file. With less space, the new data files could be small, and would be compacted again and again.
+	// leastTempFiles is the minimum size of a full temporary file, as a multiple of the target size of a data file. With less temporary space,
+	// the new data files could be small, and would be compacted again and again.
 	leastTempFiles = 3
 	// sortedBatchBytes lets a batch of records stay in the CPU's cache while each column is read from it.
 	sortedBatchBytes = 256 << 10
@@ -84,7 +84,7 @@ func (s *sorter) endBatch(ctx context.Context, rows int) error {
 	return nil
 }
 
-// spill moves the buffer to a run.
+// spill sorts the buffered records and moves them to the temporary file, as a new run.
 func (s *sorter) spill() error {
 	if s.runs == nil {
 		file, limit, err := s.space.CreateTemp()

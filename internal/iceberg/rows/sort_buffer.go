@@ -20,14 +20,15 @@ type sortBuffer struct {
 
 // sortEntry is the position of a record. It has no pointer, so the garbage collector skips the entries.
 type sortEntry struct {
-	// prefix has the first 15 bytes of the key, and then 1 if the key is longer.
+	// prefix holds the first 15 bytes of the key. Its 16th byte is 1 if the key is longer than 15 bytes, and otherwise 0.
 	prefix        [2]uint64
 	block, offset uint32
 }
 
 const (
 	blockBytes = 256 << 10
-	// entryBytes is the size of a sortEntry in both arrays, with room for their growth.
+	// entryBytes is the memory counted for each record's sortEntry. It covers sortBuffer.entries and sortBuffer.scratch, with room for their
+	// growth.
 	entryBytes = 56
 )
 
@@ -100,7 +101,7 @@ func (b *sortBuffer) sortByPrefix() {
 	}
 }
 
-// sortLongKeys sorts the entries whose prefixes are equal, but are not the whole keys.
+// sortLongKeys sorts each group of entries with the same prefix by their whole keys. It skips groups in which the prefix holds the whole key.
 func (b *sortBuffer) sortLongKeys() {
 	for rest := b.entries; len(rest) > 0; {
 		n := 1

@@ -5,7 +5,7 @@ import "math/bits"
 // rowDigest is a hash of whole rows that does not depend on their order. It works on vectors and shares no code with the type
 // "record", so it can detect bugs in the encoding and decoding of records.
 type rowDigest struct {
-	// batch has the hash of each row's columns so far.
+	// batch has a hash for each row of the current batch. The hash covers the columns that were added so far.
 	batch []uint64
 	sum   uint64
 	keys  []uint64

@@ -30,7 +30,7 @@ func (f *runFile) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// add appends a run, whose records have at most maxBytes.
+// add appends a run. The total size of the records is at most maxBytes.
 func (f *runFile) add(records iter.Seq2[record, error], maxBytes int64) error {
 	options := []s2.WriterOption{s2.WriterConcurrency(1), s2.WriterBlockSize(runBlockBytes)}
 	// Compression takes a tenth of a sorted rewrite's time, so it begins only when space could get short.

@@ -84,7 +84,8 @@ func sortablePaths(parents, fields []field) (paths [][]field) {
 	return paths
 }
 
-// TestRandomSortedTables compares sorted tables with the model. Their schemas have changed, and they have deletes and row ids.
+// TestRandomSortedTables rewrites random tables that have a sort order, and compares the result with a simple in-memory sort. The tables have
+// changed schemas, deletes and row ids.
 func TestRandomSortedTables(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(100) {
@@ -193,7 +194,8 @@ func newBlobs(t *testing.T) (*fixture, []row) {
 	return f, data
 }
 
-// Rows fill several blocks of the buffer, which later runs use again. Some rows are larger than a block.
+// Large rows are sorted correctly. They fill several blocks of the sort buffer, and later runs reuse these blocks. Some rows are larger than a
+// block.
 func TestSortOfLargeRows(t *testing.T) {
 	t.Parallel()
 	f, data := newFixture(t, required(1, "blob", "binary")), slices.Concat(noise(300, 3000), noise(3, 300_000), noise(400, 2000))

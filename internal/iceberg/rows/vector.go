@@ -101,7 +101,8 @@ func (v *values) addRange(src *values, begin, end int) {
 
 // addIndexed appends entries of a dictionary. It returns false if v would exceed maxVectorBytes.
 func (v *values) addIndexed(dictionary *values, indexes []int32) bool {
-	// A writer numbers values as they first occur, so distinct values have consecutive indexes.
+	// A writer numbers dictionary entries in the order of first occurrence. If no value repeats, the indexes are consecutive, and one copy is
+	// enough.
 	if areConsecutive(indexes) {
 		first := int(indexes[0])
 		v.addRange(dictionary, first, first+len(indexes))

@@ -22,8 +22,8 @@ const maxBloomBytes = 64 << 20
 type bloomMode struct {
 	// blocks is the size of a new filter: a power of two, as Arrow requires, or 0 if the column has no filters.
 	blocks int
-	// shrinkTo is a false positive rate. A complete filter is halved as long as it stays within this rate.
-	// It is 0 if a table property sets the expected number of values.
+	// shrinkTo is the highest acceptable false positive rate. A complete filter is halved as long as it stays within this rate. If a table
+	// property sets the expected number of values, shrinkTo is 0.
 	shrinkTo float64
 }
 

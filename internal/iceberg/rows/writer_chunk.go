@@ -153,7 +153,8 @@ func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 	if err := w.writePage(); err != nil {
 		return meta, err
 	}
-	// Readers skip a row group by its dictionary if the encodings say that no page is plain.
+	// The encodings in the metadata must be exact. If they list no plain page, a reader skips the row group when the dictionary lacks the wanted
+	// value.
 	if entries := &w.dictionary.entries; w.indexedPages > 0 {
 		if c.field.Type.IsFloat() {
 			addOtherZero(entries)

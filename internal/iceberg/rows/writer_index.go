@@ -33,7 +33,7 @@ func (x *pageIndex) finish(o order, offset int64) {
 	for i := range x.offsets.PageLocations {
 		x.offsets.PageLocations[i].Offset += offset
 	}
-	// Readers use a binary search if both bounds are in order.
+	// If the pages' lower bounds and upper bounds are sorted in the same direction, readers can use a binary search.
 	ascending, descending, last, index := true, true, -1, &x.columns
 	for i, onlyNulls := range index.NullPages {
 		if onlyNulls {

@@ -176,7 +176,8 @@ func TestBloomFilterSizes(t *testing.T) {
 	}
 }
 
-// These rows take almost no space in a file, so a limit on the compressed size alone would never end a row group.
+// A row group also ends at a limit on its rows or on its decoded size. The rows of this test compress to almost nothing, so a limit on the
+// compressed size alone would never end a row group.
 func TestRowGroupsAreLimitedForReaders(t *testing.T) {
 	t.Parallel()
 	data := slices.Repeat([]row{{1: []row{{2: strings.Repeat("a", 1000)}}}}, 2000)

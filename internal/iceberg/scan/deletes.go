@@ -24,7 +24,7 @@ type deleteScope struct {
 	partition, path string
 }
 
-// vector is the content of a deletion vector.
+// vector is the kind of content that marks deletion vectors in a deleteScope.
 const vector Content = "vector"
 
 type deleteFile struct {

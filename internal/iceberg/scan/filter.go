@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// bindFilters joins the filter of the client with that of the policy.
+// bindFilters binds the client's filter and the policy's row filter to the schema, and combines them with AND.
 func (s *Scan) bindFilters(r *Request, masked map[int]bool) error {
 	s.filter = always
 	if r.Filter != nil {

@@ -21,7 +21,7 @@ import (
 //     their column names come from the table's current schema at the time when they loaded the table.
 //   - They can't parse the partition value of a column that the current schema lacks.
 
-// findsNaN reports whether NaN matches a comparison if it is greater than all numbers.
+// findsNaN reports whether NaN matches the comparison c in an engine that orders NaN above all numbers.
 func findsNaN(c *types.Filter) bool {
 	return c.Type.IsFloat() && (c.Op == types.OpGreater || c.Op == types.OpGreaterOrEqual)
 }
@@ -35,8 +35,8 @@ func orNaN(c *types.Filter) *types.Filter {
 	return &types.Filter{Op: types.OpOr, Operands: []*types.Filter{c, nan}}
 }
 
-// asLibrary imitates Iceberg's Java library, which may not check some comparisons against statistics. It replaces such a comparison
-// with the constant true.
+// asLibrary imitates Iceberg's Java library, which does not check all comparisons against statistics. If the library might not check c,
+// asLibrary returns the constant true. Otherwise it returns c.
 func asLibrary(c *types.Filter) *types.Filter {
 	const maxValues = 200
 	if c.Transform != nil || c.Op == types.OpNotIn || len(c.Values) > maxValues {

@@ -61,8 +61,8 @@ func residual(f *types.Filter, r rows) *types.Filter {
 	return f
 }
 
-// named is an implementation of the interface rows. Passing it to the function residual replaces each comparison that clients can't
-// parse with the constant true.
+// named implements the "rows" interface for one purpose. Clients can't parse a comparison that has no Filter.JSON, and residual(f, named{})
+// replaces each such comparison with the constant true.
 type named struct{}
 
 func (named) test(f *types.Filter) (some, all bool) { return true, f.JSON == nil }
@@ -113,7 +113,8 @@ func (c column) test(f *types.Filter) (some, all bool) {
 	return c.values && some, !c.nulls && !c.nans && all
 }
 
-// addBuckets finds the "in" and "not in" comparisons of a column within f, and stores the sorted buckets of their values in buckets.
+// addBuckets finds the "in" and "not in" comparisons of a column within f. For each comparison, it stores the sorted bucket numbers of the
+// compared values in the given map.
 func addBuckets(buckets map[*types.Filter][]int64, f *types.Filter, column int, t types.Transform) {
 	for _, operand := range f.Operands {
 		addBuckets(buckets, operand, column, t)

@@ -95,7 +95,8 @@ func TestSelectedPartitions(t *testing.T) {
 	}
 }
 
-// If the plan omitted the file, a DELETE in Spark would leave the file's rows in the table.
+// For Java, a file in a NaN partition matches c > 1, whatever the file's statistics say. If the plan omitted the file, a DELETE in Spark would
+// leave the file's rows in the table.
 func TestPartitionOfNaNDecidesBeforeStatistics(t *testing.T) {
 	t.Parallel()
 	raw := manifesttest.Files(2, []manifesttest.PartitionField{{ID: 1000, Name: "p", Type: `"double"`}}, []manifesttest.DataFile{{

@@ -82,7 +82,8 @@ func (p *plan) scope(content Content) deleteScope {
 
 var contents = [...]Content{Data, PositionDeletes, EqualityDeletes}
 
-// describe returns file i, whose partition is the current one.
+// describe returns file i with its partition values, and with the statistics of the field ids in stats. The file must belong to the current
+// partition.
 func (p *plan) describe(i int, stats []int) *File {
 	if p.partitionText == nil {
 		p.partitionText = p.json()

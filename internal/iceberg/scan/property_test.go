@@ -302,7 +302,7 @@ func (d *drawnTable) drawFilter(t *rapid.T, depth int, policy bool) *expr {
 	}
 	e := &expr{column: rapid.IntRange(0, len(d.now)-1).Draw(t, "column")}
 	k, samples := d.now[e.column], finite(d.now[e.column].samples)
-	// Truncating the lowest int gives a different result once the column is promoted to long.
+	// Use no transform on a promoted column. For example, truncating the lowest int gives a different result once the column is a long.
 	if transform := rapid.SampledFrom(k.transforms).Draw(t, "transform"); !policy && !d.oldWriters && transform != "void" && d.old[e.column] == k && rapid.Bool().Draw(t, "transformed") {
 		e.transform, e.kind = transform, k
 		for i, v := range samples {

@@ -47,7 +47,8 @@ type Scan struct {
 	// appended has the snapshots of an incremental scan. It is nil for other scans.
 	appended map[int64]bool
 	filter   *types.Filter
-	// byStatistics is a second filter for the statistics of data files. See java.go.
+	// byStatistics is a second filter, which is checked against the statistics of data files. It imitates the Java library if a Java client's
+	// filter can match NaN (see java.go). Otherwise it is the constant true.
 	byStatistics *types.Filter
 	specs        map[int]*spec
 	stats        []int
@@ -162,8 +163,8 @@ func (s *Scan) SchemaIDs() []int {
 	return ids
 }
 
-// selectAppends selects the snapshots between the start and the end that only appended
-// files. The start itself may have expired.
+// selectAppends selects the snapshots of an incremental scan. It selects each snapshot between the start and the end that has only appended
+// files. The start snapshot itself may have expired.
 func (s *Scan) selectAppends(r *Request) error {
 	switch {
 	case r.SnapshotID != nil:
@@ -196,8 +197,8 @@ func (s *Scan) selectAppends(r *Request) error {
 	return nil
 }
 
-// Snapshots returns the snapshots whose manifest lists must be read. A snapshot of format
-// version 1 without a list has Manifests; use [manifest.Embedded] for each of them.
+// Snapshots returns the snapshots to scan. The caller must read their manifest lists. In format version 1, a snapshot may have no manifest
+// list. In that case, call [manifest.Embedded] for each path in Snapshot.Manifests.
 func (s *Scan) Snapshots() []iceberg.Snapshot { return s.snapshots }
 
 // Keep reports whether a manifest must be read. The file is an entry of the manifest list

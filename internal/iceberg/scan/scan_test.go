@@ -214,7 +214,7 @@ func TestMaskedPartition(t *testing.T) {
 		}
 		got = append(got, fmt.Sprintf("%s %s %s", task.File.Path, task.File.Partition, task.Residual))
 	}
-	// The policy's filter selects the file, the client's does not.
+	// The policy's filter rules out the file of 1970. The client's filter on the masked column rules out no file, and becomes the residual.
 	if diff := cmp.Diff([]string{`1972 [null] {"type":"lt","term":"day","value":"1960-01-01"}`}, got); diff != "" {
 		t.Error(diff)
 	}

@@ -82,8 +82,8 @@ func (s *Scan) partitionsBy(column int) bool {
 	return false
 }
 
-// test evaluates the comparison f against each partition field that is derived from f's column. values(i) describes the
-// values of partition field i. See [types.Transform.Sources] for roundedUp.
+// test evaluates the comparison f against each partition field that is derived from f's column. values(i) describes the values of partition
+// field i. roundedUp is true if an old writer may have rounded times up; see [types.Transform.Sources].
 func (s *spec) test(f *types.Filter, roundedUp bool, values func(i int) column) (some, all bool) {
 	some = true
 	for i := range s.fields {

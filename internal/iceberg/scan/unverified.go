@@ -28,9 +28,8 @@ type EqualityFile struct {
 	Scope string
 }
 
-// UnverifiedDeletes indexes delete files like Deletes, but omits equality deletes and Parquet position deletes from the index. It
-// returns the omitted files in Unverified. It is for callers that can't trust the manifests, and therefore read those delete files
-// themselves.
+// UnverifiedDeletes indexes delete files like [Scan.Deletes], but omits equality deletes and Parquet position deletes from the index. It
+// returns the omitted files in Unverified. It is for callers that can't trust the manifests. Such a caller reads the omitted files itself.
 func (s *Scan) UnverifiedDeletes(manifests []*manifest.Manifest) (*Deletes, *Unverified, error) {
 	d := &Deletes{unverified: &Unverified{}}
 	if err := s.indexAll(d, manifests); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// maxFilterBytes limits the size of a scan's filter. Parsing costs depth times size.
+// maxFilterBytes limits the size of a scan's filter. The cost of parsing is the nesting depth multiplied by the size.
 const maxFilterBytes = 1 << 20
 
 // Op is the operation of a [Filter].
@@ -34,12 +34,12 @@ const (
 	OpNotStartsWith
 )
 
-// Filter is a predicate that is bound to the fields of a schema. Negations are part of its
-// comparisons.
+// Filter is a predicate that is bound to the fields of a schema. It has no "not" operation, because each negation is folded into the
+// comparisons. For example, "not x < 1" becomes "x >= 1".
 type Filter struct {
 	Op       Op
 	Operands []*Filter // of OpAnd and OpOr
-	// The other members are those of a comparison.
+	// The remaining fields are set only if the filter is a comparison.
 	FieldID int
 	// Column is the type of the column. Type is the type of the compared values. If Transform is not nil, the compared values are
 	// the results of the transform.

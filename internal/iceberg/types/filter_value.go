@@ -82,8 +82,8 @@ func (t *Type) countedTime(l literal) (v Value, ok bool) {
 	if !t.nanos() {
 		return v, ok
 	}
-	// Java may send a number that already counts nanoseconds. The multiplication overflows for such a number, so it is rejected,
-	// unless the time is within a few months of 1970.
+	// Java may send a number that already counts nanoseconds. Multiplying such a number by 1000 overflows, so the number is rejected. The only
+	// exception is a time within a few months of 1970, which does not overflow.
 	v.high = multiply(v.high, 1000)
 	return v, ok && v.high != math.MaxInt64 && v.high != math.MinInt64
 }

@@ -55,7 +55,7 @@ func (p *Predicate) columnPredicates(dst []*Predicate) []*Predicate {
 	return dst
 }
 
-// JSON returns the predicate with column names in canonical form.
+// JSON returns the canonical JSON form of the predicate. This form refers to columns by name.
 func (p *Predicate) JSON() []byte {
 	return p.appendJSON(nil, func(dst []byte, column string) []byte {
 		dst = append(dst, `{"type":"reference"`...)

@@ -30,7 +30,7 @@ type Schema struct {
 	once sync.Once
 	body *SchemaIndex
 	err  error
-	// isParsed and knownCost are for the estimates of memory.
+	// isParsed and knownCost help to estimate the schema's memory use; see IsParsed and Cost.
 	isParsed  atomic.Bool
 	knownCost atomic.Int64
 }
@@ -88,7 +88,7 @@ func ParseSchema(raw []byte) (*Schema, error) {
 		return nil, err
 	}
 	if r := jsonread.Object(raw, "schema"); r.OptInt("schema-id") == nil {
-		// Old writers omit the id of a single schema, but the schemas array requires it.
+		// Old writers omit the id if the table has only one schema. Add the id, because each element of the schemas array needs one.
 		s.raw = s.encode(0)
 	}
 	return s, nil

@@ -138,7 +138,8 @@ func (l *SchemaHistory) Within(inner, outer int) (always, ever bool) {
 	return always && ever, ever
 }
 
-// HasMovedField reports whether some field is nested in outer in one schema, but outside of it in another.
+// HasMovedField reports whether some field is nested in the given outer field in one schema, but lies outside of the outer field in another
+// schema.
 func (l *SchemaHistory) HasMovedField(outer int) bool {
 	seen := map[int]bool{}
 	for _, b := range l.schemas {

@@ -45,7 +45,8 @@ func foldedIDs(schemas ...*SchemaIndex) map[string][]int {
 	return out
 }
 
-// SchemaHistoryOfView returns a view's current schema, with the names that its columns had in all of the view's schemas.
+// SchemaHistoryOfView returns the schema history of a view. The history contains only the current schema, but knows the names that columns had
+// in any of the view's schemas.
 func SchemaHistoryOfView(schema *Schema, all []*Schema) (*SchemaHistory, error) {
 	current, err := schema.Index()
 	if err != nil {
@@ -116,7 +117,7 @@ func (l *SchemaHistory) PathOf(id int) string {
 	return ""
 }
 
-// CurrentPathOf returns the path of a field in the current schema, or "" if that lacks it.
+// CurrentPathOf returns the path of a field in the current schema. If the current schema lacks the field, it returns "".
 func (l *SchemaHistory) CurrentPathOf(id int) string {
 	if f := l.current.FieldByID(id); f != nil {
 		return f.Path

@@ -34,7 +34,7 @@ func (f *SortField) String() string {
 		strings.ToUpper(strings.ReplaceAll(f.NullOrder, "-", " ")))
 }
 
-// ParseSortOrder parses a sort order that has its id.
+// ParseSortOrder parses a sort order. The JSON must contain order-id.
 func ParseSortOrder(raw []byte) (*SortOrder, error) {
 	r := jsonread.Object(raw, "sort order")
 	o := &SortOrder{ID: r.Int("order-id"), raw: raw}

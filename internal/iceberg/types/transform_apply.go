@@ -29,8 +29,7 @@ func (f *PartitionField) TransformOf(source *Type) (Transform, bool) {
 // IsVoid reports whether the field's value is always null.
 func (f *PartitionField) IsVoid() bool { return strings.EqualFold(f.Transform, "void") }
 
-// ResultWithoutSource returns the type of the field's values if it is the same for all types of
-// the column, and otherwise nil.
+// ResultWithoutSource returns the type of the field's partition values. If that type depends on the type of the source column, it returns nil.
 func (f *PartitionField) ResultWithoutSource() *Type {
 	if t, ok := f.TransformOf(simpleTypes["timestamp"]); ok && !t.Identity() {
 		return t.Result()
@@ -200,7 +199,8 @@ func (t Transform) extendInteger(r *Range) {
 	}
 }
 
-// start returns the first value of a year, month, day or hour, counted from 1970.
+// start returns the first column value in period n. A period is a year, month, day or hour, depending on the transform. Period 0 begins on
+// 1970-01-01.
 func (t Transform) start(n int64) int64 {
 	n = max(min(n, math.MaxInt32), math.MinInt32)
 	perDay := t.source.perDay()

@@ -1,4 +1,4 @@
-// Package check finds what would keep a valid configuration from working: on this machine, and in its object stores.
+// Package check finds problems that would keep a valid configuration from working. It checks this machine and the configured object stores.
 package check
 
 import "slices"

@@ -20,8 +20,8 @@ import (
 // HAProxyFile is the configuration file of this machine's HAProxy.
 const HAProxyFile = "/etc/haproxy/haproxy.cfg"
 
-// Certificate checks that the shipped HAProxy would accept the certificate of the HTTP listener. A finding is an error if the
-// settings or haproxyFile show that this HAProxy is in use, and a warning otherwise.
+// Certificate checks that HAProxy, with the configuration that floeberg ships, would accept the certificate of the HTTP listener. If the
+// settings or haproxyFile show that such an HAProxy is in use, a finding is an error. Otherwise it is a warning.
 func Certificate(cfg *config.Config, haproxyFile string) []Finding {
 	if !cfg.TLS.IsSet() || cfg.ClusterTLS.CA == "" || !hasOtherCA(cfg.TLS, cfg.ClusterTLS.CA) {
 		return nil

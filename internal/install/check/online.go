@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// The subjects of findings about vended credentials, and about uploads with a checksum in a trailer.
+// The values of Finding.Subject for two checks. SubjectSTS concerns vended credentials. SubjectTrailers concerns uploads that send their
+// checksum in an HTTP trailer.
 const (
 	SubjectSTS      = "STS"
 	SubjectTrailers = "checksum trailers"
@@ -30,7 +31,7 @@ const warnSkew, maxSkew = 10 * time.Second, 5 * time.Minute
 // Option changes how Online accesses the stores.
 type Option func(*storage.Config)
 
-// ReadOnly is the Option to only list objects. STS is not checked then.
+// ReadOnly is an Option that makes Online list objects but write none. With this option, Online does not check STS.
 func ReadOnly(c *storage.Config) { c.ReadOnly = func() bool { return true } }
 
 // Online checks the default warehouse, its STS if one is configured, the clients' access to that warehouse, and the backup store. It

@@ -28,7 +28,8 @@ const (
 	maxResponse    = 16 << 20
 )
 
-// finalStatuses lists the statuses, besides 409, after which Fetch tries no other member, because all members would respond the same way.
+// finalStatuses lists the HTTP statuses that every member would return alike. After one of these statuses, or after 409, Fetch tries no other
+// member.
 var finalStatuses = []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden}
 
 // ConflictError is returned if the cluster refuses a machine that doesn't fit, for example because a member already has the
@@ -76,8 +77,8 @@ func Fetch(ctx context.Context, t Token, q Request) (*bundle.Bundle, error) {
 	return nil, errors.Join(failures...)
 }
 
-// pinnedRoots downloads the CA, and returns it if it matches the pin. The server is not authenticated yet, so the request has no
-// secret. The response's other fields are used only to refuse the join.
+// pinnedRoots downloads the cluster's CA certificates. It returns them only if their SHA-256 equals pin, the hash from the token. The server
+// is not authenticated yet. So the request has no secret, and pinnedRoots uses the response's other fields only to refuse the join.
 func pinnedRoots(ctx context.Context, address string, pin [sha256.Size]byte) (*x509.CertPool, error) {
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()

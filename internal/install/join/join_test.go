@@ -41,7 +41,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// The CA's certificate is public, so returning it does not authenticate a server.
+// Fetch must not send the token's secret to a server that merely returns the right CA certificate. The certificate is public, so it does not
+// authenticate the server.
 func TestFetchVerifiesBeforeItSendsTheSecret(t *testing.T) {
 	t.Parallel()
 	files, err := certs.MakeCA(certs.CAOptions{Dir: t.TempDir(), Now: time.Now()})

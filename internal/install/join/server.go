@@ -237,8 +237,8 @@ func (s *Server) collect() (*bundle.Bundle, error) {
 	return b, nil
 }
 
-// members returns the cluster's members, with those that are down at the end. Gossip does not know the ports of members
-// that are down, so this node's ports are assumed.
+// members returns the cluster's members. Members that are down come last. Gossip does not know their ports, so the result gives them this
+// node's ports.
 func (s *Server) members() []cluster.Peer {
 	var up, down []cluster.Peer
 	for _, p := range s.Peers() {

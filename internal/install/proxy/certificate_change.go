@@ -100,7 +100,7 @@ func hasSameIssuer(c, known *x509.Certificate) bool {
 	return bytes.Equal(c.RawIssuer, known.RawIssuer) && !hasOtherKey
 }
 
-// lostNames returns the DNS names and IP addresses that only the first certificate covers.
+// lostNames returns the DNS names and IP addresses that the old certificate covers, but the new certificate does not.
 func lostNames(before, after *x509.Certificate) []string {
 	names := slices.Clone(before.DNSNames)
 	for _, ip := range before.IPAddresses {

@@ -72,7 +72,8 @@ func (m Machine) checkUnedited(ctx context.Context, s service, keepEdits bool) e
 }
 
 func (m Machine) checkPorts(ctx context.Context) error {
-	// Our HAProxy may hold the ports, also if its configuration file was moved away.
+	// If floeberg's own HAProxy runs, it may be holding the ports, so skip the check. This applies even if its configuration file was moved
+	// away.
 	if _, err := os.Stat(pairFile); err == nil && m.isActive(ctx, haproxy.name) {
 		return nil
 	}

@@ -33,7 +33,7 @@ var (
 	unicastLines = regexp.MustCompile(`    unicast_peer \{[^}]*\}\n    check_unicast_src\n`)
 )
 
-// Files returns the configuration files by path. This machine always counts as a member. It reads no file.
+// Files returns the contents of the configuration files, keyed by path. This machine always counts as a member. Files reads nothing from disk.
 func Files(cfg *config.Config, members []netip.Addr) (map[string][]byte, error) {
 	self, err := ownAddress(cfg)
 	if err != nil {

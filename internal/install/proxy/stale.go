@@ -25,7 +25,8 @@ const (
 // ErrHasQuorum refuses stale reads while HAProxy reaches a ready node.
 var ErrHasQuorum = errors.New("stale reads stay off, because HAProxy reaches a ready node: if the quorum was lost just now, retry in ten seconds")
 
-// EnableStaleReads makes HAProxy serve reads from this machine's node until any node is ready.
+// EnableStaleReads makes HAProxy serve reads from this machine's node, even though that node is not ready. Stale reads end as soon as some
+// node is ready.
 func (m Machine) EnableStaleReads(ctx context.Context, cfg *config.Config) error {
 	if ip := cfg.Proxy.VirtualIP; ip != "" && !hasAddress(ip) && m.Responds(ctx, ip) {
 		return fmt.Errorf("another machine serves the virtual IP %s, so it has a quorum or serves stale reads: check with floeberg cluster status", ip)

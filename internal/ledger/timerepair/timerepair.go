@@ -59,8 +59,8 @@ func (r *Repair) pass(ctx context.Context) (done Result, failed error) {
 // secondPassAfter is long enough for any change that was planned with the wrong time to finish.
 const secondPassAfter = 2 * time.Minute
 
-// KeepRunning performs the requested repairs while this node leads, until the context ends. For each request it repairs all records
-// twice; see secondPassAfter.
+// KeepRunning performs the requested repairs while this node leads, until the context ends. For each request it repairs all records twice. The
+// second pass catches the changes that were still in progress during the first pass.
 func (r *Repair) KeepRunning(ctx context.Context, leads func() bool) {
 	var passed uint64 // the revision of the request at the last pass
 	var second time.Time

@@ -26,7 +26,7 @@ const (
 
 const forms = "expected sc://HOST[:PORT][/;catalog=NAME;user_id=USER;use_ssl=true] or trino+https://[USER@]HOST[:PORT][/CATALOG]"
 
-// ErrUnsupported is wrapped by the reasons why an engine can't compact a table. A retry fails the same way.
+// ErrUnsupported is wrapped by each error that explains why an engine can't compact a table. A retry fails the same way.
 var ErrUnsupported = errors.New("can't compact the table")
 
 // Engine is a Spark Connect server or a Trino coordinator.
@@ -107,7 +107,7 @@ func (e *Engine) Check(t Table) error {
 	return fmt.Errorf("%s %w, because it %s; rename the table or move it to another namespace", e.Name(), ErrUnsupported, reason)
 }
 
-// Compact returns when the engine has compacted a table. The end of the context cancels the statement.
+// Compact has the engine compact a table, and waits until the engine has finished. If the context ends, the engine's statement is canceled.
 func (e *Engine) Compact(ctx context.Context, t Table) error {
 	if err := e.Check(t); err != nil {
 		return err

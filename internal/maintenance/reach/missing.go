@@ -25,7 +25,7 @@ type Finder interface {
 // Defect is a file that readers can't use.
 type Defect struct {
 	Location string
-	// Problem completes a sentence about the file, such as IsMissing.
+	// Problem is the text that follows the location in a message, such as "is missing".
 	Problem string
 }
 
@@ -42,7 +42,7 @@ type Checker struct {
 
 	store  Finder
 	walker Walker
-	// mayLookUp reports whether a file outside of the walker's folders is checked.
+	// mayLookUp reports whether the Checker may look in the store for a file that is outside of the walker's directories.
 	mayLookUp   func(location string) bool
 	ignoreSizes bool
 	listed      map[Digest]int64 // nil until a listing is needed
@@ -58,8 +58,8 @@ func NewChecker(store Finder, own, all []string) *Checker {
 	}}
 }
 
-// MissingFiles maps the id of each broken snapshot to one of its missing or damaged files. It reads only the manifests in folders.
-// If the store can't reach a file's location, the file counts as present.
+// MissingFiles maps the id of each broken snapshot to one of the snapshot's missing or damaged files. It reads only the manifests that are in
+// the given directories. If the store can't reach a file's location, the file counts as present.
 func MissingFiles(ctx context.Context, store Finder, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
 	c := NewChecker(store, folders, nil)
 	c.mayLookUp, c.ignoreSizes = func(string) bool { return true }, true
@@ -140,7 +140,8 @@ func (c *Checker) sizeFits(f File, size int64) bool {
 	return c.ignoreSizes || f.Height != HeightLeaf || f.Size <= 0 || f.Size == size
 }
 
-// problemOf returns "" for an intact file. It asks the store, because a listing may lack links and recent files.
+// problemOf returns what is wrong with a file, or "" if the file is intact. It requests the file's size from the store, because a listing may
+// omit symbolic links and recently written files.
 func (c *Checker) problemOf(ctx context.Context, f File) (string, error) {
 	if f.Missing {
 		return IsMissing, nil

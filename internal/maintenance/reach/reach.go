@@ -52,7 +52,7 @@ func (d *Damage) Error() string { return fmt.Sprintf("%s can't be read: %v", d.L
 // DigestBytes is the size of a Digest.
 const DigestBytes = 16
 
-// Digest stands for a canonical location. Digests are stored, so their calculation never changes.
+// Digest is a short hash of a canonical location. Digests are stored, so the way to compute them must never change.
 type Digest [DigestBytes]byte
 
 // DigestOf returns the digest of a location.
@@ -61,7 +61,8 @@ func DigestOf(location string) Digest {
 	return Digest(sum[:DigestBytes])
 }
 
-// Inside reports whether a location of storepath.CanonicalObject is in one of some canonical folders.
+// Inside reports whether a file is in one of the given directories. The directories must be in canonical form, and the file's location must
+// come from storepath.CanonicalObject.
 func Inside(folders []string, canonical string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(canonical, folder+"/") })
 }
@@ -69,7 +70,7 @@ func Inside(folders []string, canonical string) bool {
 // Walker walks through the files of one table.
 type Walker struct {
 	Store Store
-	// Folders are the table's own folders, in canonical form. Files outside of them are not read.
+	// Folders are the table's own directories, in canonical form. Files outside of these directories are not read.
 	Folders []string
 	// Follow reports whether to read a manifest list or manifest even though it is outside of Folders. The location is in canonical
 	// form. Follow may be nil.
@@ -84,7 +85,7 @@ type Walker struct {
 // these lists and manifests.
 type Known map[Digest]int64
 
-// fileAt returns the file at a location as the metadata spells it.
+// fileAt returns the File for a location. The parameter location has the spelling of the table's metadata, which need not be canonical.
 func (w Walker) fileAt(location string, height int) File {
 	canonical, err := storepath.CanonicalObject(location)
 	// A location that ends in a slash is not a file.

@@ -16,7 +16,7 @@ const (
 	// readsAtOnce is the number of concurrent reads, which hide the latency of a distant store. bytesAtOnce bounds
 	// their total size.
 	readsAtOnce, bytesAtOnce = 16, 32 << 20
-	// usualBytes is enough for most files whose size is not known.
+	// usualBytes is the size that is assumed for a file of unknown size. Most such files are smaller.
 	usualBytes = 1 << 20
 )
 
@@ -35,8 +35,8 @@ func together(files []*index) int {
 	return n
 }
 
-// readEach reads files, several at a time, and calls use for each in their order. It sets the Missing or Damage field
-// of a file that can't be read.
+// readEach reads files, several at a time. It passes each file to the callback, in the order of the slice. If a file can't be read, readEach
+// sets the file's Missing or Damage field.
 func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index, body []byte) error) error {
 	type result struct {
 		body []byte

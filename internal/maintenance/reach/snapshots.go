@@ -51,7 +51,7 @@ func AllSnapshots(t *iceberg.Table) ([]Snapshot, error) {
 	return WithCounts(t, all), nil
 }
 
-// ExpiredSnapshots returns the snapshots in the records of expired files.
+// ExpiredSnapshots converts records of expired files into snapshots from which a walk can start.
 func ExpiredSnapshots(records []*state.ExpiredFiles) (snapshots []Snapshot) {
 	for _, e := range records {
 		snapshots = append(snapshots, Snapshot{Snapshot: iceberg.Snapshot{Manifests: e.Manifests}})
@@ -81,7 +81,7 @@ func (s Shortfall) Error() string {
 
 var errEncrypted = errors.New("it is encrypted")
 
-// uncounted stands for an unknown number of files. It is the highest value, so it never causes a Shortfall.
+// uncounted stands for an unknown number of files. It is the largest int64, so it never appears to be less than an expected count.
 const uncounted = math.MaxInt64
 
 // index is a manifest list or a manifest.
@@ -93,7 +93,7 @@ type index struct {
 	counted, files int64
 	// snapshot is the snapshot that refers to this manifest list. It is nil for a manifest.
 	snapshot *Snapshot
-	// below has the manifests of a list that are not known to be complete.
+	// below holds the manifests that this manifest list refers to, except those that a walk has already visited completely.
 	below []*index
 }
 
@@ -101,16 +101,17 @@ type index struct {
 type walk struct {
 	Walker
 	visit func(File) error
-	// open has the files that are being read, and those that are not complete.
+	// open holds the manifest lists and manifests that are being read, and those that the walk could not visit completely.
 	open map[Digest]*index
-	// manifests are still to be read.
+	// manifests is the queue of manifests that the walk has yet to read.
 	manifests []*index
-	// short maps a snapshot id to the number of data files that its manifest list lacks, compared with its summary.
+	// short maps a snapshot id to the number of data files that the snapshot's summary counts but the snapshot's manifest list lacks.
 	short map[int64]int64
 }
 
-// Snapshots visits the manifest lists and manifests of snapshots, and the files in them. It visits a file after all files that
-// are reached through it, and may visit it more than once. It ends at the first error of visit or of the store.
+// Snapshots visits the manifest lists and manifests of the given snapshots, and the files that the manifests list. A manifest list or manifest
+// is visited after all files that it leads to. A file may be visited more than once. The walk ends at the first error from the function visit
+// or from the store.
 func (w Walker) Snapshots(ctx context.Context, snapshots []Snapshot, visit func(File) error) error {
 	if w.Known == nil {
 		w.Known = Known{}
@@ -166,7 +167,8 @@ func (w *walk) snapshots(ctx context.Context, snapshots []Snapshot) error {
 	return nil
 }
 
-// meet adds a manifest list or manifest to toRead, unless the walk has seen it before. It returns nil if the file is known to be complete.
+// meet adds a manifest list or manifest to toRead, unless the walk has seen that file before. It returns the walk's entry for the file. If the
+// file has already been visited completely, meet returns nil.
 func (w *walk) meet(toRead *[]*index, file File, counted int64, encrypted bool) *index {
 	id := DigestOf(file.Location)
 	if files, known := w.Known[id]; known && files >= counted {
@@ -184,14 +186,14 @@ func (w *walk) meet(toRead *[]*index, file File, counted int64, encrypted bool) 
 	return f
 }
 
-// isSound reports whether nothing keeps a file from being read.
+// isSound reports whether a file is inside the table's directories, and is not known to be missing or damaged.
 func (f *File) isSound() bool { return !f.Outside && !f.Missing && f.Damage == nil }
 
 // reads reports whether the walk needs the content of a file, and can get it.
 func (w Walker) reads(f *index) bool { return f.isSound() && (f.Height == HeightList || !w.SkipData) }
 
-// readList decodes a manifest list. It compares only the number of data files with the summary, because DuckDB's summaries also
-// count replaced deletion vectors.
+// readList decodes a manifest list, and counts its data files for the comparison with the snapshot's summary. Delete files are not compared,
+// because DuckDB's summaries also count replaced deletion vectors.
 func (w *walk) readList(list *index, body []byte) {
 	if !w.reads(list) {
 		return

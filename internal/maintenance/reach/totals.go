@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// cachedTotalsBytes is enough for about 20,000 manifests. An entry has totalsBytes beside its key.
+	// cachedTotalsBytes is the size of a Counter's cache, which is enough for about 20,000 manifests. totalsBytes is the size of one cache entry
+	// without its key.
 	cachedTotalsBytes, totalsBytes = 4 << 20, 48
-	// CountsAtOnce bounds the snapshots that a Counter reads at the same time, and so its memory.
+	// CountsAtOnce limits how many snapshots a Counter reads at the same time. This bounds the Counter's memory.
 	CountsAtOnce = 4
 )
 

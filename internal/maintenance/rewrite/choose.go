@@ -13,7 +13,8 @@ const (
 	minDeletedShare = 0.3
 	// maxGroupBytes and maxGroupFiles limit a group, and so the work that is lost in one conflict.
 	maxGroupBytes, maxGroupFiles = 4 << 30, 10_000
-	// minFilesLeft replaces minSmallFiles for a group from which files were taken out.
+	// minFilesLeft is the minimum number of files in a group after refused files were removed from the group. For a new group, the minimum is
+	// minSmallFiles.
 	minFilesLeft = 2
 	// A file of at least costlyBytes is not rewritten just to merge it with much smaller files.
 	costlyBytes = 8 << 20
@@ -21,7 +22,7 @@ const (
 
 // member is a data file that may be part of a group.
 type member interface {
-	// weight returns the file, and whether its deletes demand the rewrite.
+	// weight returns the data file. The result manyDeletes is true if the file's deletes alone make the file worth rewriting.
 	weight() (f *scan.File, manyDeletes bool)
 }
 
@@ -49,9 +50,9 @@ func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 	return groups
 }
 
-// worthRewriting filters out the files that are much larger than the others, unless their deletes demand the rewrite. As a result,
-// each rewrite moves a row into a file of at least twice the size. This keeps a stream of small files from causing constant
-// rewrites of the same rows. It returns nil if too few files are left.
+// worthRewriting returns the files that are worth rewriting together, or nil if there are too few. It leaves out a file that is much larger
+// than the others, unless the file's deletes alone justify a rewrite. As a result, each rewrite moves a row into a file of at least twice the
+// size. This keeps a stream of small files from causing constant rewrites of the same rows.
 func worthRewriting[F member](files []F, minFiles int) []F {
 	var total int64
 	var optional []*scan.File

@@ -10,7 +10,7 @@ import (
 // The position delete files of a data file are merged if there are at least minDeleteFiles of them.
 const minDeleteFiles = 5
 
-// chooseToKeep selects the data files of a partition that are kept as they are, and only get their deletes rewritten. It skips
+// chooseToKeep selects data files from one partition. A selected file stays as it is, and only its deletes are rewritten. chooseToKeep skips
 // files that are already in a group.
 func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
 	files = slices.DeleteFunc(slices.Clone(files), func(f *candidate) bool { return f.grouped })
@@ -37,9 +37,9 @@ func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
 	return chosen
 }
 
-// puffins finds the Puffin files whose deletion vectors are listed in several manifests, as after a Spark DELETE across two
-// partition specs. DuckDB 1.5 confuses the vectors of one Puffin file if it reads them out of order, and new manifests change the
-// order. Each such vector is therefore moved to a file of its own.
+// puffins finds each Puffin file that has its deletion vectors spread over several manifests. A Spark DELETE across two partition specs writes
+// such a file. If DuckDB 1.5 reads the vectors of one Puffin file out of order, it confuses them. New manifests can change that order, so
+// compaction moves each of these vectors to a separate file.
 type puffins struct {
 	first     map[string]*manifest.Listed
 	scattered map[string]bool

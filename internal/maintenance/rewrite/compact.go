@@ -21,7 +21,7 @@ type Group struct {
 	KeepsFiles bool
 	// SnapshotID and SequenceNumber belong to the snapshot that was read.
 	SnapshotID, SequenceNumber int64
-	// Basis is the RewriteBasis of the table that was read.
+	// Basis is a digest of the format version, the schema and the name mapping with which the inputs were read. See iceberg.Table.RewriteBasis.
 	Basis  string
 	Inputs []Input
 	// Deletes lists the position delete files that apply to any input. A group returned by Group.Without may also list
@@ -39,7 +39,7 @@ type Input struct {
 	File scan.File
 	// SequenceNumber is the data sequence number.
 	SequenceNumber int64
-	// Deletes has the indexes in Group.Deletes of the files that apply.
+	// Deletes lists the delete files that apply to this data file, as indexes into Group.Deletes.
 	Deletes []int
 	// ManyDeletes is true if the deletes alone make the file worth rewriting.
 	ManyDeletes bool
@@ -53,9 +53,9 @@ type Input struct {
 	mergesDeletes, movesDeletes bool
 }
 
-// Without returns a copy of the group without the file that Compact has refused. If that file is a delete file, the inputs to which
-// it applies are removed. Without returns false if the refusal is not about a single file, or if the remaining inputs are not worth
-// rewriting.
+// Without returns a copy of the group without the file that Compact has refused. If the refused file is a delete file, the copy omits the data
+// files to which that delete file applies. The second result is false if the refusal is not about a single file, or if the remaining inputs
+// are not worth rewriting.
 func (g Group) Without(refusal error) (Group, bool) {
 	var cause *rows.FileError
 	if !errors.Is(refusal, ErrRefused) || !errors.As(refusal, &cause) {
@@ -68,7 +68,7 @@ func (g Group) Without(refusal error) (Group, bool) {
 	if at < 0 {
 		return g, false
 	}
-	// Put the files that were not read yet first, so that all failed attempts together read each file only once.
+	// Move the unread files to the front, so that all failed attempts together read each file only once.
 	if g.Inputs = slices.DeleteFunc(slices.Concat(g.Inputs[at:], g.Inputs[:at]), isAffected); !g.KeepsFiles {
 		g.Inputs = worthRewriting(g.Inputs, minFilesLeft)
 	}
@@ -92,9 +92,9 @@ type Compacted struct {
 	RowsDeleted int64
 }
 
-// Compact rewrites a group's data files, or only its deletes if g.KeepsFiles is set. It puts the new files in folder. t
-// must be the table version from which the group was planned. parallelism is the number of concurrent Compact calls,
-// which share the memory and disk space for sorting.
+// Compact rewrites a group's data files, or only the group's deletes if g.KeepsFiles is set. It writes the new files into the given directory.
+// The parameter t must be the table version from which the group was planned. The parameter parallelism is the number of concurrent Compact
+// calls, which share the memory and disk space for sorting.
 func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string, parallelism int) (c *Compacted, err error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err

@@ -6,9 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// deleteTargets caches, for each position delete file, the data file paths that the file contains. The manifests can't replace
-// reading the files: writers record wrong bounds, partitions and references there, and DuckDB applies such deletes anyway. Delete
-// files are immutable, so Replace reuses the deleteTargets of the plan.
+// deleteTargets caches, for each position delete file, the paths of the data files from which it deletes rows. The paths must be read from the
+// delete files themselves. Writers can record wrong bounds, partitions and references in the manifests, and DuckDB applies such deletes
+// anyway. Delete files are immutable, so Replace reuses the deleteTargets of the plan.
 type deleteTargets struct {
 	named map[string]namedFiles // keyed by the path of the position delete file
 	seed  maphash.Seed

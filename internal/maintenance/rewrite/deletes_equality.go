@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// equalityIndex holds the equality delete files of a snapshot, by scope. It keeps no list of delete files per data file, because
-// such lists would take quadratic space: with a streaming writer, up to n delete files apply to each of n data files. Only the
-// partition and the sequence number decide whether a delete file applies. Statistics are ignored.
+// equalityIndex holds the equality delete files of a snapshot, by scope. A scope is one partition of one spec, or the whole table. The index
+// keeps no list of delete files per data file, because such lists would take quadratic space: with a streaming writer, up to n delete files
+// apply to each of n data files. Only the partition and the sequence number decide whether a delete file applies. Statistics are ignored.
 type equalityIndex map[string]*equalityScope
 
 // everywhere is the scope of the deletes that apply to all partitions.
@@ -85,7 +85,8 @@ func (x equalityIndex) keys(f *liveFile) (ids []int64) {
 	return slices.Compact(ids)
 }
 
-// digest identifies the deletes up to a sequence number that apply to a data file.
+// digest returns a hash of the equality delete files that apply to a data file. It includes only the delete files up to the given sequence
+// number.
 func (x equalityIndex) digest(f *liveFile, through int64) (sum uint64) {
 	for _, s := range x.scopes(f.Scope) {
 		sum += s.sums[s.after(max(through, f.sequence))] - s.sums[s.after(f.sequence)]

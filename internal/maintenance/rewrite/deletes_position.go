@@ -25,7 +25,7 @@ var errTooManyNamings = refused("the files of position deletes name data files m
 type namedFiles struct {
 	// hashes holds a hash of each data file's path. Collisions are harmless, because a rewrite compares the full paths.
 	hashes []uint64
-	// outsideBounds is true if a path contradicts the bounds in the manifest.
+	// outsideBounds is true if the delete file contains a data file path that lies outside of the bounds in the delete file's manifest entry.
 	outsideBounds bool
 	// refused says why the delete file can't be read. It is nil if the file was read.
 	refused error
@@ -37,7 +37,7 @@ type naming struct {
 	deletes *scan.PositionFile
 }
 
-// positionIndex finds position deletes by the paths in them.
+// positionIndex maps the path of a data file to the position delete files that contain this path.
 type positionIndex struct {
 	*deleteTargets
 	namings []naming // sorted by hash
@@ -127,8 +127,8 @@ func (x *positionIndex) apply(s *source, f *liveFile) {
 		case d.ReferencedFile != "" && d.ReferencedFile != f.File.Path:
 			f.dispute(d, "its referenced data file")
 		case d.SpecID != f.File.SpecID || !bytes.Equal(d.Partition, f.File.Partition) && s.hasLayout(d.SpecID):
-			// Partition values are compared only if the spec has a manifest layout (see source.layout). A spec without a layout may
-			// have a dropped column, and Java writes null for such a column.
+			// Partition values are compared only if this package can rewrite the spec's manifests; see source.layout. Any other spec may use a
+			// dropped column, and Java writes null as the partition value for such a column.
 			f.dispute(d, "its partition")
 		}
 	}

@@ -67,7 +67,7 @@ func TestPositionDeletesApplyByTheirPaths(t *testing.T) {
 	}
 }
 
-// Compaction skips a data file if it can't determine which of its rows are deleted. It still compacts newer files.
+// If compaction can't determine which rows of a data file are deleted, it skips that file. Newer files are still compacted.
 func TestPositionDeletesInDoubtKeepFiles(t *testing.T) {
 	t.Parallel()
 	for reason, spoil := range map[string]func(l *lake, old []file) (deletes file, kept int64){

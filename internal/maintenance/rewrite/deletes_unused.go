@@ -10,7 +10,8 @@ import (
 // deleteUses finds the delete files of a snapshot that apply to no data file.
 type deleteUses struct {
 	deletes map[deleteKey]*liveDelete
-	// oldest has the lowest sequence number of the data files in each scope of equality deletes.
+	// oldest maps each scope to the lowest sequence number of the remaining data files in that scope. A scope is a partition or the whole table.
+	// Equality deletes with a higher sequence number are still needed.
 	oldest map[string]int64
 }
 
@@ -19,7 +20,7 @@ type liveDelete struct {
 	manifests []*manifest.Listed // that list it
 	// needed is true if the file can apply to rows that remain.
 	needed bool
-	// mustGo is true for a deletion vector whose data file is removed, or gets a new deletion vector.
+	// mustGo is true if this is a deletion vector, and its data file is being removed or gets a new deletion vector.
 	mustGo bool
 }
 
@@ -64,7 +65,8 @@ func (u *deleteUses) needPositions(f *liveFile) {
 	}
 }
 
-// needEquality keeps the equality deletes of a partition that have a higher sequence number.
+// needEquality records that a data file with the given partition and sequence number stays. The partition's equality deletes with a higher
+// sequence number are then still needed.
 func (u *deleteUses) needEquality(partition string, sequence int64) {
 	for _, scope := range []string{everywhere, partition} {
 		if oldest, ok := u.oldest[scope]; !ok || sequence < oldest {

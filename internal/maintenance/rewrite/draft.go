@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// draft is a new snapshot that replaces some manifests of its source.
+// draft builds a new snapshot from an existing snapshot by replacing some of the manifests.
 type draft struct {
 	*source
 	header manifest.ListHeader
@@ -27,7 +27,8 @@ type draft struct {
 	unique string // in the names of the new files
 	target int64  // size of a manifest
 	dryRun bool
-	// narrowsSummaries makes the draft recompute the summaries of null partitions, because the old summaries can contain deleted values.
+	// If narrowsSummaries is true, the draft recomputes the partition summaries even for manifests with null partition values. Normally it
+	// copies those summaries, but the old summaries can contain deleted values.
 	narrowsSummaries bool
 
 	open     map[manifestKind]*manifest.Writer
@@ -81,7 +82,8 @@ func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit f
 	return nil
 }
 
-// rewriteTouched calls rewrite for the manifests in touched. It first adds the manifests that list the given delete files to that set.
+// rewriteTouched rewrites the manifests in the given set. If a manifest lists one of the given delete files, rewriteTouched first adds that
+// manifest to the set.
 func (d *draft) rewriteTouched(ctx context.Context, touched map[*manifest.Listed]bool, deletes map[deleteKey]*liveDelete, edit func(*manifest.Record) []*manifest.Record) error {
 	for _, file := range deletes {
 		for _, l := range file.manifests {

@@ -5,11 +5,12 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// checkDropped refuses a spec if the column of a partition field was dropped, and clients therefore disagree on the spec's deletes.
+// checkDropped refuses a partition spec if the source column of a partition field was dropped, and clients therefore disagree on which rows
+// are deleted.
 //
-// Java reads the values of such a field as null, unless the transform's result type is independent of the column. Equality deletes
-// then also apply to other partitions. Java can also write null when it copies a manifest entry, so a data file and its deletes can
-// end up in different partitions.
+// Java reads the values of such a field as null, unless the transform's result type is independent of the column. Equality deletes then also
+// apply to other partitions. Java can also write null when it copies a manifest entry, so a data file and its deletes can end up in different
+// partitions.
 func (s *source) checkDropped(spec *types.PartitionSpec) error {
 	for position := range spec.Fields {
 		f := &spec.Fields[position]

@@ -14,9 +14,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// CheckForEngine returns a refusal if an engine's compaction could change the rows that clients read, or if the manifests can't be
-// searched for such a risk. It checks each file that is small or has deletes, even in a table that PlanCompaction refuses. It keeps
-// one manifest in memory at a time.
+// CheckForEngine returns a refusal if a compaction by an external engine could change the rows that clients read. It also returns a refusal if
+// it can't read the manifests to check for this risk. It checks each file that is small or has deletes, even in a table that PlanCompaction
+// refuses. It keeps one manifest in memory at a time.
 func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 	p, err := newPlanner(ctx, store, t)
 	if p == nil || err != nil {

@@ -24,9 +24,9 @@ type Erasure struct {
 	isDropped func(id int) bool
 }
 
-// PlanErasure plans the erasure of a table's deleted data. It may return both a plan and an error, which then says why
-// the plan is incomplete. If the table has ever dropped a column, it reads the footer of each data file: manifests need
-// not list all columns.
+// PlanErasure plans the erasure of a table's deleted data. It may return both a plan and an error. The error then explains why the plan is
+// incomplete. If a column was ever dropped from the table, PlanErasure reads the footer of each data file, because manifests need not list all
+// columns of a file.
 func PlanErasure(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool) (*Erasure, error) {
 	e := &Erasure{leaving: map[string]bool{}}
 	p, err := newPlanner(ctx, store, t)
@@ -86,8 +86,8 @@ func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) 
 	return cmp.Or(err, MostSevere(refusals...))
 }
 
-// CleanManifests returns a snapshot whose manifests have no values of removed files. Call it after the groups are committed. A nil
-// change with a nil error means that the erasure is complete: main contains no data that was deleted before the plan.
+// CleanManifests returns a new snapshot with rewritten manifests, which contain no values from the removed files. Call it after the groups are
+// committed. If both results are nil, the erasure is complete: main contains no data that was deleted before the plan.
 func (e *Erasure) CleanManifests(ctx context.Context, store Store, t *iceberg.Table, folder string) (*Change, error) {
 	s, err := openSource(ctx, store, t)
 	if s == nil || err != nil {

@@ -7,8 +7,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// FilterSensitiveColumn returns a column for which a filter can select different rows after a compaction, or nil if the table has
-// none. Clients use different rules to skip files and to filter rows, so their results depend on which rows share a file.
+// FilterSensitiveColumn returns a column for which a filter can select different rows after a compaction, or nil if the table has no such
+// column. For some types, a client compares values in one way when it skips files, and in another way when it filters rows. The result of a
+// query then depends on which rows share a file.
 func FilterSensitiveColumn(t *iceberg.Table) (*types.Field, error) {
 	wasInt := map[int]bool{}
 	for _, schema := range t.Schemas() {

@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and unlike a
-// compaction, it trusts the manifests to say which deletes apply to a data file. The only other delete files that it opens belong
-// to other partition specs; see checkOtherSpecs.
+// ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and unlike a compaction,
+// it trusts the manifests to say which deletes apply to a data file. There is one exception: it also opens position delete files of other
+// partition specs, and refuses a data file that they name.
 func ReadHead(ctx context.Context, store Store, t *iceberg.Table, maxRows, maxBytes int) (*rows.Head, error) {
 	if err := checkTable(t); err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 type headers struct {
 	// old has a layout for each manifest that must keep its old schema. Manifests with the same spec and schema share one layout.
 	old map[*manifest.Listed]*manifest.Layout
-	// layouts caches the results of oldLayout. The key has a schema's text as found in a header, or its canonical form.
+	// layouts caches the results of oldLayout. A key contains the text of a schema, either as found in a header or in canonical form.
 	layouts map[headerKey]*manifest.Layout
 }
 

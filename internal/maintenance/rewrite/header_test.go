@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// setColumns changes the schema. key is the name of the first column, part is the type of the second, and more has further columns as JSON.
+// setColumns changes the schema. Its parameters are the name of the first column, the type of the second column, and further columns as JSON.
 func (l *lake) setColumns(key, part, more string) {
 	l.update(fmt.Sprintf(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":%q,"required":true,"type":"long"},
 		{"id":2,"name":"part","required":false,"type":%q}%s]}},{"action":"set-current-schema","schema-id":-1}`, key, part, more))

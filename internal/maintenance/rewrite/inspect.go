@@ -39,7 +39,8 @@ func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candi
 	return fit, err
 }
 
-// inspectFile opens a file only if its manifest entry is not enough for the checks.
+// inspectFile returns an error if a data file can't be rewritten. It opens the file only if the manifest entry has too little information to
+// decide this.
 func (p *planner) inspectFile(ctx context.Context, f *candidate) error {
 	if err := p.inspector.CheckKeys(f.keys); err != nil {
 		return err
@@ -74,8 +75,8 @@ func (p *planner) checkEntry(f *candidate) error {
 	return nil
 }
 
-// listedTwice returns the ErrUnsafe for a path that a snapshot lists twice. An engine would remove all entries of the
-// path, even one that it has not read.
+// listedTwice returns the ErrUnsafe for a path that a snapshot lists twice. An engine's compaction would remove all manifest entries with this
+// path, including an entry that the engine has not read.
 func listedTwice(path string) error {
 	return unsafely("the snapshot lists %s more than once; delete its rows and insert them again", path)
 }

@@ -17,15 +17,17 @@ type manifestKind struct {
 	specID  int
 	deletes bool
 	apart   string // is "" if any summaries will do
-	// old is nil if the header has the current schema. See headers.
+	// old is the layout for a manifest that must keep an old schema in its header. It is nil if the header gets the current schema. See the Go
+	// type "headers".
 	old *manifest.Layout
 }
 
-// addedApart marks the new files of one group in a partition that must keep its summaries.
-// These files combine the rows of several manifests, so they get a manifest of their own.
+// addedApart is the value of manifestKind.apart for a compaction's new files, if their partition needs unchanged summaries. The new files
+// combine rows from several manifests, so they get a separate manifest.
 const addedApart = "added"
 
-// needsSummaries reports whether some partitions of a spec must keep their summaries.
+// needsSummaries reports whether a rewritten manifest of a spec must keep its partition summaries unchanged. This is the case if a partition
+// value may be null, or if clients disagree on the order of a partition field's values. See manifestKind.
 func (s *source) needsSummaries(specID int, mayBeNull func(position int) bool) bool {
 	layout, _ := s.layout(specID) // No manifest is written without one.
 	return s.anyPartitionField(specID, func(i int) bool { return mayBeNull(i) || layout != nil && layout.HasDisputedOrder(i) })
@@ -57,8 +59,8 @@ func (s *source) destination(kind manifestKind, r *manifest.Record) manifestKind
 	return kind
 }
 
-// anyPartitionField calls the function has with the position of each field of a spec, and reports whether any call returns true. It
-// skips void fields, which no filter uses.
+// anyPartitionField reports whether the given predicate is true for any field of a spec. The predicate receives the field's position. Void
+// fields are skipped, because no filter uses them.
 func (s *source) anyPartitionField(specID int, has func(position int) bool) bool {
 	if spec := s.spec(specID); spec != nil {
 		for i, f := range spec.Fields {

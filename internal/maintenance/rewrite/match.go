@@ -11,8 +11,8 @@ import (
 // maxKeyBytes limits the keys of equality deletes in memory.
 const maxKeyBytes = 256 << 20
 
-// keyBytes returns the memory limit for the keys of equality deletes. The matched row positions of a plan may use half
-// as much.
+// keyBytes returns the memory limit for the keys of equality deletes. A plan also stores the positions of the rows that those deletes remove.
+// The limit for these positions is half the limit for the keys.
 func keyBytes() int64 { return min(debug.SetMemoryLimit(-1)/3, maxKeyBytes) }
 
 // matchKeys finds the rows that equality deletes remove from the files of a partition. If a file's deleted rows can't be

@@ -12,7 +12,7 @@ import (
 // Small manifests or data files are merged only if there are at least minSmallFiles of them.
 const minSmallFiles = 5
 
-// MergeManifests merges the small manifests of each partition spec, and writes the new files into folder. It returns nil if
+// MergeManifests merges the small manifests of each partition spec, and writes the new files into the given directory. It returns nil if
 // nothing is worth merging. A dry run does the same work but writes nothing.
 func MergeManifests(ctx context.Context, store Store, t *iceberg.Table, folder string, dryRun bool) (*Change, error) {
 	if err := checkTable(t); err != nil {
@@ -22,7 +22,7 @@ func MergeManifests(ctx context.Context, store Store, t *iceberg.Table, folder s
 	if s == nil || err != nil {
 		return nil, err
 	}
-	// Two manifests above half the target would not fit into one.
+	// Merge only manifests below half the target size, because two larger manifests would not fit into one.
 	limit := manifestTarget(t) / 2
 	small := slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return l.Length >= limit })
 	d := newDraft(s, folder)

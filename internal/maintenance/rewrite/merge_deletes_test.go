@@ -146,7 +146,8 @@ func TestDeletesAreMergedAfterAnUpgrade(t *testing.T) {
 	}
 }
 
-// If a shared position delete file stayed, Spark's rewrite_position_delete_files would turn it into a second vector for the same data file.
+// When maintenance writes a deletion vector, it must convert all position deletes of the partition to vectors. If a shared position delete
+// file stayed, Spark's rewrite_position_delete_files would turn that file into a second vector for the same data file.
 func TestAVectorEndsThePositionDeletesOfItsPartition(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)
@@ -160,7 +161,8 @@ func TestAVectorEndsThePositionDeletesOfItsPartition(t *testing.T) {
 	}
 }
 
-// DuckDB's result depends on the order of the manifests that share a Puffin file.
+// If the deletion vectors of one Puffin file are listed in several manifests, each vector must move to a separate file. Otherwise DuckDB's
+// result would depend on the order of those manifests.
 func TestVectorsInSeveralManifestsGetOwnFiles(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)

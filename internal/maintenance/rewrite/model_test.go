@@ -111,7 +111,7 @@ func storeRows[Row any](l *lake, f file, all []Row) {
 	l.store.files[f.Path], f.Size = body.Bytes(), int64(body.Len())
 }
 
-// vector deletes the first rows of a file. It adds a blob to the Puffin file.
+// vector returns a deletion vector that deletes the first rows of a data file. It appends the vector's blob to the named Puffin file.
 func (l *lake) vector(puffin string, of file, deleted int) file {
 	bitmap := new(rows.Positions)
 	bitmap.AddRange(0, uint64(deleted))
@@ -156,17 +156,18 @@ func (l *lake) rows() (keys []int64) {
 	return keys
 }
 
-// compact rewrites the groups of a plan that don't keep their files.
+// compact plans a compaction, and processes only the groups in which the data files are rewritten.
 func (l *lake) compact() []*rewrite.Compacted {
 	return l.rewritten(slices.DeleteFunc(succeeded(l.plan()), func(g rewrite.Group) bool { return g.KeepsFiles }))
 }
 
-// mergeDeletes rewrites the groups of a plan that keep their data files.
+// mergeDeletes plans a compaction, and processes only the groups in which the data files stay and the deletes are rewritten.
 func (l *lake) mergeDeletes() []*rewrite.Compacted {
 	return l.rewritten(slices.DeleteFunc(succeeded(l.plan()), func(g rewrite.Group) bool { return !g.KeepsFiles }))
 }
 
-// maintain commits both kinds of groups of one plan, as a worker does. It returns the refusal of the plan.
+// maintain plans a compaction and commits it as a worker does: first the groups that rewrite data files, and then the groups that rewrite only
+// deletes. It returns the refusal from the planning, if any.
 func (l *lake) maintain() error {
 	l.t.Helper()
 	groups, refusal := l.plan()

@@ -12,11 +12,12 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// PlanCompaction returns the groups of data files in main that are worth rewriting, followed by the groups in which only the
-// deletes are rewritten. It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be
-// rewritten, and returns the most severe reason as an error, together with the groups.
+// PlanCompaction returns the groups of data files in main that are worth rewriting, followed by the groups in which only the deletes are
+// rewritten. It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be rewritten, and returns
+// the most severe reason as an error, together with the groups.
 //
-// If anyEqualityKey is true, no file is refused with ErrEqualityKey. The function observe is called for each manifest, and may be nil.
+// By default, a file is refused with ErrEqualityKey if some client applies the file's equality deletes wrongly. The parameter anyEqualityKey
+// turns this check off. The function observe is called for each manifest, and may be nil.
 func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool, observe func(*manifest.Manifest)) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -97,10 +98,10 @@ type partitionKey struct {
 // candidate is a data file that is small or has deletes.
 type candidate struct {
 	liveFile
-	// needsFooter is false if the manifest entry is enough for the inspector.
+	// needsFooter is true if the inspector must read the file's footer, because the manifest entry has too little information.
 	needsFooter bool
-	// stats returns the file's statistics, and is nil unless the inspector needs them. It extracts them on demand,
-	// because they use less memory inside their manifest.
+	// stats is a function that extracts the file's statistics from the manifest. The extraction is deferred because the statistics use less
+	// memory inside the manifest. The field is nil unless the inspector needs statistics.
 	stats func() []scan.Stats
 	// hasEquality is true if equality deletes apply to the file. keys lists the field ids that those deletes compare.
 	// matched holds the positions of the rows that they remove, or is nil.
@@ -135,8 +136,8 @@ type planner struct {
 	erases  bool
 	puffins puffins
 	basis   string
-	// rewriting collects the groups whose data files are rewritten, and keeping the groups with KeepsFiles.
-	// matchedBytes is the memory used by the row positions that equality deletes have matched.
+	// rewriting collects the groups in which the data files are rewritten. The field "keeping" collects the groups in which only the deletes are
+	// rewritten. matchedBytes is the memory used by the row positions that equality deletes have matched.
 	rewriting, keeping []Group
 	matchedBytes       int64
 }
@@ -183,7 +184,8 @@ func (p *planner) visit(v *visited) error {
 	return p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil })
 }
 
-// candidatesOf counts the files of a manifest, and returns its candidates.
+// candidatesOf returns the data files of a manifest that are small or have deletes. It also records all data files of the manifest in
+// p.repeated and p.covered.
 func (p *planner) candidatesOf(v *visited) (found []*candidate) {
 	m, statsFields := v.manifest, p.inspector.StatsFields()
 	for at, f := range v.files {

@@ -14,10 +14,12 @@ import (
 // compactWork marks the summary of a snapshot that replaces data files.
 const compactWork = "compact"
 
-// Replace returns a snapshot in which the new files of the groups replace their inputs or their deletes, and writes its
-// manifests into folder. All groups must have the same KeepsFiles. t is the table's current version: Replace validates
-// the groups against all commits since their plan, and returns a [*ConflictError] if a commit has invalidated a group.
-// It also removes the delete files that no longer apply to any data file. It returns nil if nothing would change.
+// Replace returns a new snapshot that swaps the old data files or delete files of the groups for their new files. It writes the snapshot's
+// manifests into the given directory. All groups must have the same value of KeepsFiles.
+//
+// The parameter t is the table's current version. Replace validates the groups against all commits since the planning, and returns a
+// [*ConflictError] if a commit has invalidated a group. It also removes the delete files that no longer apply to any data file. It returns nil
+// if nothing would change.
 func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compacted, folder string) (*Change, error) {
 	if len(done) == 0 {
 		return nil, errors.New("rewrite: no group to replace")
@@ -81,9 +83,9 @@ func (r *replacement) write(ctx context.Context) (*Change, error) {
 	return &r.change, nil
 }
 
-// operation returns the snapshot's operation: "overwrite" if position deletes replace equality deletes, and "replace" otherwise. An
-// engine's compaction that began earlier relies on the equality deletes to apply to its new files, so that compaction must now
-// fail. Java detects the conflict only if the new position deletes are in an "overwrite" or "delete" snapshot.
+// operation returns the snapshot's operation: "overwrite" if position deletes replace equality deletes, and "replace" otherwise. An engine may
+// be compacting the same data files, and expects the equality deletes to apply to the compacted files. Once those deletes are gone, the
+// engine's commit must fail. Java detects this conflict only if the new position deletes are in an "overwrite" or "delete" snapshot.
 func (r *replacement) operation() string {
 	if slices.ContainsFunc(r.done, func(c *Compacted) bool { return len(c.Deletes) > 0 && c.Group.hasMatches() }) {
 		return "overwrite"
@@ -132,7 +134,8 @@ func (r *replacement) remove(e *manifest.Record) {
 	}
 }
 
-// outputRecord returns the entry of a new file. The file inherits its file sequence number and its first row id.
+// outputRecord returns the manifest entry of a new data file. It leaves the file sequence number and the first row id unset, so that readers
+// inherit them from the manifest.
 func outputRecord(out *rows.Output) *manifest.Record {
 	r := manifest.NewRecord()
 	r.Path, r.Format, r.Records, r.Size, r.SplitOffsets, r.SortOrderID = out.Path, "PARQUET", out.Records, out.Size, out.SplitOffsets, int64(out.SortOrderID)

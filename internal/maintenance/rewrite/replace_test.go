@@ -102,7 +102,8 @@ func TestReplaceConflicts(t *testing.T) {
 	}
 }
 
-// A new deletion vector invalidates only the compaction group of its data file, even if its Puffin file is shared.
+// A new deletion vector invalidates only the compaction group that contains the vector's data file. This holds even if the vector shares its
+// Puffin file with other vectors.
 func TestConflictNamesVoidGroups(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)
@@ -253,8 +254,8 @@ func TestCompactionKeepsRows(t *testing.T) {
 	}
 }
 
-// One deletion vector belongs to a partition spec with a dropped column. PyIceberg finds that vector only because it
-// shares a Puffin file with another vector, so compaction must not remove the other one.
+// Two deletion vectors share a Puffin file. The first vector belongs to a partition spec with a dropped column, and PyIceberg finds it only
+// while reading the file for the second vector. So compaction must not remove the second vector.
 func TestVectorsOfARefusedSpecStopAllCompaction(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)

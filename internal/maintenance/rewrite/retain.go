@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Expired describes the data files of main whose partition values prove that all their rows are before a cutoff. Days are counted
-// from 1970. The row counts include rows that delete files have deleted.
+// Expired describes the expired data files of main. A file is expired if its partition values show that all its rows are older than a cutoff
+// day. Days are counted from 1970. The row counts include rows that delete files have deleted.
 type Expired struct {
 	Count
 	Rows       int64 `json:"Rows"`
@@ -84,7 +84,7 @@ func (e *Expired) addManifest(l *manifest.Listed, body []byte) error {
 	})
 }
 
-// daysOf returns the first and the last day that a file's partition allows.
+// daysOf returns the first and the last day of the time range that a file's partition covers. If a partition value is null, it returns false.
 func (e *Expired) daysOf(r *manifest.Record, transforms map[int]types.Transform) (first, last int64, known bool) {
 	first, last = math.MinInt64, math.MaxInt64
 	for position, transform := range transforms {
@@ -97,9 +97,10 @@ func (e *Expired) daysOf(r *manifest.Record, transforms map[int]types.Transform)
 	return first, last, true
 }
 
-// mayBeMisplaced reports whether a file's statistics show a null or a value at or after the cutoff. After a change of
-// partitioning, PyIceberg can record the number of a month as a day. New rows then land in the 1970s, so a file from
-// those years counts as misplaced unless it has statistics.
+// mayBeMisplaced reports whether a file in an expired partition may contain rows that have not expired. This is the case if the statistics of
+// the time column show a null, or a value at or after the cutoff. A file without statistics counts as misplaced if its partition is before
+// 1980. The reason is PyIceberg: after a change of partitioning, it can record the number of a month as a day, so that new rows land in the
+// 1970s.
 func (e *Expired) mayBeMisplaced(r *manifest.Record, lastDay int64) bool {
 	const firstDayOf1980 = 3652
 	id := int64(e.column.ID)
@@ -124,8 +125,8 @@ func (e *Expired) RowsBefore(cutoffDay int64) (rows int64) {
 	return rows
 }
 
-// Remove returns a snapshot without the expired data files, and without the delete files that apply to no remaining
-// data file. It writes its manifests into folder.
+// Remove returns a snapshot without the expired data files, and without the delete files that apply to no remaining data file. It writes the
+// snapshot's manifests into the given directory.
 func (e *Expired) Remove(ctx context.Context, folder string) (*Change, error) {
 	s, uses, touched, totals, files := e.source, newDeleteUses(), map[*manifest.Listed]bool{}, zeroTotals(), int64(0)
 	err := s.walk(ctx, func(m *visited) error {

@@ -31,7 +31,8 @@ var (
 	ErrRefused = rows.ErrRefused
 	// ErrUnsafe is wrapped by a refusal if an external engine must not compact the table either.
 	ErrUnsafe = rows.ErrUnsafe
-	// ErrEqualityKey is wrapped by the refusal of equality deletes that a client applies wrongly.
+	// ErrEqualityKey is wrapped by a refusal if some client applies a file's equality deletes wrongly. Such a client would see different rows
+	// after a rewrite.
 	ErrEqualityKey = rows.ErrEqualityKey
 	// ErrConflict is returned if the table has changed so that a compaction is no longer valid. The compaction's new
 	// files were not committed.
@@ -41,7 +42,7 @@ var (
 	ErrCommitted = errors.New("the compaction is already committed")
 )
 
-// Count is an amount of files.
+// Count is a number of files and their total size.
 type Count struct {
 	Files int64 `json:"Files"`
 	Bytes int64 `json:"Bytes"`
@@ -72,7 +73,7 @@ func unsafely(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrUnsafe, refused(format, args...))
 }
 
-// isFailure reports whether an error is not a refusal, so that a retry may succeed.
+// isFailure reports whether err is an error other than a refusal. After such an error, a retry may succeed.
 func isFailure(err error) bool { return err != nil && !errors.Is(err, ErrRefused) }
 
 // MostSevere returns the first error of the highest severity. From highest to lowest, the ranks are: an error that is no refusal,

@@ -25,7 +25,8 @@ type source struct {
 	store    Store
 	table    *iceberg.Table
 	snapshot iceberg.Snapshot
-	// manifests omits the manifests that only record removed files. emptied is the number of omitted manifests.
+	// manifests lists the snapshot's manifests, except those that contain only entries of removed files. The field "emptied" is the number of
+	// omitted manifests.
 	manifests []*manifest.Listed
 	emptied   int
 	layouts   map[int]*manifest.Layout

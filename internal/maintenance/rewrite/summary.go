@@ -34,14 +34,15 @@ func totalsOf(t *iceberg.Table, snapshotID int64) counts {
 	return c
 }
 
-// The contents of files in a manifest.
+// The values of the content field in a manifest entry.
 const (
 	contentData = iota
 	contentPositionDeletes
 	contentEqualityDeletes
 )
 
-// storedBytes returns the bytes that a summary counts for a file. A deletion vector shares its file with others.
+// storedBytes returns the size that a snapshot summary counts for a file. For a deletion vector, this is the size of the vector alone, because
+// several vectors can share one Puffin file.
 func storedBytes(size, contentSize int64) int64 {
 	if contentSize >= 0 {
 		return contentSize
@@ -77,7 +78,8 @@ func (c counts) added(r *manifest.Record) { c.count(r, 1, "added-", "added-") }
 // removed counts a removed file.
 func (c counts) removed(r *manifest.Record) { c.count(r, -1, "removed-", "deleted-") }
 
-// count adds a file to the summary's counters whose names start with prefix. For a data file, the counters of files and rows start with dataPrefix.
+// count adds a file to the summary's counters of added files or of removed files, and updates the totals. Most counter names start with the
+// given prefix. The names for data files and their rows start with dataPrefix instead.
 func (c counts) count(r *manifest.Record, sign int64, prefix, dataPrefix string) {
 	bytes := storedBytes(r.Size, r.ContentSize)
 	c.addTotals(sign, r.Content, r.Records, bytes)

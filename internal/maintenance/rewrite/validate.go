@@ -36,7 +36,7 @@ type validation struct {
 	void    map[int]string // reasons by group
 	totals  counts
 
-	// touched has the manifests with inputs that are removed or get a new delete file.
+	// touched is the set of manifests that must be rewritten. Each lists a data file that is being removed or gets a new delete file.
 	touched map[*manifest.Listed]bool
 }
 
@@ -163,7 +163,8 @@ func (v *validation) compare(in *replacedFile, now *liveFile) {
 	}
 }
 
-// conflict returns the error for the void groups after all manifests were visited, or nil.
+// conflict returns a *ConflictError for the groups that can't be committed, or nil if there are none. Call it after all manifests were
+// visited.
 func (v *validation) conflict() error {
 	for path, in := range v.inputs {
 		if !in.found {
@@ -185,7 +186,7 @@ func (v *validation) findCommitted(ctx context.Context, store Store, t *iceberg.
 		if err != nil {
 			return err
 		}
-		// All snapshots of format version 1 have the same sequence number.
+		// Skip only lower sequence numbers, and not equal ones, because all snapshots of format version 1 have the same sequence number.
 		if snapshot.SequenceNumber < since.Group.SequenceNumber || snapshot.Operation == "append" ||
 			!slices.Contains([]string{compactWork, iceberg.DeletesWork}, t.SnapshotSummary(snapshot.ID)[iceberg.MaintenanceKey]) {
 			continue

@@ -25,8 +25,8 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 type liveFile struct {
 	scan.Task
 	sequence int64 // data sequence number
-	// kept, if non-nil, says why the file's deleted rows can't be determined. Neither the worker nor an engine may
-	// rewrite such a file.
+	// kept is non-nil if it can't be determined which rows of the file are deleted. The error gives the reason. Neither the worker nor an engine
+	// may rewrite such a file.
 	kept error
 	// disputed is non-nil if a delete file applies to this file although the manifests say otherwise. Engines trust the manifests,
 	// so the table must not be passed to an engine.
@@ -41,8 +41,8 @@ type visited struct {
 	files    []liveFile // nil for delete files
 }
 
-// walk visits the manifests of delete files and then those of data files. Position deletes are matched by the content
-// of the files: see deleteTargets.
+// walk visits the manifests of delete files, and then the manifests of data files. To find the data files to which a position delete file
+// applies, it reads the paths inside that delete file; see deleteTargets.
 func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	plan, err := scan.New(s.table, scan.Request{})
 	if err != nil {

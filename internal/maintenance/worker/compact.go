@@ -17,7 +17,8 @@ import (
 const (
 	// A compaction commits after this many groups or bytes of input, so that a failure loses little work.
 	commitGroups, commitBytes = 100, 1 << 30
-	// engineGB is the input size, in GB, from which an external engine is preferred, because a worker would need hours.
+	// engineGB is a threshold for the input size of a compaction, in GB. At or above this size, an external engine is preferred, because a
+	// worker would need hours.
 	engineGB     = 200
 	planningStep = "compact: planning"
 )

@@ -23,7 +23,7 @@ type groupAttempt struct {
 	group    rewrite.Group
 	made     *rewrite.Compacted
 	uploaded []string
-	// earlier is the most severe error of the group's earlier attempts.
+	// err is the error of this attempt. The field earlier is the most severe error of the group's previous attempts.
 	err, earlier error
 }
 
@@ -31,8 +31,8 @@ func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compa
 	return &compactPool{worker: w, table: t, groups: groups, ended: make(chan groupAttempt, min(w.parallelism, len(groups)))}
 }
 
-// next returns the result of the next group that ends, or nil if nothing in that group was rewritten. If a file is refused, the
-// group is retried without that file. The most severe such refusal is returned together with the result.
+// next waits until any group has finished, and returns that group's result. The result is nil if nothing in the group was rewritten. If a file
+// is refused, the group is retried without that file. The most severe such refusal is returned together with the result.
 func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 	for ; p.canStart(); p.started++ {
 		g := p.groups[p.started]
@@ -67,7 +67,7 @@ func (p *compactPool) canStart() bool {
 }
 
 func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error) {
-	// Copy the store, so that it records only this attempt's uploads and is not affected when the worker reloads the
+	// Give this attempt its own copy of the store. The copy records only this attempt's uploads, and is not affected when the worker reloads the
 	// table.
 	store := *p.worker.store
 	store.uploaded = nil
@@ -78,7 +78,7 @@ func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error)
 	}()
 }
 
-// drain waits for the groups that next has not returned, and deletes their new files.
+// drain waits for all started groups that p.next has not yet returned. It deletes the new files of those groups.
 func (p *compactPool) drain(ctx context.Context) {
 	for ; p.running > 0; p.running-- {
 		_ = p.worker.discard(ctx, (<-p.ended).uploaded) // Orphan removal finds any files that this fails to delete.

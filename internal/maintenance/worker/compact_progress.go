@@ -7,9 +7,9 @@ import (
 
 // progress counts the files that a compaction has replaced.
 type progress struct {
-	// data counts the replaced data files. deletes counts the replaced delete files of data files that are not rewritten.
+	// The field data counts the replaced data files. The field deletes counts the delete files that were replaced while their data files stayed.
 	data, deletes replaced
-	// keeping collects, in a dry run, the groups whose data files would not be rewritten.
+	// keeping is used only in a dry run. It collects the groups in which only the deletes would be rewritten.
 	keeping []rewrite.Group
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// clearForEngine reports whether an external engine can safely compact the table. If so, it notifies the node, which
-// then passes the table to the engine if this worker runs out of memory.
+// clearForEngine reports whether an external engine can safely compact the table. If so, it notifies the node. If this worker later runs out
+// of memory, the node can then pass the table to the engine.
 func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, error) {
 	if err := w.requireOwnIntactFiles(ctx, t); err != nil {
 		return false, err
@@ -24,8 +24,8 @@ func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, er
 	return true, err
 }
 
-// offerToEngine checks whether the current table is safe for an engine. If so, it returns the refusal unchanged, which makes the
-// node pass the table to the engine.
+// offerToEngine is called after the worker has refused a compaction. It checks whether an external engine can safely compact the current
+// table. If so, it returns the refusal unchanged, which makes the node pass the table to the engine.
 func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 	t, err := w.load(ctx, OpLoad)
 	if err == nil {
@@ -40,9 +40,8 @@ func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 	return cmp.Or(err, refusal)
 }
 
-// requireOwnIntactFiles returns a skipError if a manifest of main is damaged, or refers to a file outside of the
-// table's folders. An engine would make the damage permanent, and could copy another table's rows with its own
-// permissions.
+// requireOwnIntactFiles returns a skipError if a manifest of main is damaged, or refers to a file outside of the table's directories. An
+// engine would make the damage permanent, and could use the engine's own permissions to copy another table's rows.
 func (w *worker) requireOwnIntactFiles(ctx context.Context, t *iceberg.Table) error {
 	id, _ := t.CurrentSnapshotID()
 	head, ok := t.Snapshot(id)

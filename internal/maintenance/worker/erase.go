@@ -21,8 +21,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// maxCleanings bounds the attempts to clean the manifests of main, which must be repeated if writers remove more files
-// meanwhile.
+// maxCleanings limits the attempts to remove deleted values from the manifests of main. Another attempt is needed if writers remove more files
+// in the meantime.
 const maxCleanings = 4
 
 // maxSearchedBytes bounds the old metadata that one verification of erasure reads.
@@ -159,8 +159,8 @@ func (w *worker) metadataCaveat(ctx context.Context, left *leftovers, round *sta
 
 // leftovers are files in a table's directories that none of its snapshots refers to.
 type leftovers struct {
-	// orphan is the oldest file that no snapshot, live or expired, refers to. It is nil if there is none. lists holds
-	// the manifest lists of the expired snapshots.
+	// orphan is the oldest file that no snapshot, live or expired, refers to. It is nil if there is none. The field lists contains the manifest
+	// lists of the expired snapshots.
 	orphan *storage.Object
 	lists  []storage.Object
 	// versions holds the oldest noncurrent object version in each directory, if the bucket is versioned.
@@ -248,8 +248,8 @@ func mayHaveValues(o storage.Object) bool {
 	return o.Size > 0 && !strings.HasSuffix(o.Location, ".crc") && path.Base(o.Location) != "version-hint.text"
 }
 
-// isOld reports whether the file o was written no later than the expiry of the round's stale snapshots. Until that expiry, a job
-// could have copied deleted data from those snapshots into the file.
+// isOld reports whether the file o may contain data that the erasure round has removed. A job could copy that data from the round's stale
+// snapshots until they expired. So isOld returns true if the file was written no later than that expiry.
 func (l *leftovers) isOld(o storage.Object, round *state.ErasureRound) bool {
 	return !o.Modified.After(state.Time(round.ExpiredMs).Add(l.ahead))
 }

@@ -151,7 +151,8 @@ func (w *worker) commitExpiry(ctx context.Context, expected int) (expired int, e
 	}
 }
 
-// deleteExpired deletes the files that are reachable only from the expiry records whose delete delay is over.
+// deleteExpired deletes the files of the expired snapshots for which the delete delay is over. It keeps each file that a live snapshot or a
+// more recently expired snapshot still refers to.
 func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobResult) error {
 	w.step(ctx, "expire: searching for unused files")
 	due := t.Expired[:t.Due]
@@ -203,8 +204,8 @@ func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobR
 	return err
 }
 
-// spare removes a file from the map unused if an earlier table in the same directory may need that file. Such files can be in the
-// map because this table may have imported them with add_files.
+// spare protects the files that an earlier table in the same directory may need. It removes those files from the given map of unused files.
+// The map can contain such files, because this table may have imported them with add_files.
 func (w *worker) spare(ctx context.Context, t *table, earlier predecessors, unused map[string]reach.File) error {
 	if earlier.last == nil || len(unused) == 0 {
 		return nil
@@ -222,8 +223,8 @@ func (w *worker) spare(ctx context.Context, t *table, earlier predecessors, unus
 	return nil
 }
 
-// unusedIn returns the files in the table's folders that are reachable from the given expiry records but are not live,
-// by location.
+// unusedIn returns the files that the given ExpiredFiles records lead to and that are no longer live. It returns only files in the table's
+// directories. The result is keyed by location.
 func (w *worker) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live *liveFiles) (map[string]reach.File, error) {
 	unused := map[string]reach.File{}
 	return unused, w.walkExpired(ctx, expired, maps.Clone(live.known), func(f reach.File) {

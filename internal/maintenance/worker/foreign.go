@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// listMetadata lists the folder of the table's current metadata file.
+// listMetadata lists the directory that contains the table's current metadata file.
 func (w *worker) listMetadata(ctx context.Context, t *table) ([]storage.Object, error) {
 	current, err := confine(w.store.folders, t.MetadataLocation)
 	if err != nil {
@@ -31,8 +31,8 @@ func (p predecessors) mayNeed(o storage.Object) bool {
 	return p.last != nil && !o.Modified.After(p.last.Modified)
 }
 
-// requireAlone checks the metadata files in listed. It returns a skipError if they show that another table uses this table's
-// directory, or that another catalog still commits to this table. t must have been loaded after the listing.
+// requireAlone checks the metadata files from a listing. It returns a skipError if these files show that another table uses this table's
+// directory, or that another catalog still commits to this table. The table t must have been loaded after the listing.
 func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) (p predecessors, _ error) {
 	history := provenance.New(t.Own, t.meta, t.MetadataLocation, listed)
 	for _, o := range history.Suspects(toDelete) {
@@ -59,7 +59,7 @@ func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Ob
 	return p, nil
 }
 
-// isRecent reports whether the commit of a metadata file can still be under way.
+// isRecent reports whether a metadata file is so new that its commit may still be in progress.
 func isRecent(t *table, o storage.Object) bool {
 	return o.Modified.After(time.UnixMilli(t.NowMs).Add(-provenance.CommitTime))
 }

@@ -21,7 +21,7 @@ const (
 	GuardFilterChanges Guard = "filter-changes"
 	// GuardFlinkCheckpoint blocks orphan removal while a Flink checkpoint may need some of the files.
 	GuardFlinkCheckpoint Guard = "flink-checkpoint"
-	// GuardMostFilesUnused blocks orphan removal if most files in the table's folder are orphans.
+	// GuardMostFilesUnused blocks orphan removal if most files in the table's directory are orphans.
 	GuardMostFilesUnused Guard = "most-files-unused"
 	// GuardOlderThanTable blocks the deletion of orphan files that are older than the table.
 	GuardOlderThanTable Guard = "older-than-table"
@@ -52,7 +52,7 @@ func (o *Order) ignores(g Guard) bool {
 	return o.Force && g != GuardOtherTable && g != GuardExpiredRows || slices.Contains(o.Ignore, string(g))
 }
 
-// IgnoresMoreThan reports whether the order ignores, by name, a guard that is not in guards.
+// IgnoresMoreThan reports whether o.Ignore names a guard that is not in the given list. It does not consider o.Force.
 func (o *Order) IgnoresMoreThan(guards []string) bool {
 	return slices.ContainsFunc(o.Ignore, func(name string) bool { return !slices.Contains(guards, name) })
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// inputStore returns a refusal for a permanently unreadable file, so that a compaction goes on without it.
+// inputStore is the store from which a compaction reads. If a file is permanently unreadable, the store returns a refusal, so that the
+// compaction continues without that file.
 type inputStore struct{ *ownStore }
 
 func (w *worker) inputs() inputStore { return inputStore{w.store} }

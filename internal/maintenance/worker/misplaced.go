@@ -14,7 +14,8 @@ const CodeMisplaced = "misplaced-rows"
 // the result's outcome.
 func (w *worker) reportMisplaced(ctx context.Context, found *scan.Misplaced, result *state.JobResult) {
 	if found.Files > 0 && result.FilesBefore > 0 && !w.DryRun {
-		// Search again, because the compaction may have completed a repair. If the search fails, report the earlier finding.
+		// Search again, because the compaction may have removed the last misplaced rows. If the search fails, report the finding from the
+		// planning.
 		if remaining, err := w.findMisplaced(ctx); err == nil {
 			found = remaining
 		}

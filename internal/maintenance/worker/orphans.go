@@ -24,7 +24,7 @@ const OrphanAge = 3 * 24 * time.Hour
 const (
 	// maxOrphans is the maximum number of orphan files that one run records for later deletion.
 	maxOrphans = 50_000
-	// Up to fewOrphans orphans are not suspicious, even if the table has fewer files in use.
+	// fewOrphans is a threshold for GuardMostFilesUnused. Up to this many orphans never trigger the guard, even if the table uses fewer files.
 	fewOrphans = 100
 )
 
@@ -105,8 +105,8 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	return nil
 }
 
-// keep splits the orphans into those that a guard protects from deletion (kept) and the others. If the guard is
-// ignored, it protects none.
+// keep splits the orphans into two lists. The second list has the orphans that the guard g protects from deletion, and the first list has the
+// rest. If the run ignores the guard, no orphan is protected.
 func (w *worker) keep(g Guard, orphans []storage.Object, protects func(storage.Object) bool) (others, kept []storage.Object) {
 	others = slices.DeleteFunc(orphans, func(o storage.Object) bool {
 		if w.ignores(g) || !protects(o) {
@@ -118,9 +118,9 @@ func (w *worker) keep(g Guard, orphans []storage.Object, protects func(storage.O
 	return others, kept
 }
 
-// listLocation adds the table's files to the set live, and lists the table's location. It returns a skipError if a live file in
-// that location is missing from the listing. The store may then spell paths differently from the manifests, so files in use could
-// look like orphans.
+// listLocation adds the table's files to the set in the parameter live, and lists the table's location. It returns a skipError if a live file
+// in that location is missing from the listing. Such a mismatch can mean that the store spells paths differently from the manifests. Files in
+// use could then look like orphans.
 func (w *worker) listLocation(ctx context.Context, t *table, live *liveFiles) (*listing, error) {
 	w.step(ctx, "orphans: reading the manifests")
 	location, expected := t.Folders[:1], map[reach.Digest]struct{}{}
@@ -199,7 +199,8 @@ func partitionNames(t *iceberg.Table) (names []string) {
 	return names
 }
 
-// isHidden reports whether a path below a table's location belongs to other clients, such as the checkpoints of a stream. The
+// isHidden reports whether orphan removal must ignore a path below a table's location. The file version-hint.text is hidden. A path is also
+// hidden if one of its elements starts with "." or "_". Clients use such paths for their own files, such as the checkpoints of a stream. The
 // directory of a partition, such as _day=1, is not hidden.
 func isHidden(relative string, partitions []string) bool {
 	return path.Base(relative) == "version-hint.text" || slices.ContainsFunc(strings.Split(relative, "/"), func(name string) bool {
@@ -271,7 +272,7 @@ func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, k
 	if _, err := w.call(ctx, &Call{Op: OpOrphans, Digests: digests}); err != nil {
 		return err
 	}
-	// Killed writers leave parts of uploads, which no listing shows. Not all stores allow this call.
+	// A killed writer can leave an incomplete multipart upload, which no listing shows. Ignore an error, because not all stores allow this call.
 	_, _ = w.store.store.AbortUploads(ctx, t.Folders[0], t.before(OrphanAge))
 	return nil
 }

@@ -29,7 +29,7 @@ func (r orphanRecord) waives(g Guard, o storage.Object) bool {
 	return slices.Contains(r.ignored, string(g)) && r.has(o)
 }
 
-// guardedBy returns the orphans for which a guard still holds.
+// guardedBy returns the orphans to which the guard g still applies. It omits the orphans that were recorded by a run that ignored g.
 func (r orphanRecord) guardedBy(g Guard, orphans []storage.Object) []storage.Object {
 	return slices.DeleteFunc(slices.Clone(orphans), func(o storage.Object) bool { return r.waives(g, o) })
 }

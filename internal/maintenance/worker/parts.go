@@ -19,7 +19,7 @@ const (
 	Retain Part = "retain"
 )
 
-// AllParts returns the parts in the order in which they run. Each part leaves work for the later parts.
+// AllParts returns the parts in the order in which they run. The order matters, because each part creates work for the later parts.
 func AllParts() []Part { return []Part{Compact, Manifests, Expire, Orphans} }
 
 // ParseParts parses "all", "off" or a list with commas. It returns the parts in the order in which they run.
@@ -73,7 +73,8 @@ const (
 const (
 	// CodeFile means that a file can't be read, rewritten or deleted. The table may be damaged.
 	CodeFile = "file"
-	// CodeSummaryKeys means that an unknown summary key has stalled the expiry.
+	// CodeSummaryKeys means that expiry has stalled because of an unknown key in a snapshot summary. A writer may use that key to find its last
+	// commit, so the snapshot is kept.
 	CodeSummaryKeys = "summary-keys"
 	// CodeBackups means that expired files are due, but backups may need them.
 	CodeBackups = "backups"
@@ -81,7 +82,7 @@ const (
 	CodeRule = "rule"
 	// CodeRetentionBlocked means that row retention can't work until the table or its warehouse changes.
 	CodeRetentionBlocked = "retention-blocked"
-	// CodeUnreadableTable means that an unreadable table holds the deletion of files.
+	// CodeUnreadableTable means that no files can be deleted, because a table is unreadable and may need those files.
 	CodeUnreadableTable = "unreadable-table"
 	// CodeOther is the code of all other results.
 	CodeOther = "other"

@@ -23,7 +23,7 @@ type Preview struct {
 	// SnapshotID is nil if main has no snapshot.
 	SnapshotID *int64          `json:"SnapshotID"`
 	Columns    []PreviewColumn `json:"Columns"`
-	// Rows and Truncated are copied from rows.Head.
+	// Rows holds each value as text, or nil for null. Truncated is true if the next row would have exceeded previewTextBytes.
 	Rows      [][]*string `json:"Rows"`
 	Truncated bool        `json:"Truncated"`
 	// Retention is set instead of Rows in the preview of a retention rule.

@@ -23,7 +23,8 @@ type Op string
 const (
 	// OpBegin asks for the description of the run, which the node returns in Reply.Order.
 	OpBegin Op = "begin"
-	// OpLoad returns Table, as a linearizable read. OpLoadUnused adds its unused files.
+	// OpLoad reads the table with a linearizable read, and returns it in Reply.Table. OpLoadUnused also returns the records of the table's
+	// unused files.
 	OpLoad       Op = "load"
 	OpLoadUnused Op = "load-unused"
 	// OpStep reports Step as the run's progress. If Call.FitForEngine is set, the table has passed the checks for handing its
@@ -35,7 +36,7 @@ const (
 	OpExpire Op = "expire"
 	// OpDelete deletes Files.
 	OpDelete Op = "delete"
-	// OpForget removes the records of expired files up to ThroughMs, after their deletion.
+	// OpForget removes the records of the files that expired up to Call.ThroughMs. The worker sends it after those files were deleted.
 	OpForget Op = "forget"
 	// OpOrphans records the result of a search for orphan files. Call.Digests replaces the recorded list of orphans, unless the
 	// files on that list are still waiting for their deletion.
@@ -45,7 +46,8 @@ const (
 	// OpResult ends the current part and reports its outcome in Call.Result. Call.HandOver is set if the worker has
 	// refused a part that an external engine could do.
 	OpResult Op = "result"
-	// OpUsage stores Usage. If the reply has More, the worker measures another table, which the next load returns.
+	// OpUsage stores the measurement in Call.Usage. If Reply.More is set, the worker must measure another table. The next load returns that
+	// table.
 	OpUsage Op = "usage"
 	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that a worker must still verify by listing the files.
 	OpRewritten Op = "rewritten"
@@ -103,23 +105,25 @@ const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 // Order describes a run.
 type Order struct {
 	Parts []Part `json:"Jobs"` // released workers expect the JSON name "Jobs"
-	// If DryRun is set, the run changes nothing. Force overrides all guards except GuardOtherTable and GuardExpiredRows. Ignore
-	// lists individual guards to override.
+	// If DryRun is set, the run changes nothing. Force overrides all guards except GuardOtherTable, GuardExpiredRows and GuardOutsideFiles.
+	// Ignore lists individual guards to override.
 	DryRun bool     `json:"DryRun"`
 	Force  bool     `json:"Force"`
 	Ignore []string `json:"Ignore,omitempty"`
-	// AllowFilterChanges is set if PropAllowFilterChanges is true, and KeepFilters if it has any other value.
+	// AllowFilterChanges is set if the property PropAllowFilterChanges is "true". KeepFilters is set if that property has any other value. If
+	// the property is not set, both are false.
 	AllowFilterChanges bool `json:"AllowFilterChanges"`
 	KeepFilters        bool `json:"KeepFilters,omitempty"`
 	// MovesBranches is true if OpCommit also moves the branches that point at the same snapshot as main. Older nodes move only main.
 	MovesBranches bool `json:"MovesBranches"`
-	// ConvertsDeletes is true if OpCommit accepts an overwrite with iceberg.DeletesWork. Older nodes refuse it.
+	// ConvertsDeletes is true if OpCommit accepts an "overwrite" snapshot that replaces equality deletes with position deletes; see
+	// iceberg.DeletesWork. Older nodes refuse such a snapshot.
 	ConvertsDeletes bool `json:"ConvertsDeletes,omitempty"`
 	// Measure requests a measurement of the table after the parts. Forecast also requests dry runs of the parts that delete files.
 	// Older workers ignore both fields.
 	Measure  bool `json:"Measure,omitempty"`
 	Forecast bool `json:"Forecast,omitempty"`
-	// Brief leaves all work that grows with the number of snapshots to a later run.
+	// If Brief is set, the worker skips all work that grows with the number of snapshots. A later run does that work.
 	Brief bool `json:"Brief,omitempty"`
 	// ActiveUpdates are the sequence numbers of recent updates. The partitions that these updates changed are compacted only if that is urgent.
 	ActiveUpdates []int64 `json:"ActiveUpdates,omitempty"`
@@ -147,9 +151,9 @@ type Table struct {
 	Dropped bool `json:"Dropped,omitempty"`
 	// Own identifies the metadata files that this catalog has written. An older node leaves it empty.
 	Own provenance.Own `json:"Own"`
-	// Folders are the canonical folders that belong only to this table, starting with its location.
+	// Folders are the directories that belong only to this table, in canonical form. The first one is the table's location.
 	Folders []string `json:"Folders"`
-	// AddedFolders are additional folders in which the worker may only read files.
+	// AddedFolders are additional directories, in which the worker may only read files.
 	AddedFolders []string `json:"AddedFolders,omitempty"`
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs     int64 `json:"NowMs"`
@@ -166,7 +170,7 @@ type Table struct {
 	// Expired lists the table's records of expired files, the oldest first. The files of Expired[:Due] may be deleted.
 	Expired []*state.ExpiredFiles `json:"Expired"`
 	Due     int                   `json:"Due"`
-	// Orphans are the digests of the files that an earlier run has found. They may be deleted if OrphansDue is set.
+	// Orphans holds the digests of the orphan files that an earlier run has found. If OrphansDue is set, those files may be deleted.
 	Orphans    []byte `json:"Orphans"`
 	OrphansDue bool   `json:"OrphansDue"`
 	// OrphansIgnored lists the guards that were overridden by name in the run that recorded Orphans.

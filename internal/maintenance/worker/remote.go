@@ -16,7 +16,7 @@ const PollEvery = time.Second
 type Message struct {
 	Session string `json:"session,omitempty"`
 	Call    *Call  `json:"call,omitempty"`
-	// Ended is the last message of a session: the error of the worker's process, or "".
+	// Ended is set only in the last message of a session. It holds the error with which the worker's process ended, or "" after a success.
 	Ended *string `json:"ended,omitempty"`
 }
 

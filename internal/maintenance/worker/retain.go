@@ -33,9 +33,13 @@ type Retention struct {
 // Date formats a day that is counted from 1970.
 func Date(day int64) string { return time.Unix(day*24*60*60, 0).UTC().Format(time.DateOnly) }
 
-// confirmationReason returns why a removal of rows needs a confirmation, or "". It needs one if the rows are most of the table.
-// With a short retention period, that can be true of every partition that expires. So one confirmation also covers the partitions
-// that expire later under the same rule.
+// confirmationReason returns why a removal of rows needs a confirmation, or "" if none is needed. There are three reasons:
+//   - The table was registered, and its rule has not been confirmed yet.
+//   - The cutoff has advanced by more than maxCutoffStep days since the last run.
+//   - The removal would delete most of the table's rows.
+//
+// With a short retention period, every expiring partition can hold most of the rows. So one confirmation also covers the partitions that
+// expire later under the same rule.
 func (r *Retention) confirmationReason(e *rewrite.Expired) string {
 	switch last := r.Last; {
 	case r.Registered && !last.Confirmed:

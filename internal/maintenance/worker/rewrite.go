@@ -32,8 +32,8 @@ func needsEngine(err error) bool {
 	return errors.Is(err, rewrite.ErrRefused) && !errors.Is(err, rewrite.ErrUnsafe) && !errors.As(err, &d)
 }
 
-// folderFor returns the folder for new files. It uses the first of the given table properties that is set, and falls
-// back to the named subfolder of the table's location.
+// folderFor returns the directory for new files. It uses the first of the given table properties that is set. If none is set, it uses the
+// named subdirectory of the table's location.
 func folderFor(t *iceberg.Table, below string, properties ...string) string {
 	for _, name := range properties {
 		if folder, _ := t.Property(name); folder != "" {
@@ -60,8 +60,8 @@ func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 	return w.RequireNoBranchAtMain(t, "an older node")
 }
 
-// RequireNoBranchAtMain returns a skipError if another branch points at the head of main. Call it before a commit that would
-// advance only main. committer is the name that the error message uses for the source of that commit, such as "row retention".
+// RequireNoBranchAtMain returns a skipError if another branch points at the head of main. Call it before a commit that would advance only
+// main. The parameter committer names the source of that commit in the error message, such as "row retention".
 func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, committer string) error {
 	if names := t.BranchesAtMain(); len(names) > 0 {
 		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", committer, names[0])

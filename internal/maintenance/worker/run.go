@@ -36,7 +36,7 @@ type table struct {
 	meta *iceberg.Table
 }
 
-// skipError is a reason to skip a part.
+// skipError is a reason to skip a part of a maintenance run, such as compaction or snapshot expiry.
 type skipError struct{ code, reason string }
 
 func (d *skipError) Error() string { return d.reason }
@@ -59,8 +59,8 @@ func codeOf(err error) string {
 	return CodeFile
 }
 
-// Run asks a node for its order and carries it out. The failure of a part is reported to the node as that part's
-// result, and is not returned.
+// Run asks a node for an Order, which describes a maintenance run, and carries out that run. If a part of the run fails, Run reports the
+// failure to the node and does not return it.
 func Run(ctx context.Context, node Node) error { return RunParallel(ctx, node, 1) }
 
 // RunParallel asks a node for its order and carries it out, like Run. A compaction rewrites up to parallelism groups of
@@ -125,7 +125,7 @@ func (w *worker) runPart(ctx context.Context, part Part) error {
 	return err
 }
 
-// call sends a call to the node. It returns a refusal as a skipError.
+// call sends c to the node. If the node refuses the call, the error is a skipError.
 func (w *worker) call(ctx context.Context, c *Call) (reply *Reply, err error) {
 	if w.lost == nil {
 		reply, w.lost = w.node(ctx, c)
@@ -144,7 +144,7 @@ func (w *worker) step(ctx context.Context, format string, args ...any) {
 	_, _ = w.call(ctx, &Call{Op: OpStep, Step: fmt.Sprintf(format, args...)})
 }
 
-// load reads the table, and confines the store to its folders.
+// load fetches the table from the node, and confines w.store to the table's directories.
 func (w *worker) load(ctx context.Context, op Op) (*table, error) {
 	reply, err := w.call(ctx, &Call{Op: op})
 	if err != nil {

@@ -88,8 +88,8 @@ func (w *worker) measure(ctx context.Context) (*state.TableUsage, error) {
 	return usage, nil
 }
 
-// findHolders walks the table once, and records the holder of each file. It also counts the files outside of the
-// table's folders, because the later listing does not include them.
+// findHolders walks the table once, and records why each file is still stored. It also counts the files outside of the table's directories,
+// because the caller later lists only those directories.
 func (w *worker) findHolders(ctx context.Context, y *tally) error {
 	snapshots, err := y.snapshotsByHolder(ctx)
 	if err != nil {

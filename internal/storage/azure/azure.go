@@ -59,7 +59,7 @@ func onlyIfAbsent() *blob.AccessConditions {
 	return &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}}
 }
 
-// verified returns a body for a request, and the checksum with which the store verifies it.
+// verified returns a reader for a request's body, together with the checksum that the store uses to verify the body.
 func verified(body []byte) (io.ReadSeekCloser, blob.TransferValidationType) {
 	sum := md5.Sum(body)
 	return streaming.NopCloser(bytes.NewReader(body)), blob.TransferValidationTypeMD5(sum[:])
@@ -209,7 +209,7 @@ func (a *dialect) Page(ctx context.Context, _ *storage.Budget, location, from st
 	return objects, valueOf(listed.NextMarker), nil
 }
 
-// valueOf returns the zero value for a field that a response lacks.
+// valueOf returns the value of an optional field of a response. If field is nil, the result is the zero value.
 func valueOf[T any](field *T) (value T) {
 	if field != nil {
 		value = *field

@@ -26,7 +26,7 @@ const (
 	azureVersion = "2021-12-02"
 )
 
-// Open opens the containers of roots.
+// Open returns a backend for the Azure containers that hold the locations in roots.
 func Open(cfg storage.Config, roots []string) (*storage.Bucket, error) {
 	endpoint, err := storage.CheckEndpoint("azure", cfg.Azure.Endpoint)
 	if err != nil {

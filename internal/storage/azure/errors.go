@@ -16,7 +16,7 @@ import (
 // would quote URLs, which may contain a signature.
 type azureTransport struct{ client *http.Client }
 
-// classifiedError carries an error of azureTransport through the library.
+// classifiedError marks an error from azureTransport, so that classifyAzblob can recognize the error when the Azure library returns it.
 type classifiedError struct{ error }
 
 // Do implements policy.Transporter.

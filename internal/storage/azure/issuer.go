@@ -94,7 +94,8 @@ func (a azureIssuer) sign(ctx context.Context, host string, values sas.BlobSigna
 	return values.SignWithUserDelegation(key)
 }
 
-// delegationKey returns a key with which the node signs in the name of its identity.
+// delegationKey requests a user delegation key from the storage account. The node uses that key to sign on behalf of the node's Entra ID
+// identity.
 func (a azureIssuer) delegationKey(ctx context.Context, host string, expires time.Time) (*service.UserDelegationCredential, error) {
 	token, err := a.tokens.Get(ctx)
 	if err != nil {

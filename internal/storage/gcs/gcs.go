@@ -50,7 +50,7 @@ func (g *dialect) request(ctx context.Context, method, path string, header http.
 		r.Header[name] = values
 	}
 	r.Header.Set("User-Agent", storage.UserAgent)
-	// Return objects as they are stored, even with a content encoding.
+	// Accept gzip, so that an object with a gzip content encoding arrives as it is stored, and is not decompressed.
 	r.Header.Set("Accept-Encoding", "gzip")
 	if g.tokens != nil {
 		token, err := g.tokens.Get(ctx)

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// googleSTS exchanges tokens for ones with fewer permissions.
+	// googleSTS is the URL of the service that exchanges a token for a token with fewer permissions (a downscoped token).
 	googleSTS = "https://sts.googleapis.com/v1/token"
 
 	// googleCloudScope is the scope of tokens that can be exchanged.

@@ -55,7 +55,8 @@ func (r *folderRemoval) remove(ctx context.Context, location string) error {
 	return err
 }
 
-// removeOne removes a directory if it is empty. It reports whether the location contains storage.KeepMarker.
+// removeOne removes the named directory if the directory is empty. It reports whether r.marker exists. If the marker exists, all directories
+// must be kept.
 func (r *folderRemoval) removeOne(root rootFolder, name string, _ *storage.Budget) (marked bool, _ error) {
 	if r.isMarked(root) {
 		return true, nil

@@ -51,7 +51,7 @@ func (r rootFolder) open(name string, flags int) (*os.File, error) {
 	return root.OpenFile(name, flags&^unix.O_DIRECTORY, 0)
 }
 
-// openWithoutLinks opens a canonical path beneath f, one entry after the other.
+// openWithoutLinks opens a canonical path beneath f. It opens one path segment at a time, and refuses symbolic links.
 func (f folder) openWithoutLinks(name string, flags int) (*os.File, error) {
 	first, rest, deeper := strings.Cut(strings.TrimLeft(name, "/"), "/")
 	opened, err := openAt(int(f.Fd()), first, flags|unix.O_NOFOLLOW, 0)
@@ -109,7 +109,8 @@ func newFile(name string, open func() (int, error)) (*os.File, error) {
 	return os.NewFile(uintptr(fd), name), nil
 }
 
-// uninterrupted repeats a system call that a signal has interrupted, which network file systems allow.
+// uninterrupted repeats a system call for as long as the call fails with EINTR. On network file systems, a signal can interrupt file
+// operations.
 func uninterrupted(call func() (int, error)) (int, error) {
 	for {
 		if n, err := call(); !errors.Is(err, unix.EINTR) {

@@ -28,7 +28,7 @@ import (
 const (
 	folderMode = 0o777
 	fileMode   = 0o666
-	// the part of them that a private store keeps
+	// privateMode masks the modes above if Config.Private is set.
 	privateMode = 0o700
 )
 
@@ -98,7 +98,7 @@ func (s *Backend) makeRoot(at string) error {
 	return s.syncs.close(folder{f})
 }
 
-// inRoot runs an attempt with the opened root and the location's path beneath it.
+// inRoot opens the store's root and calls the given function once. It passes the open root and the location's path relative to the root.
 func inRoot[T any](ctx context.Context, s *Backend, location string, size int64, attempt func(*os.Root, string, *storage.Budget) (T, error)) (T, error) {
 	open := func() (*os.Root, error) {
 		root, err := os.OpenRoot(s.path)
@@ -170,7 +170,7 @@ func (s *Backend) openFile(root rootFolder, name string) (*os.File, fs.FileInfo,
 	if s.noLinks {
 		open = folder(root).openWithoutLinks
 	}
-	// Otherwise opening a named pipe would wait for a writer forever.
+	// Without O_NONBLOCK, opening a named pipe would wait for a writer forever.
 	f, err := open(name, unix.O_RDONLY|unix.O_NONBLOCK)
 	if err != nil {
 		return nil, nil, notFoundBelowFile(err)
@@ -362,7 +362,7 @@ func folderRemoved(err error) error {
 	return err
 }
 
-// classifyFile gives an error of the file system its class.
+// classifyFile converts an error of the file system to an error class of package storage.
 func classifyFile(err error) error {
 	if err == nil || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrExists) || errors.Is(err, storage.ErrTooLarge) {
 		return err

@@ -29,8 +29,8 @@ type folderSync struct {
 	synced int64      // the requests that are served
 }
 
-// sync makes the directory's current entries durable. The function call performs the sync. It is not run if another caller's sync
-// has already covered these entries.
+// sync makes a directory's current entries durable by running the given function. If another caller's sync has already covered these entries,
+// sync skips the function.
 func (s *folderSyncs) sync(id inode, call func() error) error {
 	f := s.use(id)
 	defer s.leave(id, f)

@@ -58,7 +58,7 @@ func (s *Backend) writeSynced(in folder, name string, body [][]byte) error {
 	return nil
 }
 
-// bufferBytes is the size of a write. Smaller ones take more CPU.
+// bufferBytes is how many bytes are collected for one write system call. Smaller writes take more CPU.
 const bufferBytes = 256 << 10
 
 // writePieces writes the pieces of a file.

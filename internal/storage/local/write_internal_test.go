@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The test calls publishByRename directly, because the API never uses it on a file system that supports hard links.
+// publishByRename must never replace an existing file. The test calls publishByRename directly, because Put uses it only on file systems
+// without hard links.
 func TestClaimDoesNotReplace(t *testing.T) {
 	t.Parallel()
 	path := t.TempDir()

@@ -41,8 +41,8 @@ func Open(cfg storage.Config) (*Backend, error) {
 		Region:       s3Region(cfg.S3, endpoint),
 		BucketLookup: bucketLookup(cfg.S3, endpointURL(endpoint, secure)),
 		Transport:    anyRegion{client.Transport, creds},
-		// Disable the library's retries, because storage.Bucket retries by error class and within a time limit. After a
-		// failure the library still adds a short pause to its single attempt.
+		// Disable the library's retries, because storage.Bucket retries by error class and within a time limit. If the single attempt fails, the
+		// library still pauses briefly before it returns.
 		MaxRetries: 1,
 	})
 	if err != nil {
@@ -177,9 +177,9 @@ func newCredentials(cfg storage.S3Config, t storage.Timeouts) (*credentials.Cred
 	return credentials.New(&required{Chain: chain}), nil
 }
 
-// required is a chain of credential providers that fails if it finds no credentials. The library's own chain would send unsigned
-// requests instead, and the store would respond with "access denied". If a renewal fails, the chain keeps using the old credentials
-// while they are valid.
+// The type required is a chain of credential providers. If no provider has credentials, the chain fails. The library's own chain would send
+// unsigned requests instead, and the store would respond with "access denied". If a renewal fails, the old credentials stay in use until they
+// expire.
 type required struct {
 	*credentials.Chain
 	last  credentials.Value

@@ -176,8 +176,8 @@ func (d *dialect) Page(ctx context.Context, b *storage.Budget, location, from st
 			objects, last = nil, from
 			continue
 		}
-		// SeaweedFS lists folder by folder, so keys may be out of order. A page's last key must sort after its start
-		// key, or pages could repeat forever.
+		// SeaweedFS lists one directory after another, so keys may be out of order. The last key of a page must sort after the page's start key.
+		// Otherwise pages could repeat forever.
 		last = info.Key
 		if strings.HasSuffix(info.Key, "/") {
 			continue // a folder's marker

@@ -34,8 +34,8 @@ type stsIssuer struct {
 	runner    *storage.Runner
 	observe   func(string, time.Duration, error)
 	lifetime  atomic.Int64 // lifetime of the most recently issued credentials
-	// plainSince holds the Unix time at which the store refused the extended session policy but accepted the plain one.
-	// Read grants and write grants are tracked separately.
+	// plainSince holds the Unix time at which the store refused the extended session policy but accepted the plain one. The extended policy adds
+	// the actions that SeaweedFS needs. Read grants and write grants are tracked separately.
 	plainSince struct{ read, write atomic.Int64 }
 }
 

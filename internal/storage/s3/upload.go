@@ -33,7 +33,7 @@ func (d *dialect) StartUpload(ctx context.Context, location string) (storage.Tra
 
 func (t *transfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
 	sent, err := t.dialect.core.PutObjectPart(ctx, t.bucket, t.key, t.id, part.Number+1, bytes.NewReader(part.Body), int64(len(part.Body)),
-		// DisableContentSha256 only turns off the signing of each chunk.
+		// Despite its name, DisableContentSha256 only turns off chunked signing. The signature still covers the part's SHA-256.
 		minio.PutObjectPartOptions{Sha256Hex: sha256Of(part.Body), Md5Base64: storage.MD5(part.Body), DisableContentSha256: true})
 	return sent.ETag, classify(err)
 }
@@ -61,9 +61,9 @@ func (t *transfer) Abort(ctx context.Context) error {
 	return classify(t.dialect.core.AbortMultipartUpload(ctx, t.bucket, t.key, t.id))
 }
 
-// PutMultipart writes a small object to S3 through the parameter client. It uses a multipart upload with one part, as PyIceberg
-// does for all files. The location must be canonical. After a failure, PutMultipart aborts the upload through owner, because client
-// may lack the permission to abort.
+// PutMultipart writes a small object to S3 through the parameter client. It uses a multipart upload with one part, as PyIceberg does for all
+// files. The location must be canonical. After a failure, PutMultipart aborts the upload through the parameter owner, because the client's
+// credentials may not permit that.
 func PutMultipart(ctx context.Context, client, owner storage.Store, location string, body []byte) error {
 	writer, err := backendOf(client)
 	if err != nil {

@@ -117,7 +117,7 @@ func CanonicalObject(location string) (string, error) {
 	return strings.TrimSuffix(folder, "_") + tail, nil
 }
 
-// supported lists the schemes for errors.
+// supported lists the supported schemes, for use in error messages.
 const supported = "file://, s3://, gs:// or abfss://"
 
 // Scheme returns the scheme of a canonical location.

@@ -25,7 +25,7 @@ const (
 	publishInterval = time.Minute
 	pollInterval    = time.Second
 	publishTimeout  = 10 * time.Second
-	// lastTimeout limits the last publication, in Close. It is short, because all nodes may be stopping.
+	// lastTimeout limits how long Close tries to publish the final position. It is short, because all nodes may be stopping.
 	lastTimeout = time.Second
 	// maxRuns limits the number of processes whose positions are stored for one sink.
 	maxRuns = 256
@@ -130,7 +130,8 @@ func (p *Publisher) publish(ctx context.Context, timeout time.Duration, marks []
 	p.at = time.Now()
 }
 
-// setMark sets a position in the record of its sink.
+// setMark adds or updates the position m in rec, which holds the stored positions of one sink. It drops the positions of lines that the log no
+// longer keeps. It keeps at most maxRuns positions.
 func setMark(rec *state.AuditHeads, m audit.Mark, nowMs uint64) {
 	run := &state.AuditRun{Id: m.Run, First: m.First, Seq: m.Seq, Hash: m.Hash[:], TimeMs: nowMs}
 	if i := slices.IndexFunc(rec.Runs, func(r *state.AuditRun) bool { return r.Id == m.Run }); i >= 0 {

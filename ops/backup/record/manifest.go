@@ -1,5 +1,5 @@
-// Package record has the descriptions of backups that are stored and sent as JSON. Clients import it, so it needs only
-// the standard library.
+// Package record has the types that describe backups. Their values are stored and sent as JSON. Clients import this package, so it depends
+// only on the standard library.
 package record
 
 import (
@@ -10,7 +10,7 @@ import (
 // Manifest describes a snapshot and its object. It contains no secrets.
 type Manifest struct {
 	Format int `json:"format"`
-	// ID is the snapshot's name in its cluster's folder.
+	// ID is the snapshot's name in its cluster's directory.
 	ID        string `json:"id"`
 	ClusterID string `json:"cluster_id"`
 	Line      uint64 `json:"line,omitempty" doc:"Each revert of all machines begins a new line of backups. Missing for the first, 0."`

@@ -47,7 +47,7 @@ func run(args []string) error {
 	return server.ListenAndServe()
 }
 
-// provider extends the example's storage with tokens for service clients, and with rotating keys.
+// provider extends the storage of zitadel/oidc's example server with tokens for service clients, and with rotating keys.
 type provider struct {
 	*storage.Storage
 	tokenLifetime, keyLifetime time.Duration

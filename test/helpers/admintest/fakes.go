@@ -19,7 +19,7 @@ type FakeCluster struct {
 	Asked []string
 	// Elected is the leader that the fake reports after CatchUp was called.
 	Elected *string
-	// Transferred is called by Transfer.
+	// Transferred is an optional function. The method Transfer calls it.
 	Transferred func()
 }
 

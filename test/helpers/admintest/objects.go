@@ -17,8 +17,7 @@ const (
 	LabelsPath     = "/management/v1/labels"
 )
 
-// Paths in the namespace in which MakeTable and MakeView create their objects. The constants whose names begin with Client are
-// paths of the Iceberg REST API.
+// Paths for the objects that MakeTable and MakeView create. The constants with the prefix Client are paths of the Iceberg REST API.
 const (
 	TablesPath   = WarehousesPath + "/default/namespaces/a%1Fb.c/tables"
 	ClientTables = "/v1/default/namespaces/a%1Fb.c/tables"

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// NewAuthorizer returns an authorizer that reads its policies from the state. It calls view to get that state.
+// NewAuthorizer returns an authorizer that reads its policies from the state. The parameter view is a function that returns the state.
 func NewAuthorizer(t testing.TB, view func() (*state.View, error)) *authorizer.Authorizer {
 	t.Helper()
 	states := func(context.Context) (*state.View, error) { return view() }

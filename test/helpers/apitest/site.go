@@ -1,5 +1,5 @@
-// Package apitest helps to test the HTTP API: nodes that share one real state, an API
-// key for each group, and requests.
+// Package apitest helps to test the HTTP API. It provides nodes that share one real state, an API key for each group, and helpers that send
+// requests.
 package apitest
 
 import (
@@ -70,7 +70,7 @@ func NewSiteAt(t testing.TB, version uint32) *Site {
 // KeyOf returns the API key with the given name.
 func KeyOf(name string) string { return "fb_test_key_of_" + name }
 
-// GiveKey creates a key or changes its groups.
+// GiveKey creates an API key in the given groups. If the key already exists, GiveKey replaces the key's groups.
 func (s *Site) GiveKey(name string, groups ...string) {
 	s.T.Helper()
 	hash := authn.HashKey(KeyOf(name))

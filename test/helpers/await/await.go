@@ -17,8 +17,8 @@ const (
 	longestPause = 50 * time.Millisecond
 )
 
-// Check polls the function holds until it returns nil. If ctx ends first, the error names the awaited condition and includes the
-// last error that holds returned. Use Check in code without a testing.TB, or to set your own timeout.
+// Check calls the given function until the function returns nil. If ctx ends first, the error names the awaited condition and includes the
+// function's last error. Use Check in code without a testing.TB, or to set your own timeout.
 func Check(ctx context.Context, what string, holds func(context.Context) error) error {
 	began := time.Now()
 	for {
@@ -34,7 +34,7 @@ func Check(ctx context.Context, what string, holds func(context.Context) error) 
 	}
 }
 
-// Success calls the function holds until it returns nil. After Timeout, Success fails the test with the last error.
+// Success calls the given function until the function returns nil. After Timeout, Success fails the test with the last error.
 func Success(t testing.TB, what string, holds func() error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
@@ -44,7 +44,7 @@ func Success(t testing.TB, what string, holds func() error) {
 	}
 }
 
-// True calls holds until it returns true. After Timeout it fails the test.
+// True calls the given function until the function returns true. After Timeout, True fails the test.
 func True(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	Success(t, what, func() error {

@@ -28,7 +28,8 @@ type Box struct {
 	Shell
 	// Dir is a temporary directory with the same path on the host, in the box and on its machines.
 	Dir string
-	// Checkout is a copy of the working tree in Dir, with the binary under test in bin. Scripts start there.
+	// Checkout is the path of a copy of the working tree, below Dir. The copy's bin directory holds the binary under test. Scripts use Checkout
+	// as their working directory.
 	Checkout string
 
 	t        testing.TB
@@ -42,7 +43,7 @@ func New(t testing.TB) *Box {
 	if os.Geteuid() != 0 {
 		t.Fatal("the tests with containers need root")
 	}
-	// t.TempDir is too long for the paths of sockets.
+	// Don't use t.TempDir, because its path is too long for Unix sockets.
 	dir, err := os.MkdirTemp("", "floeberg-box-")
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +64,7 @@ func New(t testing.TB) *Box {
 	return b
 }
 
-// environment returns the variables of a shell. It passes on no credentials, proxies or addresses of the host.
+// environment returns the environment variables for a shell. They include none of the host's credentials, proxies or addresses.
 func (b *Box) environment() []string {
 	env := []string{
 		"PATH=" + b.path("bin") + ":" + filepath.Join(b.Checkout, "bin") + ":" + os.Getenv("PATH"),
@@ -106,7 +107,7 @@ func (b *Box) printLogs() {
 	}
 }
 
-// hold waits until the developer deletes a file.
+// hold creates a file, prints its path, and waits until the developer deletes the file.
 func (b *Box) hold() {
 	file := b.path("hold")
 	b.check(os.WriteFile(file, nil, 0o600))

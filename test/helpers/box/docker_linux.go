@@ -27,12 +27,12 @@ type Docker struct {
 	machine *Machine
 }
 
-// Image describes a local stand-in for an image of a registry. Each has BusyBox in /bin.
+// Image describes a locally built stand-in for an image from a registry. Each stand-in has BusyBox in /bin.
 type Image struct {
 	// Binaries are installed in /usr/bin. Each entry is either the name of a binary that test/tools/runtimes.sh installs,
 	// or a path below the tools directory or Box.Dir.
 	Binaries []string
-	// Setup is a script whose working directory becomes the root of the image.
+	// Setup is a script that runs in the directory that becomes the root of the image.
 	Setup string
 	// Changes are instructions of a Containerfile, such as "USER 99".
 	Changes []string

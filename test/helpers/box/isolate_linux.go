@@ -22,7 +22,7 @@ func isolate(cmd *exec.Cmd) (stop func() error, err error) {
 		return nil, err
 	}
 	cmd.Stderr = cmd.Stdout
-	// The script must survive a signal to the test's process group, to clean up.
+	// Start the script in its own session. It must survive a signal to the test's process group, so that it can clean up.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return nil, err

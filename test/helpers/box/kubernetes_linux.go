@@ -90,8 +90,7 @@ func (b *Box) startKubernetes(workstation *Docker, addresses network) *Kubernete
 	return k
 }
 
-// serverCommand returns the command line for a script that starts Kubernetes components. It appends the directory for their logs as the last
-// argument.
+// serverCommand returns the command line for a script that starts Kubernetes components. The last argument is the box's log directory.
 func (k *Kubernetes) serverCommand(script string, args ...string) string {
 	return fmt.Sprintf("PATH=%s:$PATH bash %s %s %s", quote(k.binaries), quote(k.box.script(script)), quote(args...), quote(k.box.path("logs")))
 }

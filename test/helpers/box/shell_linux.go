@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// awaitTimeout only ends a test that would hang.
+	// awaitTimeout is the time limit of Await. The limit is generous, because its only purpose is to end a test that would hang.
 	awaitTimeout = 5 * time.Minute
 	// awaitPause is long, because each attempt starts processes.
 	awaitPause = time.Second
@@ -107,7 +107,7 @@ func (s Shell) Await(what, script string) (out string) {
 	return out
 }
 
-// Start runs a script in the background. If the test fails, it logs the end of the script's output.
+// Start runs a script in the background. If the test fails, the end of the script's output appears in the test log.
 func (s Shell) Start(name, script string) {
 	s.box.t.Helper()
 	log := s.box.path("logs", s.name+"-"+name+".log")

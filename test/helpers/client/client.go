@@ -91,8 +91,8 @@ type Response struct {
 	// URL is the node that responded. Attempts counts the nodes that were asked.
 	URL      string
 	Attempts int
-	// Unsure is true if a connection broke after an earlier attempt was sent: that node may still
-	// carry out the request.
+	// Unsure is true if an earlier attempt was sent and its connection then broke. The node that received that attempt may still carry out the
+	// request.
 	Unsure bool
 }
 
@@ -172,7 +172,7 @@ func (c *Client) DoAt(ctx context.Context, i int, r Request) (*Response, error) 
 		}
 		last, unsure = err, unsure || sent
 		i++
-		// All nodes refused the connection: pause before the next round.
+		// After every node has failed once, pause before the next round.
 		if attempt%len(c.options.URLs) == 0 {
 			select {
 			case <-ctx.Done():

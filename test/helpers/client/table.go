@@ -86,7 +86,8 @@ func (t *Table) Append(branch string, id int64) (requirements, updates []Object)
 		}
 }
 
-// AssertRef requires that a branch points to a snapshot, or does not exist if id is 0.
+// AssertRef returns the commit requirement that a branch points to the snapshot id. If id is 0, the requirement is that the branch does not
+// exist.
 func AssertRef(branch string, id int64) Object {
 	o := Object{"type": "assert-ref-snapshot-id", "ref": branch, "snapshot-id": nil}
 	if id != 0 {

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// Request sends an HTTP request with a key on a new connection. If there is no complete response, it returns the status
-// 0 and the error's text.
+// Request sends an HTTP request on a new connection, and authenticates with the given API key. If there is no complete response, Request
+// returns the status 0 and the error's text.
 func Request(t *testing.T, key, method, url, body string) (code int, response string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)

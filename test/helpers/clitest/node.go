@@ -23,8 +23,8 @@ type Node struct {
 	Key string
 }
 
-// StartNode starts a cluster of one node in this process, and stops it when the test ends. The settings are pairs of a
-// name and a value. Like every new cluster, it uses the newest command format.
+// StartNode starts a cluster of one node in this process, and stops it when the test ends. The settings are pairs of a flag name and a value.
+// Like every new cluster, this cluster uses the newest format for its Raft commands.
 func StartNode(t *testing.T, settings ...string) *Node {
 	t.Helper()
 	n := &Node{Root: filepath.Join(t.TempDir(), "warehouse"), Key: AdminKey}

@@ -50,8 +50,8 @@ func (n *Node) CommitSnapshot(t *testing.T, table string, id int, summary string
 		time.Now().UnixMilli(), n.StubManifestList(t, table, id), summary))
 }
 
-// StubManifestList writes an empty file as a snapshot's manifest list, and returns its location. The table must be in the namespace "a". An undrop
-// checks that this file exists.
+// StubManifestList writes an empty file as a snapshot's manifest list, and returns the file's location. The table must be in the namespace
+// "a". Tests need the file because undropping a table checks that the manifest list exists.
 func (n *Node) StubManifestList(t *testing.T, table string, id int) string {
 	t.Helper()
 	var shown client.Table

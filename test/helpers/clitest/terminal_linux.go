@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
-// AtTerminal runs a command line in a child process on a pseudo-terminal, and returns its exit code and its output. If
-// response is not empty, it waits for a confirmation prompt and types the response.
+// AtTerminal runs a command line in a child process on a pseudo-terminal, and returns the exit code and the output. If the response argument
+// is not empty, AtTerminal waits for a confirmation prompt and types that response.
 func AtTerminal(t *testing.T, response string, args ...string) (code int, seen string) {
 	t.Helper()
 	self, err := os.Executable()

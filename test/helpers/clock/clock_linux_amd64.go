@@ -132,8 +132,8 @@ func symbol(image []byte, name string) (int, error) {
 	return 0, fmt.Errorf("the vDSO has no %s", name)
 }
 
-// stopped stops the process, calls f, and resumes the process. Since f overwrites the code at the address entry, stopped retries until it has
-// stopped the process with no thread inside that code.
+// stopped stops the process, calls f, and resumes the process. The function f overwrites the code at the given address. If a thread has
+// stopped inside that code, stopped resumes the process without calling f, and tries again.
 func stopped(pid int, entry int64, f func() error) error {
 	for range 100 {
 		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
@@ -151,8 +151,8 @@ func stopped(pid int, entry int64, f func() error) error {
 	return errors.New("a thread was always reading the clock")
 }
 
-// standsClear waits until all threads have stopped. It reports whether a jump instruction can safely be written at the address entry, which is the
-// case if no thread has stopped inside the bytes to be overwritten.
+// standsClear waits until all threads have stopped. It reports whether a jump instruction can safely be written at the given address. The
+// write is safe if no thread has stopped inside the bytes that the jump will overwrite.
 func standsClear(pid int, entry int64) (bool, error) {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/syscall", pid))
 	if err != nil {

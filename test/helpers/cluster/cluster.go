@@ -30,8 +30,8 @@ type Cluster struct {
 // KeepEnv names the environment variable that keeps the clusters' directories after the tests, for debugging.
 const KeepEnv = "FLOEBERG_TEST_KEEP"
 
-// Start starts a cluster and waits until every node is ready. The cluster is closed when the test ends. If the test fails,
-// it prints the end of each log.
+// Start starts a cluster and waits until every node is ready. The cluster is closed when the test ends. If the test fails, the end of each
+// node's log appears in the test output.
 func Start(t testing.TB, o Options) *Cluster {
 	t.Helper()
 	c, err := Launch(o)

@@ -11,13 +11,14 @@ import (
 type Release struct {
 	// Number is the release number that users see. Commit is the Git commit that the release is built from.
 	Number, Commit string
-	// Version is the newest command version that the release supports.
+	// Version is the newest format version of Raft commands that the release supports.
 	Version uint32
 	// Binary returns the path of the release's binary.
 	Binary func() (string, error)
 }
 
-// These are the past releases. Every later version must open their data, and upgrade their clusters node by node.
+// These are the past releases. Every later release must be able to open the data directory of a past release. It must also be able to replace
+// a past release in a cluster, one node at a time.
 var (
 	FirstRelease  = newRelease("0.1", "5c24079", 1)
 	SecondRelease = newRelease("0.2", "3241406", 2)

@@ -303,7 +303,7 @@ func (c *Cluster) Move(i int) {
 	c.nodes[i].cluster = c.newAddress()
 }
 
-// Leader waits until one running node leads and returns it.
+// Leader waits until a running node is the leader and is ready. It returns that node's index.
 func (c *Cluster) Leader() int {
 	c.t.Helper()
 	leader := -1

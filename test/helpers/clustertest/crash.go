@@ -38,7 +38,7 @@ func (c *Cluster) KillNodes(nodes ...int) {
 			crashed = append(crashed, i)
 		}
 	}
-	// Disconnect the nodes. Their files were just copied, so a write that they acknowledged from now on would be missing from the copies.
+	// Disconnect the nodes, so that they acknowledge no more writes. Such writes would be missing from the copies that were just made.
 	for _, i := range crashed {
 		c.Network.disconnect(c.Address(i))
 	}
@@ -74,6 +74,6 @@ func (c *Cluster) CopyDir(i int, to string) {
 // because virtual time advances only when all goroutines are blocked. No other timer fires after just one nanosecond, so only the caller wakes up.
 func awaitStillness() { time.Sleep(time.Nanosecond) }
 
-// crashDir returns the directory for a copy of the node's files from the time of the crash. The copy replaces the original files once the node has
-// closed them.
+// crashDir returns the directory that receives a copy of the node's files when the node crashes. After the node has closed the original files,
+// the copy replaces them.
 func (m *member) crashDir() string { return m.dir + ".crash" }

@@ -49,8 +49,8 @@ func (d *delayedDisk) set(takes time.Duration) {
 	d.takes, d.changed = takes, make(chan struct{})
 }
 
-// Do implements cluster.DiskWatch. It skips the real sync of a disk probe, because that sync would take longer than
-// simulating everything else in a virtual second.
+// Do implements cluster.DiskWatch. A node periodically probes its disk with a sync, and Do skips that sync. One real sync would take longer
+// than simulating a whole second of the cluster's other work.
 func (d *delayedDisk) Do(a disk.Access, do func() error) error {
 	return d.Watch.Do(a, func() error {
 		d.wait()

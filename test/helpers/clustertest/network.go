@@ -112,7 +112,7 @@ func (n *Network) disconnect(address string) {
 	n.closeConns(address)
 }
 
-// closeConns closes an address's ends of all connections. The caller holds n.mu.
+// closeConns closes all connections at the given address. It closes only the ends that belong to this address. The caller holds n.mu.
 func (n *Network) closeConns(address string) {
 	for c := range n.conns {
 		if c.local == addr(address) {

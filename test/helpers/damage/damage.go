@@ -84,7 +84,8 @@ func (l Loss) changes(dir, old string) (bool, error) {
 	return !bytes.Equal(data, l.Kind.remaining(data)), err
 }
 
-// differs reports whether the path old exists, and its file or directory differs from the one at the path present.
+// differs reports whether the files or directories at two paths have different contents. If the first path does not exist, differs returns
+// false.
 func differs(old, present string) (bool, error) {
 	was, err := read(old)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -55,8 +55,8 @@ func mount(dir, contents string) (*Disk, error) {
 	}
 	d := &Disk{Dir: dir}
 	second := time.Second
-	// Mount briefly opens a file of the disk without O_CLOEXEC. A process that starts meanwhile would inherit the file
-	// and keep the disk busy.
+	// Keep other goroutines from starting processes during fs.Mount, which briefly opens a file of the disk without O_CLOEXEC. A new process
+	// would inherit the file and keep the disk busy.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	d.server, err = fs.Mount(dir, &node{root.(*fs.LoopbackNode), &d.state}, &fs.Options{

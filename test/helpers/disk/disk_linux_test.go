@@ -176,8 +176,8 @@ func TestMapped(t *testing.T) {
 	}
 }
 
-// TestMountBesideStarts mounts disks while other tests start processes. A process that inherits a file of a disk keeps
-// the disk busy.
+// TestMountBesideStarts mounts disks while another goroutine starts processes. It checks that no process inherits an open file of a disk,
+// because such a file would keep the disk busy.
 func TestMountBesideStarts(t *testing.T) {
 	dir := t.TempDir()
 	var children []*exec.Cmd

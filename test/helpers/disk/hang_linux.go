@@ -13,7 +13,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// hangs reports whether requests for the file wait. The empty path is the disk itself.
+// hangs reports whether requests for the file must hang. The empty path stands for the disk itself.
 func (f Faults) hangs(file string) bool {
 	if !f.Hangs || f.Only == "" {
 		return f.Hangs
@@ -26,8 +26,8 @@ func (f Faults) hangs(file string) bool {
 	return false
 }
 
-// hang blocks while the Hangs fault applies to the file. It returns an error if the calling process was killed meanwhile. A
-// cancelled ctx alone does not indicate a kill: any signal cancels it, and Go processes often send signals to themselves.
+// hang blocks while the Hangs fault applies to the file. If the calling process is killed meanwhile, hang returns an error. A cancelled ctx
+// alone does not indicate a kill: any signal cancels ctx, and Go processes often send signals to themselves.
 func (s *state) hang(ctx context.Context, file string) syscall.Errno {
 	for first := true; ; first = false {
 		s.mu.Lock()

@@ -25,9 +25,10 @@ type Log struct {
 	machine *fsm.Machine
 	mu      sync.Mutex
 	index   uint64
-	// Clock returns the steady time in milliseconds; see calendar.Calendar. Default: this machine's time.
+	// Clock returns the steady time in milliseconds. Steady time never jumps or goes back. Default: this machine's time.
 	Clock func() uint64
-	// ClocksAhead is how far the nodes' clocks have jumped ahead of replicated time, in milliseconds.
+	// ClocksAhead is how far the nodes' clocks have jumped ahead of replicated time, in milliseconds. Replicated time is the cluster's date,
+	// which users see.
 	ClocksAhead atomic.Int64
 }
 
@@ -134,7 +135,8 @@ func (l *Log) NowMs() uint64 { return l.Calendar().Time(l.SteadyMs()) }
 // Calendar returns the mapping from steady time to replicated time.
 func (l *Log) Calendar() calendar.Calendar { return l.machine.Calendar() }
 
-// LeapMs returns the replicated time plus ClocksAhead, or 0 if ClocksAhead is 0.
+// LeapMs returns the time that the nodes' clocks show after a jump: the replicated time plus ClocksAhead. If ClocksAhead is 0, LeapMs returns
+// 0.
 func (l *Log) LeapMs() uint64 {
 	if by := l.ClocksAhead.Load(); by != 0 {
 		return l.NowMs() + uint64(by)

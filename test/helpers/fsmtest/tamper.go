@@ -51,7 +51,7 @@ func addToChecksum(db *pebble.DB, key, value []byte) error {
 	return errors.Join(closer.Close(), db.Set(position, raw, pebble.Sync))
 }
 
-// silent discards the engine's log lines.
+// silent discards Pebble's log lines.
 type silent struct{}
 
 func (silent) Infof(string, ...any)  {}

@@ -17,7 +17,7 @@ const (
 
 // Operation is one request and its response.
 type Operation struct {
-	// Client sent the request. A client sends one request at a time.
+	// Client identifies the client that sent the request. A client sends one request at a time.
 	Client int
 	// Entity is the table or name.
 	Entity string
@@ -39,8 +39,8 @@ type Outcome int
 const (
 	// Done means that the operation was done, or that a looked-up name exists.
 	Done Outcome = iota
-	// Refused means that the operation was not done because of the state: a conflict, or a name
-	// that exists or is missing.
+	// Refused means that the catalog's state did not allow the operation. An append had a conflict, a create found that the name already exists,
+	// or a drop or lookup found that the name is missing.
 	Refused
 	// Unknown means that the operation may have been done, or may still be done.
 	Unknown

@@ -19,8 +19,8 @@ type Options struct {
 	Namespace string
 	// Tables is the number of tables that all workers share; the default is 4.
 	Tables int
-	// Names is the number of names that are created and dropped. The default is 6; a negative
-	// number disables them.
+	// Names is the number of table names under which the workers create and drop tables. The default is 6. If Names is negative, the workers
+	// create and drop no tables.
 	Names int
 	// Keyless sends no Idempotency-Key, as old clients do. The outcome of a change is then
 	// unknown if its connection breaks.
@@ -86,8 +86,8 @@ func (l *Load) Namespace() string { return l.options.Namespace }
 // Tables returns the names of the shared tables.
 func (l *Load) Tables() []string { return l.tables }
 
-// Go starts workers that send requests through a client until ctx ends. The workers still finish their requests in flight, because the history needs
-// the outcomes.
+// Go starts workers that send requests through a client until ctx ends. After ctx ends, the workers still finish their requests in flight,
+// because the history needs the outcomes.
 func (l *Load) Go(ctx context.Context, c *client.Client, workers int) {
 	for range workers {
 		w := l.worker(c)

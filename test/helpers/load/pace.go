@@ -18,8 +18,8 @@ func (l *Load) Burst() (end func()) {
 	return sync.OnceFunc(func() { l.bursts.Add(-1) })
 }
 
-// AwaitProgress waits until enough writes and reads that began after the call have succeeded. Meanwhile, the workers send
-// without pauses.
+// AwaitProgress waits until enough new writes and reads have succeeded. It counts only requests that begin after AwaitProgress is called.
+// Meanwhile, the workers send without pauses.
 func (l *Load) AwaitProgress(ctx context.Context) error {
 	defer l.Burst()()
 	began := time.Now()

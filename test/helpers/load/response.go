@@ -21,8 +21,8 @@ type response struct {
 // reading is the classification of a response.
 type reading struct {
 	code string // the key in Report.Codes
-	// good is true for the responses of a healthy cluster. wrong is set if no node may ever give this response. All other
-	// responses are errors that are allowed during a fault.
+	// If a healthy cluster may give this response, the field "good" is true. If no node may ever give this response, the field "wrong" says why.
+	// All other responses are errors that are allowed during a fault.
 	good  bool
 	wrong string
 

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/history"
 )
 
-// TestReading checks how responses are interpreted: a bug would let wrong responses pass in all tests that use a load.
+// TestReading checks how responses are classified. A bug in the classification would let wrong responses pass in every test that uses this
+// package.
 func TestReading(t *testing.T) {
 	t.Parallel()
 	retry := http.Header{"Retry-After": {"1"}}

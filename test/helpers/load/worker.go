@@ -23,7 +23,8 @@ type worker struct {
 	known map[string]*client.Table // each table as this worker last saw it
 }
 
-// run sends requests until ctx ends: half of them to the tables, half to the names.
+// run sends requests until ctx ends. Three in five requests commit to a shared table or load one. The other requests create, drop or look up a
+// table name.
 func (w *worker) run(ctx context.Context) {
 	l := w.of
 	for ctx.Err() == nil {
@@ -68,8 +69,8 @@ func (w *worker) load(ctx context.Context, name string) *client.Table {
 	return table
 }
 
-// append commits a snapshot on top of the table version that this worker saw last. That version may be stale, so conflicts are as frequent as with
-// engines.
+// append commits a snapshot on top of the table version that this worker saw last. This version may be stale, so the worker gets conflicts as
+// often as a real engine would.
 func (w *worker) append(ctx context.Context, name string) bool {
 	table := w.known[name]
 	delete(w.known, name)
@@ -114,8 +115,8 @@ func (w *worker) dropOrLook(ctx context.Context, name string) bool {
 	return good
 }
 
-// ask sends one request and records its response. The returned response is nil unless the operation succeeded. good is
-// true if the operation succeeded, or was refused because of the catalog's state, as in a conflict.
+// ask sends one request and records its response. The returned response is nil unless the operation succeeded. The second result is true if
+// the operation succeeded, or if the catalog's state did not allow the operation, as in a conflict.
 func (w *worker) ask(ctx context.Context, op history.Operation, r client.Request) (res *client.Response, good bool) {
 	l := w.of
 	if l.options.Keyless {

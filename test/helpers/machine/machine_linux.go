@@ -29,7 +29,8 @@ md5sum <root/etc/hostname | cut -c -32 >root/etc/machine-id
 exec systemd-nspawn --quiet --directory root --machine "$name" --boot --keep-unit --register=no --console=pipe --resolv-conf=off \
 	--timezone=off --link-journal=no --capability=CAP_NET_ADMIN systemd.mask=timers.target systemd.mask=console-getty.service`
 
-// dropAddresses removes the virtual IPs, which would outlive the machine in its network namespace.
+// dropAddresses is a script that removes the virtual IPs from a machine's network namespace. Without it, these addresses would remain after
+// the machine is powered off.
 const dropAddresses = `ip -4 -oneline address show scope global | while read -r _ device _ address _; do
 	[ "${address%/*}" = "$0" ] || ip address delete "$address" dev "$device"
 done`
@@ -48,7 +49,8 @@ type Machine struct {
 	systemd   string // its process id
 }
 
-// Start boots a new machine, which runs until the test ends. A failed test logs its journal.
+// Start boots a new machine, which runs until the test ends. If the test fails, the end of the machine's systemd journal appears in the test
+// log.
 func Start(t testing.TB, host *network.Host, name string) *Machine {
 	t.Helper()
 	if _, err := exec.LookPath("systemd-nspawn"); err != nil {

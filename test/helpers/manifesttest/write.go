@@ -1,5 +1,5 @@
-// Package manifesttest writes manifests and manifest lists for tests. They have format
-// version 2, an unpartitioned table and the required fields.
+// Package manifesttest writes manifests and manifest lists for tests. The files use format version 2, describe an unpartitioned table, and
+// have the required fields.
 package manifesttest
 
 import (

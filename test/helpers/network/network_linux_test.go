@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// echo returns everything that it receives on a port of a host.
+// echo starts a TCP server on a host, and returns the server's address. The server sends back everything that it receives.
 func echo(t *testing.T, h *Host) (address string) {
 	t.Helper()
 	var listener net.Listener
@@ -75,7 +75,7 @@ func TestNetwork(t *testing.T) {
 	}
 	responded := func(what string, conn net.Conn) time.Duration {
 		t.Helper()
-		// TCP doubles its retransmission timeout after each attempt: ten attempts take more than a minute.
+		// The timeout is long, because TCP doubles its retransmission timeout after each attempt. Ten attempts take more than a minute.
 		took, err := ask(t, conn, 2*time.Minute)
 		if err != nil {
 			t.Errorf("%s: %v", what, err)

@@ -36,8 +36,8 @@ type Service struct {
 	exited chan struct{}
 }
 
-// Serve runs a service on a loopback port until the test ends. It returns when the URL from health responds with the expected status. Choose a URL
-// and a status that only this service matches, in case another server has taken the port.
+// Serve runs a service on a loopback port until the test ends. The function health returns a URL and a status, and Serve waits until the URL
+// responds with that status. Another server may have taken the port, so choose a URL and a status that only this service matches.
 func Serve(t testing.TB, name string, command func(port int) *exec.Cmd, health func(port int) (url string, status int)) *Service {
 	t.Helper()
 	number, err := port.Take()
@@ -80,8 +80,8 @@ func (s *Service) Freeze(t testing.TB) {
 	await.True(t, s.name+" to stop after SIGSTOP", func() bool { return s.stopped(t) })
 }
 
-// stopped reports whether every thread of the process is stopped. The state is the field after the
-// command name in /proc.
+// stopped reports whether every thread of the process is stopped. It reads each thread's stat file in /proc, where the thread's state follows
+// the command name.
 func (s *Service) stopped(t testing.TB) bool {
 	t.Helper()
 	s.mu.Lock()

@@ -24,8 +24,9 @@ type Row struct {
 	Data *string `parquet:"data,optional,id(2)"`
 }
 
-// Overwrite writes the rows to one Parquet file in directory, or in the table's location if directory is "". It returns the
-// body of a commit that makes this file the table's only data file, with the partition value 120.
+// Overwrite writes the rows to one Parquet file in the given directory. The directory "" stands for the table's location. Overwrite returns
+// the body of a commit that makes this file the table's only data file. If the table is partitioned, each partition field of the file has the
+// value 120.
 func Overwrite[T any](t testing.TB, table *client.Table, directory string, rows ...T) client.Object {
 	t.Helper()
 	check := func(err error) {

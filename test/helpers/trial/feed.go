@@ -15,11 +15,12 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// Follow starts a consumer of the change feed, which polls the nodes in turn. The consumer lists the load's tables at a starting point in time, and
-// then tracks their snapshots from the events alone.
+// Follow starts a consumer of the change feed. The consumer polls the nodes in turn. It lists the load's tables once at the start, and then
+// tracks their snapshots from the events alone.
 //
-// Call the returned function after Verify. The function waits for the last event, and compares the consumer's copy of the tables with the catalog.
-// It also checks that each node still lists the same tables for the starting point.
+// Call the returned function after Verify. The function waits for the last event, and compares the consumer's copy of the tables with the
+// catalog. It also asks each running node for the tables as of the consumer's start, and checks that the names match the consumer's first
+// listing.
 func (tr *Trial) Follow() (verify func()) {
 	tr.t.Helper()
 	c := &consumer{client: tr.cluster.Client(), namespace: tr.Load.Namespace(), seen: map[string]bool{}}
@@ -128,7 +129,7 @@ func (c *consumer) next(ctx context.Context, wait string) ([]event, error) {
 	return page.Events, nil
 }
 
-// apply updates the consumer's copy with an event. It fails if the event is inconsistent with the earlier events.
+// apply applies events to the consumer's copy of the tables. It fails if an event is inconsistent with the earlier events.
 func (c *consumer) apply(events []event) error {
 	for _, e := range events {
 		name := e.Operation.Identifier.Name

@@ -57,8 +57,8 @@ func Start(t testing.TB, containers ...string) *Server {
 		cmd.Dir = folder
 		return cmd
 	}, func(port int) (string, int) {
-		// The server refuses an unsigned request with 403. Another server would not know the
-		// account.
+		// The health check expects 403, which is Azurite's response to an unsigned request for its own account. If another server has taken the
+		// port, that server does not know the account and returns a different status.
 		return fmt.Sprintf("http://127.0.0.1:%d/%s/health?restype=container", port, s.Account), http.StatusForbidden
 	})
 	s.Endpoint = "http://" + s.Address() + "/" + s.Account

@@ -1,6 +1,5 @@
-// Package dexserver runs Dex, an OpenID Connect provider, on a free loopback port and in
-// memory. It issues tokens with the groups of a person, and rotates its signing key while it
-// runs.
+// Package dexserver runs Dex, an OpenID Connect provider, on a free loopback port. Dex keeps its state in memory. It issues tokens that
+// contain the user's groups, and rotates its signing key while it runs.
 package dexserver
 
 import (

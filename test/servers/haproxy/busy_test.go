@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// TestBusyNode sends request bodies to a node that is slow to read them. A large body fills the node's TCP receive window,
-// and HAProxy's tcp-ut timeout would mistake that for a dead machine.
+// TestBusyNode checks that requests succeed through HAProxy even if the node is slow to read their bodies. A large body fills the node's TCP
+// receive window. HAProxy's TCP user timeout (tcp-ut) must not mistake the full window for a dead machine.
 func TestBusyNode(t *testing.T) {
 	t.Parallel()
 	const busyFor = 5 * time.Second // the fault itself: longer than tcp-ut

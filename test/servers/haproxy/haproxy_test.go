@@ -22,8 +22,9 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// lostNodes are three fake nodes. The first node that gets a request dies before it responds. All nodes still pass the health check, so HAProxy
-// learns of the failure only from the broken connection. The query parameter "status" chooses the response's status.
+// lostNodes are three fake nodes. If a request's path starts with /lost/, the first node that gets the request breaks the connection without a
+// response. All nodes still pass the health check, so HAProxy learns of the failure only from the broken connection. The query parameter
+// "status" chooses the response's status.
 type lostNodes struct {
 	addresses [3]string
 	listeners [3]net.Listener
@@ -102,9 +103,9 @@ func reset(t *testing.T, conn net.Conn) {
 	closed(t, conn)
 }
 
-// TestNodeLostInARequest loses a node after it received a request. The request goes to another node, and the client
-// notices nothing. A change that is too large for HAProxy's buffer is sent once, and the response says that its outcome
-// is unknown.
+// TestNodeLostInARequest makes a node fail after the node has received a request. HAProxy must send the request to another node, and the
+// client must notice nothing. If a change is too large for HAProxy's buffer, HAProxy must not resend the change, and must report an unknown
+// outcome.
 func TestNodeLostInARequest(t *testing.T) {
 	t.Parallel()
 	for how, lose := range map[string]func(*testing.T, net.Conn){"closed": closed, "reset": reset} {
@@ -220,7 +221,8 @@ func TestRefusalAfterALoss(t *testing.T) {
 	}
 }
 
-// TestAllNodesLostInAChange loses all nodes after one has received a change.
+// TestAllNodesLostInAChange makes all nodes fail after one of them has received a change. HAProxy must report to the client that the outcome
+// of the change is unknown.
 func TestAllNodesLostInAChange(t *testing.T) {
 	t.Parallel()
 	all := make(chan *lostNodes, 1)

@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// TestHungNode pauses a node's process, while the kernel still accepts requests for that node. The other nodes must carry out these requests.
+// TestHungNode pauses a node's process. The kernel still accepts connections for the paused node, so HAProxy sends requests there. The test
+// checks that the other nodes carry out these requests.
 func TestHungNode(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 3})

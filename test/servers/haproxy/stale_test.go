@@ -94,7 +94,7 @@ func TestStaleReads(t *testing.T) {
 	check(t, machineOf(p).DisableStaleReads(t.Context()))
 	wantRefused(load)
 
-	// No request passes HAProxy between the two outages.
+	// Stale reads must end when a node becomes ready again, even if no request passes through HAProxy before the next outage.
 	check(t, enableStaleReads(t, p))
 	returns := p.Logged("is UP, reason")
 	check(t, c.Nodes[1].Start())
@@ -106,8 +106,8 @@ func TestStaleReads(t *testing.T) {
 	wantRefused(load)
 }
 
-// If a restored cluster replaces a node's cluster, the node's /ready endpoint fails even the health check for stale reads. HAProxy must then stop
-// serving stale reads.
+// HAProxy must stop serving stale reads if the node fails the health check for stale reads. A real node fails this check after a restored
+// cluster has replaced the node's own cluster.
 func TestStaleReadsEndWhenTheNodeRefuses(t *testing.T) {
 	t.Parallel()
 	var replaced atomic.Bool

@@ -56,7 +56,7 @@ func (m *Metastore) lockState(l Lock) thrift.Value {
 	return thrift.I32(acquired)
 }
 
-// lockResult is like result, for the calls about locks.
+// lockResult handles the calls about locks, and returns the body of the reply. For an unknown method, it returns nil.
 func (m *Metastore) lockResult(method string, request thrift.Struct) thrift.Struct {
 	id := request[1].Int()
 	switch method {

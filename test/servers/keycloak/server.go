@@ -86,7 +86,7 @@ func (s *Server) JoinAsService(t testing.TB, realm, client, group string) {
 	s.Administer(t, http.MethodPut, "/"+realm+"/users/"+find("/users?exact=true&username=service-account-"+client)+"/groups/"+find("/groups?search="+group), "")
 }
 
-// Administer sends JSON to a path below /admin/realms. If the request creates an object, it returns the object's id.
+// Administer sends JSON to a path below /admin/realms. If the request creates an object, Administer returns the object's id.
 func (s *Server) Administer(t testing.TB, method, below, body string) string {
 	t.Helper()
 	header, _ := s.send(t, method, "/admin/realms"+below, body, s.asAdmin(t))

@@ -21,7 +21,7 @@ const Version = "v3.52.0"
 
 // The configuration of the server.
 const (
-	// Client asks for tokens and is their audience.
+	// Client is the id of the OAuth client that requests tokens. It is also the audience of these tokens.
 	Client = "web"
 	// Subject is the user id in the tokens.
 	Subject = "id1"

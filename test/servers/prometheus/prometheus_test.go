@@ -52,8 +52,8 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestDashboard checks for mistakes that Grafana does not report: overlapping panels, which Grafana silently moves, and panels with equal ids, which
-// break.
+// TestDashboard checks the dashboard for mistakes that Grafana does not report. If panels overlap, Grafana silently moves them. If two panels
+// have the same id, they don't work.
 func TestDashboard(t *testing.T) {
 	t.Parallel()
 	panels := prometheus.Dashboard(t)

@@ -28,7 +28,7 @@ type Fault struct {
 	// Every limits the fault to every nth request that matches Methods and Path; 0 selects all of them.
 	Every int
 
-	// The first of the following fields that is set takes effect.
+	// If several of the following fields are set, only the first one takes effect.
 
 	// Reset breaks the connection. The store does not get the request.
 	Reset bool
@@ -41,7 +41,7 @@ type Fault struct {
 	Delay time.Duration
 }
 
-// about reports whether the fault affects a request.
+// about reports whether a request matches the fault's Methods and Path.
 func (f Fault) about(r *http.Request) bool {
 	return (len(f.Methods) == 0 || slices.Contains(f.Methods, r.Method)) && (f.Path == nil || f.Path.MatchString(r.URL.Path))
 }
@@ -187,7 +187,7 @@ func (p *Proxy) land(r *http.Request, body []byte, after time.Duration) {
 	_ = response.Body.Close()
 }
 
-// pass sends a request to the store and returns the response.
+// pass sends a request to the store, and copies the store's response to the client.
 func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, body []byte) {
 	response, err := p.forward(r.Context(), r, body)
 	if err != nil {
@@ -209,7 +209,7 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, body []byte) {
 	}
 }
 
-// forward sends a request with its original host.
+// forward sends a request to the store. It keeps the original Host header, so that the request's signature stays valid.
 func (p *Proxy) forward(ctx context.Context, r *http.Request, body []byte) (*http.Response, error) {
 	out := r.Clone(ctx)
 	out.RequestURI = ""
@@ -235,7 +235,7 @@ func reset(w http.ResponseWriter) {
 	_ = conn.Close()
 }
 
-// wait reports false if ctx ends before the time has passed.
+// wait sleeps for d and returns true. If ctx ends first, wait returns false.
 func wait(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -23,7 +23,8 @@ var (
 	only      = flag.String("only", "", "regular expression that selects lines of requests.txt, and the parts idle, start and schedule")
 )
 
-// BenchmarkAged prints its results as Markdown.
+// BenchmarkAged generates catalogs of several sizes with a long history, and measures the cluster on each one. It prints its results as
+// Markdown.
 func BenchmarkAged(b *testing.B) {
 	selected, err := regexp.Compile(*only)
 	check(b, err)

@@ -21,7 +21,8 @@ import (
 
 const (
 	teamTables, firstSnapshot = 10, 1
-	// The user's team is the oldest, so its changes are older than those of all other teams.
+	// userTeam is the team of the user that the benchmark simulates. This team is created first, so its changes are older than those of all
+	// other teams.
 	userTeam = "team0"
 
 	dbtModels, dbtRuns       = 20, 7 * 24

@@ -17,8 +17,8 @@ const idleRows = 100
 
 type scheduleStatus struct{ Scheduled, Backlog, Running int }
 
-// awaitSchedule waits for the maintenance schedule. Its timeout is long, because a node's first run searches all tables
-// for shared files.
+// awaitSchedule waits until the status of the maintenance schedule satisfies the given condition. The timeout is long, because a node's first
+// maintenance run searches all tables for shared files.
 func (s *site) awaitSchedule(reached func(scheduleStatus) bool) {
 	for began := time.Now(); ; time.Sleep(500 * time.Millisecond) {
 		var status scheduleStatus

@@ -46,7 +46,7 @@ type site struct {
 	store *minio.Client
 }
 
-// tlsHost is the local machine as a host whose clients always connect with TLS.
+// tlsHost is a cluster.Host for the local machine. Its Dial method always connects with TLS.
 type tlsHost struct{ dialer tls.Dialer }
 
 func (*tlsHost) Address() string           { return "127.0.0.1" }
@@ -104,7 +104,7 @@ func (s *site) each(n int, f func(i int) error) {
 	check(s.b, group.Wait())
 }
 
-// send sends requests one after the other as the admin, and waits while the cluster is overloaded.
+// send sends requests one after the other as the admin. If the cluster is overloaded or returns a server error, send waits and retries.
 func (s *site) send(requests ...client.Request) error {
 	for _, r := range requests {
 		if r.Key == "" {

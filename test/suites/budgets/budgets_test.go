@@ -32,7 +32,8 @@ const preface = `# What one request may cost on one node. A commit that raises a
 # The grantee is in 30 groups, of which one has a grant on the namespace. Changes have an Idempotency-Key.
 `
 
-// The counters belong to the process, so nothing in this package runs in parallel.
+// TestBudgets measures each operation, and compares the counts with budgets.txt. The counters for these measurements are global to the
+// process, so no test in this package runs in parallel.
 func TestBudgets(t *testing.T) {
 	s3 := s3server.Start(t)
 	s3.CreateBucket(t, "lake")

@@ -12,8 +12,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestReadsDoNotGrow checks that the number of records that a request reads does not depend on other teams' data. The other teams add namespaces,
-// tables, grants, masks and history. The test covers the requests of a team whose own data is unchanged, and an admin's requests for totals.
+// TestReadsDoNotGrow checks that a request reads no more records when other teams add data. The other teams add namespaces, tables, grants,
+// masks and history. The test measures the requests of one team, which adds no data. It also measures an admin's requests for totals, such as
+// usage.
 func TestReadsDoNotGrow(t *testing.T) {
 	const warehouse = "/management/v1/warehouses/default"
 	n := startNode(t, nil)

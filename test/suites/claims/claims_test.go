@@ -23,8 +23,8 @@ import (
 
 const stepsPerRound = 125
 
-// kind is a kind of step. The function do performs the step and reports whether it succeeded. If the predicate "on" is
-// set, do receives a random table that satisfies it.
+// kind is a kind of step. The function in the field "do" performs the step and reports whether it succeeded. If the field "on" has a
+// predicate, the step runs on a random table that satisfies this predicate.
 type kind struct {
 	name   string
 	weight int
@@ -89,7 +89,8 @@ var kinds = []kind{
 	{"reclaim", 2, nil, func(w *world, _ *table) bool { return w.reclaim(2) }},
 }
 
-// TestRandomClaims runs rounds with consecutive seeds, each in an empty catalog. CLAIMS_SEED selects the first.
+// TestRandomClaims runs rounds of random steps, each in an empty catalog. The rounds use consecutive seeds, and the environment variable
+// CLAIMS_SEED sets the first seed.
 func TestRandomClaims(t *testing.T) {
 	t.Parallel()
 	first, err := strconv.ParseUint(cmp.Or(os.Getenv("CLAIMS_SEED"), "1"), 10, 64)

@@ -21,7 +21,7 @@ import (
 
 const day, historyAge = 24 * time.Hour, 7 * 24 * time.Hour
 
-// nameMapping is the property that engines set with add_files.
+// nameMapping is the table property that an engine sets when the add_files procedure imports existing data files.
 const nameMapping = "schema.name-mapping.default"
 
 type status string
@@ -45,9 +45,9 @@ type table struct {
 	// written holds the files that the table wrote, including those of failed writes. used holds all files that it ever needed.
 	written, used                                        map[string]bool
 	generated, registered, imported, adopted, rolledBack bool
-	// claims is true if the catalog may still have a claim for the table, that is, a record that the table has files in a directory.
+	// If the catalog may still have a claim for the table, the field "claims" is true. A claim records that the table has files in a directory.
 	claims bool
-	// These fields describe the table's last drop. until is the deadline for an undrop.
+	// These fields describe the table's last drop. The field "until" is the deadline for an undrop.
 	dropID            string
 	left, until       time.Time
 	requested, forced bool
@@ -162,9 +162,9 @@ func (w *world) checkKept() {
 	before := w.exists
 	w.exists = found
 	for _, t := range w.tables {
-		// A purge deletes the metadata file last. It then searches once for leftover files, and the table's claim may remain if any are found. The
-		// search mistakes another table's files for leftovers in two cases: the other table is only staged, or the purged table was added by a
-		// register request.
+		// A purge deletes the metadata file last, and then searches once for leftover files. If the search finds any, the table's claim may
+		// remain. In two cases, the search mistakes another table's files for leftovers. In the first case, the other table's creation is staged
+		// but not committed. In the second case, the purged table was added by a register request.
 		if before[t.MetadataLocation] {
 			t.claims = slices.ContainsFunc(keys(found), func(file string) bool {
 				return t.written[file] || (t.registered || w.staged[file]) && within(t.Metadata.Location, file)
@@ -190,8 +190,8 @@ func (t *table) touches(directories ...string) bool {
 	return overlaps(t.directories(), directories...) || overlaps(keys(t.used), directories...)
 }
 
-// blocked reports whether the purge of a table must keep all files, because the table may be a copy of a table with the status external, which
-// another catalog may use.
+// blocked reports whether the purge of t must keep all files. This happens if t may be a copy of an external table. An external table has left
+// this catalog, and another catalog may use its files.
 func (w *world) blocked(t *table) bool {
 	return t.status == purged && t.exempt() && !t.forced &&
 		slices.ContainsFunc(w.tables, func(o *table) bool { return o.status == external && o.touches(t.Metadata.Location) })
@@ -205,8 +205,8 @@ func (w *world) checkPurged() {
 		isUsed := func(file string) bool {
 			return slices.ContainsFunc(neighbors, func(o *table) bool { return o.status != purged && o.used[file] })
 		}
-		// If an earlier purge skipped a file, a later purge needs the metadata and the manifests to find that file. So the metadata and the
-		// manifests may remain.
+		// The purge of t skips files that another table still uses. A later purge needs the metadata and the manifests of t to find the skipped
+		// files. So if a file was skipped, the metadata and the manifests may remain.
 		keptOne := slices.ContainsFunc(keys(t.used), func(file string) bool { return within(t.Metadata.Location, file) && isUsed(file) })
 		listed := t.generated && !slices.ContainsFunc(neighbors, func(o *table) bool { return overlaps(o.directories(), t.Metadata.Location) })
 		needed := w.needs(&t.Table)
@@ -227,15 +227,15 @@ func (w *world) restricts(as, name string) bool {
 	return as == eve && (w.masked[name] || w.forbidden[name])
 }
 
-// result is the model's prediction for a request. If must is not empty, the request must be refused for that reason. If
-// may is set, a refusal is acceptable.
+// result is the model's prediction for a request. If the field "must" is not empty, the catalog must refuse the request, and the field gives
+// the reason. If the field "may" is true, a refusal is acceptable.
 type result struct {
 	must string
 	may  bool
 }
 
-// evaluate predicts the result of a request that assigns directories to a table. The argument replaced lists the live tables that the request
-// replaces. The prediction ignores their directories.
+// evaluate predicts the result of a request that assigns directories to a table. If the request replaces live tables, pass them in the last
+// parameter. The prediction ignores the directories of these tables.
 func (w *world) evaluate(as string, directories []string, replaced ...*table) (v result) {
 	for _, t := range w.tables {
 		v.may = v.may || t.status == live && !slices.Contains(replaced, t) && overlaps(t.directories(), directories...)

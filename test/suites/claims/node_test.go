@@ -40,7 +40,8 @@ const (
 	managedPath   = warehousePath + "/namespaces/n"
 )
 
-// node has the HTTP API, the tasks and the leader's background work, on one state and one directory.
+// node is a catalog node without Raft. It runs the HTTP API, the tasks and the leader's background work. These parts share one state machine
+// and one warehouse directory.
 type node struct {
 	*apitest.Site
 	handler http.Handler

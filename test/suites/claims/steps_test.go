@@ -56,7 +56,7 @@ func (w *world) location() string {
 	return w.at(pick(w, "s/x", "s/y", "s/y/z"))
 }
 
-// write creates a file with a new name. t is nil for a raw file.
+// write creates a file with a new name, and records that the table t wrote the file. If t is nil, the file belongs to no table.
 func (w *world) write(t *table, format string, body []byte, entries ...string) string {
 	w.serial++
 	file := strings.Replace(format, "*", fmt.Sprint(w.serial), 1)
@@ -181,7 +181,8 @@ func (w *world) failWrite(t *table) bool {
 	return true
 }
 
-// addFiles adds one of the given files, which the table did not write. The file may be an orphan, or be pending deletion.
+// addFiles adds one of the given files to t, as the add_files procedure does. It picks a file that t has neither written nor used. The file
+// may be an orphan, or be pending deletion.
 func (w *world) addFiles(t *table, from []string) bool {
 	file := pick(w, filter(from, func(file string) bool { return w.exists[file] && !t.written[file] && !t.used[file] })...)
 	if file == "" {
@@ -218,7 +219,7 @@ func (w *world) leave(t *table, s status, undrop time.Duration) {
 	t.status, t.left, t.until, t.dropID = s, w.now(), w.now().Add(undrop-time.Minute), w.newestDrop(t.name)
 }
 
-// newestDrop returns the id of a name's latest drop in the history, or "" if there is none.
+// newestDrop returns the id of the latest drop of a table with the given name. If the history has no such drop, newestDrop returns "".
 func (w *world) newestDrop(name string) string {
 	list := apitest.Decode[management.DroppedList](w.T, w.must(admin, "GET", warehousePath+"/dropped?page_size=1000", nil)).Dropped
 	if d := management.NewestDropped(list, []string{"n", name}); d != nil {
@@ -227,8 +228,8 @@ func (w *world) newestDrop(name string) string {
 	return ""
 }
 
-// drop drops a table without requesting a purge. With Trino's key, such a drop simulates Trino's unregister_table: Trino requests a purge in all
-// its other drops.
+// drop drops a table without requesting a purge. If the caller uses Trino's key, the drop simulates Trino's unregister_table procedure. Trino
+// requests a purge in every other kind of drop.
 func (w *world) drop(as string, t *table, purgeOnDrop bool) bool {
 	w.must(admin, "PATCH", warehousePath, object{"properties": object{"floeberg.purge-on-drop": fmt.Sprint(purgeOnDrop)}})
 	w.must(as, "DELETE", tablesPath+"/"+t.name, nil)
@@ -399,7 +400,8 @@ func (w *world) maintain(t *table) bool {
 	return true
 }
 
-// mask creates a mask for eve on a table's name, or drops it.
+// mask toggles a column mask that applies to eve. The mask belongs to the table's name. If the mask exists, the function drops it. Otherwise
+// the function creates it.
 func (w *world) mask(t *table) bool {
 	path, body := warehousePath+"/restrictions", management.ChangeRestriction{Type: "mask", Kind: "table", Path: []string{"n", t.name}, Column: "id", For: []string{"key:" + eve}}
 	if w.masked[t.name] {
@@ -411,7 +413,8 @@ func (w *world) mask(t *table) bool {
 	return true
 }
 
-// forbid adds or removes a policy that forbids eve to read the tables with a name.
+// forbid adds or removes a policy that forbids eve to load the table t. The policy refers to the name, so it also covers a later table with
+// the same name.
 func (w *world) forbid(t *table) bool {
 	w.forbidden[t.name] = !w.forbidden[t.name]
 	w.logf("    forbidden: %t", w.forbidden[t.name])

@@ -18,8 +18,9 @@ import (
 
 const streamedSnapshots, bodyLimit = 100_000, 64 << 20
 
-// registerStreamed registers the table "streamed". The returned function builds a commit that removes all but one of the table's snapshots. The
-// commit has one update per removed snapshot. The argument each holds further updates as JSON, which are inserted after every removal.
+// registerStreamed registers the table "streamed". The returned function builds a commit that removes all but one of the table's snapshots.
+// The commit has one update per removed snapshot. The function's parameter holds further updates as JSON, and the commit repeats them after
+// every removal.
 func registerStreamed(t testing.TB, c *cluster.Cluster, ns string) (commit func(each string) client.Request) {
 	t.Helper()
 	at := c.At(0)

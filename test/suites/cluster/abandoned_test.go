@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestWorkEndsWithItsRequest closes the connections of requests that take minutes. The node must stop working on them.
-// Then the test expires 100,000 snapshots as engines do, with one update for each.
+// TestWorkEndsWithItsRequest sends requests that would take minutes, and closes their connections. The node must stop working on these
+// requests. Then the test expires 100,000 snapshots as engines do, with one update per snapshot. This commit must succeed.
 func TestWorkEndsWithItsRequest(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})

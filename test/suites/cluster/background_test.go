@@ -19,7 +19,8 @@ import (
 // client and the nodes would take all processors.
 const pace = 10 * time.Millisecond
 
-// repeat calls work now and after each pause, until stop is called or the test ends. stop waits for the last call to return.
+// repeat calls the given function in a background loop, with a pause between the calls. The loop ends when the caller calls stop, or when the
+// test ends. The stop function waits for the last call to return.
 func repeat(t testing.TB, work func()) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

@@ -125,8 +125,8 @@ func knock(address string, certificates []tls.Certificate) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Skip the client's verification, because only the node's verification is under test. With TLS 1.3 a client learns from its first read that it
-	// was refused.
+	// The client does not verify the node's certificate, because the test only checks how the node verifies clients. With TLS 1.3, a refused
+	// client gets the error at its first read, not in the handshake.
 	return replyOn(tls.Client(conn, &tls.Config{InsecureSkipVerify: true, Certificates: certificates}))
 }
 

@@ -90,9 +90,9 @@ type oldDrops struct {
 	t       *testing.T
 	cluster *cluster.Cluster
 	ns      string
-	// files has the files of each table that must not be deleted yet.
+	// The field "files" maps each table to the files that must not be deleted yet.
 	files map[string][]string
-	// writer is an API key that is restricted by a mask. masked is the last metadata file of the masked table.
+	// The field "writer" is an API key that a column mask restricts. The field "masked" is the last metadata file of the table with that mask.
 	writer, masked string
 }
 
@@ -164,7 +164,8 @@ func makeDrops(t *testing.T, s *cluster.Cluster, released string) *oldDrops {
 		t.Fatal(err)
 	}
 	create("due", "")
-	// On an idle machine, the caller stops the old release's nodes within these two seconds, so the purges become due only after that.
+	// The next two purges should become due only after the caller has stopped the old release's nodes. On an idle machine, a delay of two
+	// seconds is enough for that.
 	run("warehouse update default --purge-delay 2s")
 	purge("held")
 	purge("due")

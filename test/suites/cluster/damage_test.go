@@ -40,7 +40,8 @@ func flipAt(t *testing.T, path string, at int64) {
 	}
 }
 
-// only returns the single file of a node that matches a pattern.
+// only finds a file by a glob pattern in a node's data directory, and returns the file's path and size. If several files match, the last one
+// is used.
 func only(t *testing.T, n *cluster.Node, pattern string) (path string, size int64) {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(n.Dir, pattern))
@@ -111,7 +112,8 @@ func TestDamagedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	const log, state = "raft/raft.db", "state/state-*/"
-	// Bolt keeps older copies of its pages in the file: damage all of them.
+	// inLog damages one byte at each occurrence of the given text in the Raft log file. The last parameter is the byte's offset from the start
+	// of the text. Bolt keeps older copies of its pages in the file, so the text can occur several times.
 	inLog := func(t *testing.T, mark string, behind int) {
 		t.Helper()
 		path, _ := only(t, n, log)
@@ -135,7 +137,7 @@ func TestDamagedFiles(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		damage func(t *testing.T)
-		// ends is a text that the node's last log line must contain. If it is "", the node may also become ready.
+		// The node's last log line must contain the text in the field "ends". If the field is "", the node may become ready instead of exiting.
 		ends string
 	}{
 		"an entry":              {func(t *testing.T) { inLog(t, tables[3], 0) }, "raft/raft.db: log entry "},

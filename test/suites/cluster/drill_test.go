@@ -35,8 +35,8 @@ func modifications(t *testing.T, dir string) map[string]string {
 	return found
 }
 
-// TestDrillChangesNothing checks that a drill cluster changes nothing in production's backup store: not after its restore,
-// a restart or a recovery.
+// TestDrillChangesNothing checks that a drill changes no file in production's backup store or warehouse. A drill is a read-only cluster that
+// is restored from a production backup. The test compares the files after the drill's restore, after a restart, and after "cluster recover".
 func TestDrillChangesNothing(t *testing.T) {
 	t.Parallel()
 	backups := t.TempDir()

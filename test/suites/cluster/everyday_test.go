@@ -31,7 +31,8 @@ func TestEverydayWork(t *testing.T) {
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "sales", "orders"))
 
 	t.Run("commands", func(t *testing.T) {
-		// The page has no code block that sets the address and the key, only prose, so prepend such a block.
+		// The helper "follow" expects the first code block to set the address and the key. The page describes this step only in prose, so prepend
+		// such a block.
 		blocks := append([]manual.Block{{Text: "export FLOEBERG_KEY=…"}}, manual.Blocks(t, "tables.md", "")...)
 		for i, printed := range follow(t, address, blocks) {
 			if blocks[i].Prints != "" { // the page leaves out output with ids and times

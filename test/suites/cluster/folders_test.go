@@ -107,7 +107,8 @@ func (l *lake) move(name, location string) bool {
 
 func inFolder(folder, location string) bool { return strings.HasPrefix(location+"/", folder+"/") }
 
-// exclusive reports whether a table has a folder to itself.
+// exclusive reports whether a directory is used only by the named table. No directory of another table may contain that directory or lie
+// inside it.
 func (l *lake) exclusive(name, folder string) bool {
 	for other, files := range l.files {
 		for taken := range files {
@@ -157,7 +158,7 @@ func (l *lake) check() {
 func TestRandomFolders(t *testing.T) {
 	t.Parallel()
 	s, store := startLake(t, cluster.Options{Nodes: 1})
-	// A new cluster tracks table folders only after it has raised its command version.
+	// A new cluster tracks the directories of tables only after it has switched to the newest format of Raft commands.
 	await.Success(t, "the newest command version", func() error {
 		m, err := s.Nodes[0].Metrics(t.Context())
 		if err == nil && m["floeberg_command_version"] != m["floeberg_newest_command_version"] {

@@ -12,8 +12,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestFoldersOfTheSecondRelease upgrades a cluster of the second release node by node. The second release knows only each table's current location.
-// Some tables share a directory, and tables move both before and during the upgrade.
+// TestFoldersOfTheSecondRelease upgrades a cluster of the second release node by node. The second release knows only each table's current
+// location. Some tables share a directory, and tables move both before and during the upgrade. After the upgrade, the catalog must know each
+// table's earlier directories too, and must warn about the shared directory. No table's credentials may give access to another table's files.
 func TestFoldersOfTheSecondRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -60,7 +61,8 @@ func TestFoldersOfTheSecondRelease(t *testing.T) {
 		t.Error("a table was created on top of another one's files")
 	}
 
-	// MinIO treats an asterisk as a wildcard, so no credential can cover that folder. The other folders are not affected.
+	// Give the table a directory with an asterisk in its name. MinIO treats an asterisk as a wildcard, so no credential can cover this
+	// directory. The table's other directories are not affected.
 	if !l.commit("moved", client.SetProperty("write.data.path", l.location("st*r"))) ||
 		!l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) {
 		t.Fatal("a change was refused")

@@ -53,7 +53,8 @@ func TestIdleMemory(t *testing.T) {
 	}
 }
 
-// BenchmarkLimitRestart measures how long a node with data takes until it is ready, and the size of the binary.
+// BenchmarkLimitRestart measures the time from the restart of a node with data until the node is ready. It also measures the size of the
+// binary.
 func BenchmarkLimitRestart(b *testing.B) {
 	c := startWithTables(b)
 	node := c.Nodes[c.Follower(b)]

@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestReadAtOnceThroughAnotherNode writes through one node and reads at once through another,
-// ten thousand times. An acknowledged write must always be visible.
+// TestReadAtOnceThroughAnotherNode writes through one node and immediately reads through another, thousands of times. An acknowledged write
+// must always be visible.
 func TestReadAtOnceThroughAnotherNode(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})

@@ -25,7 +25,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// listed has the fields of a listed snapshot that tests need.
+// listed is a backup in the output of "backup list". It has only the fields that tests need.
 type listed struct {
 	ID            string  `json:"id"`
 	ClusterID     string  `json:"cluster_id"`
@@ -151,7 +151,7 @@ func archived(t *testing.T, s *cluster.Cluster, index uint64) {
 	})
 }
 
-// indexNow returns the log index that a read reflects.
+// indexNow reads a namespace, and returns the Raft log index of the state that served the read.
 func indexNow(t *testing.T, c *client.Client, ns string) uint64 {
 	t.Helper()
 	index, err := strconv.ParseUint(must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns))).Header.Get("Floeberg-Index"), 10, 64)

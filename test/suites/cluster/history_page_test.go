@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestHistoryPage follows docs/history.md, with its policy.
+// TestHistoryPage runs the examples in docs/history.md. It also installs and tests the Cedar policy on that page.
 func TestHistoryPage(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})

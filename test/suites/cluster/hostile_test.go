@@ -30,7 +30,7 @@ type raw struct {
 	statuses []int
 	// plain is true if the server rejects the request before it parses the path. Such a response has no Iceberg error body.
 	plain bool
-	// cut closes the sending side after the text.
+	// If cut is true, the client closes its sending side of the connection after it has sent the text.
 	cut bool
 }
 

@@ -12,8 +12,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestReturnToTheFirstRelease upgrades one node and then downgrades it. After a crash, the first release must refuse the
-// data directory, because it would miss the entries in the journal. After a clean stop, it must accept the directory.
+// TestReturnToTheFirstRelease upgrades one node and then downgrades it. If the upgraded node crashed, its newest Raft log entries are in a
+// journal file, which the first release does not read. So the first release must refuse the data directory. If the upgraded node stopped
+// cleanly, the first release must accept the directory.
 func TestReturnToTheFirstRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

@@ -83,7 +83,8 @@ func BenchmarkLimitLoadOfLongHistory(b *testing.B) {
 	}
 }
 
-// BenchmarkLongHistory measures appends to tables with many snapshots. Their responses are not decompressed.
+// BenchmarkLongHistory measures appends to tables with many snapshots. The client does not decompress the responses, so the times exclude that
+// work.
 func BenchmarkLongHistory(b *testing.B) {
 	for _, snapshots := range []int{10_000, 100_000} {
 		for _, codec := range []string{"none", "gzip"} {

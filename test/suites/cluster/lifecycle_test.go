@@ -240,8 +240,8 @@ func TestFirstStartInPieces(t *testing.T) {
 	}
 }
 
-// TestKeyOutlivesNodes repeats a change after a leadership transfer, and after all nodes were
-// killed and restarted.
+// TestKeyOutlivesNodes checks that a repeated request with the same Idempotency-Key gets the original response. It repeats the request after
+// the leader has stopped, and again after all nodes were killed and restarted.
 func TestKeyOutlivesNodes(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

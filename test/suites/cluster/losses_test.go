@@ -64,8 +64,8 @@ const victim, holder, third = 0, 1, 2
 // crashedCluster is a stopped cluster with copies of its directories.
 type crashedCluster struct {
 	*cluster.Cluster
-	// The field copies is the directory with the nodes' data directories after the crash. The field old is the path of an earlier copy of the
-	// victim's directory, made while the cluster was running.
+	// The field "copies" is a directory with copies of the nodes' data directories, made after the crash. The field "old" is the path of an
+	// earlier copy of the victim's directory, made while the cluster was running.
 	copies, old string
 	gossipKey   string
 	namespace   string
@@ -78,7 +78,8 @@ type crashedCluster struct {
 func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedCluster {
 	c := &crashedCluster{copies: t.TempDir(), old: t.TempDir(), gossipKey: strings.Repeat("A", 43) + "="}
 	dir := t.TempDir()
-	// Write the test's key to admin.key.pending. The nodes then treat it as a first admin key that they have generated, and store it in a file.
+	// If a node generates the first admin key, it writes the key to the file admin.key.pending. Put the test's key there, so that the nodes
+	// treat it as a generated key. They then store it in an admin key file, which the test can damage.
 	for _, id := range []string{"n1", "n2", "n3"} {
 		noErrors(t, os.Mkdir(filepath.Join(dir, id), 0o700), os.WriteFile(filepath.Join(dir, id, "admin.key.pending"), []byte(cluster.Key), 0o600))
 	}
@@ -123,9 +124,9 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 	return c
 }
 
-// awaitAuditHead waits until the cluster has stored an audit.Head of the victim that covers all records in c.audited. A head marks the end of a
-// node's audit log, so the cluster can't detect the loss of records after the head. A stopping node tries to report its head for only a second. If
-// that fails, the head arrives only after the node has restarted.
+// awaitAuditHead waits until the cluster knows about all of the victim's audit records in c.audited. Each node reports the end of its audit
+// log to the cluster as an audit.Head. The cluster can detect the loss of a record only if a reported head covers that record. A stopping node
+// tries to report its head for only a second. If that fails, the head arrives only after the node has restarted.
 func (c *crashedCluster) awaitAuditHead(t *testing.T) {
 	var last uint64
 	for _, line := range c.audited {
@@ -271,8 +272,8 @@ func (c *crashedCluster) checkServes(t *testing.T, i int) {
 	must.Namespace(t, c.At(i))
 }
 
-// repairKeyring waits until the victim uses the same gossip key as the other nodes. Meanwhile it reads the victim's log, starting at the byte
-// offset logged. If the log advises a repair, repairKeyring performs that repair and returns true.
+// repairKeyring waits until the victim uses the same gossip key as the other nodes. Meanwhile it reads the victim's log, starting at the given
+// byte offset. If the log advises a repair, repairKeyring performs that repair and returns true.
 func (c *crashedCluster) repairKeyring(t *testing.T, logged int) (repaired bool) {
 	n := c.Nodes[victim]
 	await.Success(t, "all nodes to have the same gossip key", func() error {

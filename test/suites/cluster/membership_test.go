@@ -36,7 +36,7 @@ type shown struct {
 // members returns the cluster's members as one node reports them.
 func members(t *testing.T, n *cluster.Node) ([]shown, error) {
 	t.Helper()
-	// The exit code is 1 if a voter is not healthy.
+	// Check the output instead of the exit code, because the command also exits with 1 if a voter is unhealthy.
 	code, stdout, stderr := floeberg(t, n.URL, "cluster", "members", "--output", "json")
 	if stdout == "" {
 		return nil, fmt.Errorf("exit code %d: %s", code, stderr)
@@ -238,7 +238,7 @@ func TestNodesComeAndGo(t *testing.T) {
 		must.Do(t, left, http.StatusServiceUnavailable, r)
 	}
 	must.Do(t, left, http.StatusServiceUnavailable, client.NamespaceRequest(left, nil, client.NewName("ns")))
-	// Commands retry after a 503 until their timeout.
+	// Use a short timeout, because a command retries after a 503 until its timeout ends.
 	refusedRun(t, leader, "was removed", "cluster", "status", "--timeout", "3s")
 	refusedRun(t, leader, "was removed", "namespace", "list", "--timeout", "3s")
 	refusedRun(t, replica, "has no vote", "cluster", "transfer", replica.ID)

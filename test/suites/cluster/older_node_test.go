@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestOlderNodesIgnoreNoInput runs this version's commands against each release.
+// TestOlderNodesIgnoreNoInput runs this version's commands against a node of each past release. If the node would ignore a field of a request,
+// the command must fail and name that field.
 func TestOlderNodesIgnoreNoInput(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

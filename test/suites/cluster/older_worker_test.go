@@ -21,8 +21,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/rowstest"
 )
 
-// TestWorkerOfAnotherRelease pairs this version with the last release, as a node and a remote worker. The worker must rewrite a data file
-// after a column was dropped, and delete the old file. The old file is in an earlier data path, which the worker learns only from the node.
+// TestWorkerOfAnotherRelease runs a node of this version with a remote worker of the last release, and the other way round. After a column is
+// dropped, the worker must rewrite a data file and delete the old file. The old file is in a former write.data.path of the table, and the
+// worker can learn this path only from the node.
 func TestWorkerOfAnotherRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

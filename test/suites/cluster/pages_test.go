@@ -40,8 +40,8 @@ func BenchmarkLimitPages(b *testing.B) {
 	}
 }
 
-// listAmongChanges lists a namespace repeatedly while tables are created and dropped, and checks each listing. The argument listings is a minimum:
-// the listing is repeated until enough tables have also been created and dropped. The result is the latency of each page.
+// listAmongChanges lists a namespace repeatedly while tables are created and dropped, and checks each listing. It continues until it has made
+// the given number of listings, and at least 50 creates and drops have happened. It returns the latency of each page.
 func listAmongChanges(t testing.TB, listings, perSecond int) (took []time.Duration) {
 	const stay = 10_000
 	c := start(t, cluster.Options{})
@@ -62,7 +62,7 @@ func listAmongChanges(t testing.TB, listings, perSecond int) (took []time.Durati
 	return took
 }
 
-// fillNamespace creates tables with raw transactions instead of the catalog's API, which is much faster.
+// fillNamespace creates tables with raw transactions, because the catalog's API would be much slower.
 func fillNamespace(t testing.TB, c *cluster.Cluster, ns string, tables int) {
 	t.Helper()
 	all := c.Client()

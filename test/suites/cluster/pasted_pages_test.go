@@ -80,7 +80,7 @@ func startWithOrders(t *testing.T, o cluster.Options) *cluster.Node {
 	return nodes.Nodes[0]
 }
 
-// example returns the first block of a page in a language.
+// example returns the text of a page's first code block that is marked with the given language, such as toml.
 func example(t *testing.T, page, language string) string {
 	t.Helper()
 	for _, b := range manual.Blocks(t, page, "") {

@@ -53,16 +53,16 @@ type policyStep struct {
 	may             bool
 }
 
-// policySteps remove and restore the team's access in every possible way: with a permit or a forbid policy of the cluster, and with a forbid policy
-// of the warehouse.
+// policySteps remove and restore the team's access in every possible way. They add and remove a cluster-wide permit policy, a cluster-wide
+// forbid policy, and a forbid policy of the warehouse.
 var policySteps = []policyStep{
 	{"", teamMay, true}, {"", adminsMay, false}, {"", teamMay, true}, {"", teamMay + teamMayNot, false}, {"", teamMay, true},
 	{"default", teamMayNot, false}, {"default", "", true}, {"default", teamMayNot, false}, {"", adminsMay, false}, {"default", "", false},
 }
 
-// TestPoliciesHoldAtOnce changes policies through one node after the other. A member of a team then uses all nodes at once, for reads and changes.
-// Meanwhile other clients write through all nodes, and the leader is killed now and then. No node may authorize a request with an old policy after a
-// change was acknowledged.
+// TestPoliciesHoldAtOnce changes policies, each time through a different node. After each change, a member of a team immediately sends reads
+// and writes to all nodes. Meanwhile other clients write through all nodes, and the leader is killed now and then. After a policy change is
+// acknowledged, no node may authorize a request with an old policy.
 func TestPoliciesHoldAtOnce(t *testing.T) {
 	t.Parallel()
 	total := policyChanges(t)

@@ -89,8 +89,8 @@ func awaitTaskThat(t testing.TB, c *client.Client, ns, name string, holds func(t
 	return last
 }
 
-// fill adds empty data files to a table, as engines write them: each snapshot adds one manifest. The argument files is the number of data files per
-// manifest. fill returns the number of files written.
+// fill adds empty data files to a table. Like an engine, it writes one manifest per snapshot. The last parameter is the number of data files
+// per manifest. The result is the number of files written, including manifests and manifest lists.
 func fill(t testing.TB, c *client.Client, ns, name string, manifests, files int) (written int) {
 	t.Helper()
 	put := func(location string, body []byte) string {
@@ -201,7 +201,8 @@ func (l *purgeLake) create(c *client.Client, name string) (list string, body []b
 	return list, body
 }
 
-// dropFailing begins a purge whose first attempt fails. Later attempts block (see hold), and succeed once they are released.
+// dropFailing creates a table and drops it with a purge. The first attempt of the purge fails on a damaged manifest list. Later attempts block
+// until the next call of proxy.Set, and then succeed.
 func (l *purgeLake) dropFailing(c *client.Client, name string) {
 	l.t.Helper()
 	list, body := l.create(c, name)
@@ -212,7 +213,8 @@ func (l *purgeLake) dropFailing(c *client.Client, name string) {
 	replace([]byte("not Avro"))
 	must.Do(l.t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
 	awaitTaskThat(l.t, c, l.ns, name, func(i task) bool { return i.Failures > 0 })
-	// From now on all reads of manifest lists hang, so no later attempt of the purge sees that the manifest list is missing.
+	// The next step deletes the damaged manifest list, and then writes the intact one. Block all reads of manifest lists, so that no retry of
+	// the purge finds the list missing in between.
 	l.hold()
 	replace(body)
 }

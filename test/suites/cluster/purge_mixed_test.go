@@ -48,7 +48,7 @@ func purgeInAMixedCluster(t *testing.T, release cluster.Release) {
 		l.must(n.Start())
 		l.must(s.AwaitReady(within(t, await.Timeout)))
 	}
-	// stop stops a node, and lets only the purges of the other nodes continue.
+	// stop stops a node, and then unblocks the purges on the other nodes.
 	stop := func(n *cluster.Node) {
 		l.must(n.Term(await.Timeout))
 		l.proxy.Down() // ends the reads that wait

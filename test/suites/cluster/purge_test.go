@@ -64,8 +64,8 @@ func TestPurgeOfManyFiles(t *testing.T) {
 	}
 }
 
-// A purge must continue even if the node that runs it is killed, several times in a row. A node must not finish the purge before it is killed. So
-// the store's proxy lets each node read the manifests of only one more batch, and blocks the other reads.
+// A purge must continue even if the node that runs it is killed, several times in a row. The test has to kill each node before the node can
+// finish the purge. So the store's proxy lets each node read the manifests of only one more batch, and blocks the other reads.
 func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	t.Parallel()
 	lake := newPurgeLake(t)
@@ -96,7 +96,8 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 			// Another node continues the purge after the dead node's lease has expired.
 			awaitTaskThat(t, all, lake.ns, "events", func(i task) bool { return i.Node != "" && i.Node != worker.ID })
 		}
-		// After the later kills, the node resumes its own task without waiting for the lease.
+		// Restart the killed node. From the second kill on, the test restarts the node at once. The node then resumes its own task without waiting
+		// for the lease to expire.
 		lake.must(worker.Start())
 	}
 	if done := awaitTask(t, all, lake.ns, "events", "done", await.Timeout); done.Failures != 0 || done.FilesKept != 0 {

@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// A leader of release 0.4 would ignore that the purge of an imported table is on hold. So a drop with a purge is refused until the upgrade is final.
+// The purge of an imported table must be put on hold, but a leader of release 0.4 would ignore the hold. So until the upgrade is final, the
+// catalog must refuse any request to drop and purge an imported table.
 func TestImportOfAnOlderReleaseIsNotPurged(t *testing.T) {
 	t.Parallel()
 	release, err := cluster.FindRelease("0.4")

@@ -86,7 +86,7 @@ func restoreAcross(t *testing.T, release cluster.Release) {
 	must.Do(t, older.Client(), http.StatusNotFound, client.Get(c.NamespacePath(ns)))
 }
 
-// awaitFolders waits until a table has a number of folders.
+// awaitFolders waits until the catalog lists exactly the wanted number of directories for a table.
 func awaitFolders(t *testing.T, c *client.Client, ns, name string, want int) {
 	t.Helper()
 	await.Success(t, "the folders of table "+name, func() error {

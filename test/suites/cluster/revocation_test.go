@@ -44,7 +44,7 @@ func TestRevokedKeysAreNotHonoured(t *testing.T) {
 	t.Parallel()
 	const workers = 3
 	total := revocations(t)
-	// So many requests with revoked keys would otherwise hit the rate limit.
+	// Turn off the rate limit for failed authentications, because the test sends many requests with revoked keys.
 	c := start(t, cluster.Options{Args: []string{"--rate-limit-failures", "0"}})
 	ns := must.Namespace(t, c.Client())
 	name, _ := must.Table(t, c.Client(), ns)
@@ -161,7 +161,7 @@ func status(res *client.Response, err error, want int) error {
 
 // make creates a key in a group, through node n.
 func (r revoker) make(n int, group string) (id, secret string, err error) {
-	// The request needs no Idempotency-Key: if the response is lost, the created API key simply stays unused.
+	// The attempts need not share an Idempotency-Key. If a response is lost, the API key that was created simply stays unused.
 	q := client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": fmt.Sprint("k", n), "groups": []string{group}}}
 	for range 20 {
 		res, err := r.again(n, cluster.Key, q)

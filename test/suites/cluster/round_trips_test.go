@@ -62,8 +62,8 @@ func (g *waveGate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.store.ServeHTTP(w, r)
 }
 
-// want runs do, and checks that its store requests arrive in the given waves. Each value in waves is the number of requests that must be sent in
-// parallel in one round trip.
+// want runs the given function, and checks that the resulting store requests arrive in the given waves. Each value in waves is the number of
+// requests that must be sent in parallel in one round trip.
 func (g *waveGate) want(t *testing.T, operation string, do func(), waves ...int) {
 	t.Helper()
 	g.mu.Lock()

@@ -57,9 +57,9 @@ func (k *keyFiles) generate() (text, name string) {
 	return string(raw), made.Name
 }
 
-// TestClusterKeyIsChanged changes the cluster key of three nodes as operators do: with rolling restarts and one command. A step that would lock out a
-// node is refused. A node with a wrong key reports the problem, and the leader may be killed right after a rotation. No node may write a key in plain
-// text.
+// TestClusterKeyIsChanged changes the cluster key of three nodes as operators do: with rolling restarts and one command. A step that would
+// lock out a node must be refused. A node with a wrong key must report the problem. The cluster must survive a kill of the leader right after
+// a rotation. No node may write a key in plain text.
 func TestClusterKeyIsChanged(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -80,7 +80,8 @@ func TestClusterKeyIsChanged(t *testing.T) {
 		}
 		return s
 	}
-	// opened waits until all nodes can decrypt the only data key, and that key is encrypted with the given cluster key.
+	// opened waits until the cluster has exactly one data key, which is encrypted with the given cluster key. It also waits until all nodes can
+	// decrypt the data key. It returns the data key's id.
 	opened := func(by string) (id string) {
 		t.Helper()
 		await.Success(t, "all nodes to open the data key", func() error {

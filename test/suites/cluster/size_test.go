@@ -21,8 +21,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLogEntryDoesNotGrowWithHistory appends to a table with ten snapshots and to one with ten
-// thousand, and compares the sizes of the log entries.
+// TestLogEntryDoesNotGrowWithHistory appends to a table with ten snapshots and to a table with ten thousand. The Raft log entries of each
+// append must stay below 16 KiB.
 func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})
@@ -60,7 +60,7 @@ func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
 	}
 }
 
-// grow appends snapshots, many in each commit, which is faster.
+// grow appends the given number of snapshots to a table. To save time, it puts many snapshots into each commit.
 func grow(t testing.TB, c *client.Client, ns, name string, snapshots int) {
 	t.Helper()
 	now := must.Load(t, c, ns, name)

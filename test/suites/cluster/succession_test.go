@@ -80,7 +80,8 @@ func TestActivationStopsOldClusters(t *testing.T) {
 	commitsAfterRestart()
 }
 
-// A node that can't check for a successor accepts commits, but deletes nothing.
+// A node reads the backup store to check whether a restored cluster has replaced the node's own cluster. While the node can't perform this
+// check, it must accept commits, but must delete no files.
 func TestPurgesWaitForTheSuccessorCheck(t *testing.T) {
 	t.Parallel()
 	l := newPurgeLake(t)

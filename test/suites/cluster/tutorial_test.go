@@ -58,7 +58,7 @@ func follow(t *testing.T, address string, blocks []manual.Block) []string {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Dir = t.TempDir()
-	// The commands call the binary by its name.
+	// The page's commands call the binary as "floeberg", so put a link with that name into PATH.
 	bin := t.TempDir()
 	if err := os.Symlink(binary, filepath.Join(bin, "floeberg")); err != nil {
 		t.Fatal(err)

@@ -66,12 +66,12 @@ func newYard(t *testing.T, own bool) *yard {
 	return y
 }
 
-// in returns a client of a node that uses the warehouse.
+// in returns a client that sends its requests to the given node and uses the test's warehouse "w".
 func (y *yard) in(node int) *client.Client {
 	return y.nodes.At(node).With(func(o *client.Options) { o.Warehouse = "w" })
 }
 
-// access adds the store's settings to a request.
+// access adds the store's endpoint and credentials to a request body, but only if the warehouse has its own credentials.
 func (y *yard) access(body client.Object) client.Object {
 	if y.own {
 		body["endpoint"], body["region"], body["path_style"] = y.store.Endpoint, y.store.Region, true
@@ -134,7 +134,8 @@ func (y *yard) narrow() {
 	}
 }
 
-// end deletes the warehouse and its policies after it is empty.
+// end empties the warehouse and deletes it. The deletion must be refused while the warehouse has tables, and must also remove the warehouse's
+// policies.
 func (y *yard) end() {
 	y.t.Helper()
 	policies := "/management/v1/policies?warehouse=w"

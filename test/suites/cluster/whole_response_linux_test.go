@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestResponseArrivesWhole checks that a killed node can never leave a partial response. The responses fit into one
-// packet on loopback, so the first read must return the whole response.
+// TestResponseArrivesWhole checks that a node sends a response in a single write, so that killing the node can't cut the response short. The
+// test's responses fit into one packet on loopback, so the first read must return the whole response.
 func TestResponseArrivesWhole(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})

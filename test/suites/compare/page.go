@@ -88,7 +88,7 @@ type table struct {
 
 const cpuTitle = "CPU time per request, in milliseconds, of all processes of a server"
 
-// only selects the rows of some operations.
+// only returns a function for the field table.row. The function keeps the rows of the given operations, and omits all other rows.
 func only(operations ...string) func(string) string {
 	return func(operation string) string {
 		if !slices.Contains(operations, operation) {

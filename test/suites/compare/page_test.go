@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 )
 
-// TestProcessorTime checks that the tables show each measurement once, and the range of the ratios.
+// TestProcessorTime checks that the tables show each CPU time measurement once. They must also show the lowest and the highest ratio of a
+// server's CPU time to the first server's.
 func TestProcessorTime(t *testing.T) {
 	t.Parallel()
 	measured := func(s *server, load, list, commit, mixed float64) run {

@@ -35,7 +35,7 @@ const (
 // distantStore is a MinIO behind a proxy that delays each request.
 type distantStore struct {
 	endpoint string // the proxy's endpoint
-	// near reaches the store directly, and far through the proxy.
+	// The client "near" reaches the store directly. The client "far" reaches the store through the proxy.
 	near, far *minio.Client
 	// metadataFiles counts the metadata files that were sent through the proxy.
 	metadataFiles atomic.Int64

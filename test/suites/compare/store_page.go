@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 )
 
-// writeStorePage writes the section for the distant store into a page, and its plot beside the page.
+// writeStorePage writes the results for the distant store into their section of a page. It also writes a plot of these results to an SVG file
+// beside the page.
 func (r *results) writeStorePage(page string) error {
 	plot := strings.TrimSuffix(page, filepath.Ext(page)) + ".svg"
 	if err := os.WriteFile(plot, []byte(r.plot()), 0o644); err != nil {

@@ -93,7 +93,8 @@ func measureWaits(ctx context.Context, s *server, store *distantStore, duration 
 	return w, err
 }
 
-// barePuts writes files of the size of a new table's metadata, concurrently.
+// barePuts writes files to the store concurrently, through the delaying proxy and without a catalog. Each file is about as large as the
+// metadata of a new table.
 func barePuts(ctx context.Context, store *distantStore, files int) error {
 	var g errgroup.Group
 	for range files {
@@ -208,8 +209,8 @@ func (c *session) tableOf(ctx context.Context, writer int, r client.Request) (*c
 	return res.Table()
 }
 
-// lists writes the manifests and manifest lists that a rebase reads. It bypasses the store's delay, because the benchmark measures the server and not
-// the clients.
+// The type lists writes manifests and manifest lists, which the server reads when it rebases an append. These writes bypass the store's delay,
+// because the benchmark measures the server and not the clients.
 type lists struct {
 	store *distantStore
 	mu    sync.Mutex

@@ -35,14 +35,14 @@ const alias = "node.test"
 type browser struct {
 	t   *testing.T
 	ctx context.Context
-	// axe enables the accessibility checks of axe-core in the method look. These checks take most of that method's time.
+	// If axe is true, the method "look" also runs the accessibility checks of axe-core. These checks take most of that method's time.
 	axe bool
 
 	mu sync.Mutex
 	// expected holds the texts of errors that the test provokes on purpose.
 	expected []string
 	errors   []string
-	// seen holds the texts passed to watch that a page has shown.
+	// The field "seen" holds the watched texts that have appeared on a page. The method "watch" starts watching for a text.
 	seen []string
 }
 
@@ -66,8 +66,8 @@ func newBrowser(t *testing.T, axe bool) *browser {
 	t.Cleanup(closePage)
 	b := &browser{t: t, ctx: ctx, axe: axe}
 	chromedp.ListenTarget(ctx, b.listen)
-	// The browser lives as long as the context of its first action. No step needs the inspectors that
-	// chromedp enables, and they slow each page down.
+	// The browser lives as long as the context of its first action, so run this action without a timeout. Disable the inspectors that chromedp
+	// enables, because no step needs them and they slow down each page.
 	if err := chromedp.Run(ctx, log.Enable(), runtime.AddBinding("reportSeen"), css.Disable(), dom.Disable(), network.Disable()); err != nil {
 		t.Fatalf("starting %s: %v", path, err)
 	}

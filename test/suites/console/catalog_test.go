@@ -170,7 +170,8 @@ func (b *browser) findAndChangeTable(all *client.Client, tables int) {
 	b.undropAndUndo(all)
 }
 
-// searchBeyondNames finds a table by its UUID, its location, and its comment without the accent.
+// searchBeyondNames finds a table in three searches: by its UUID, by its location, and by a word in its comment. The comment says "Café", and
+// the search omits the accent.
 func (b *browser) searchBeyondNames(all *client.Client) {
 	b.t.Helper()
 	table := must.TableOf(b.t, must.Do(b.t, all, http.StatusOK, client.Get(all.TablePath("sales", "customers")))).Metadata

@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/keycloak"
 )
 
-// TestKeycloak follows the manual with Keycloak's defaults, except that its tokens last 20 seconds instead of five minutes.
+// TestKeycloak follows the manual's instructions for Keycloak. Keycloak has its default settings, except that tokens last 20 seconds instead
+// of five minutes.
 func TestKeycloak(t *testing.T) {
 	provider := keycloak.Start(t)
 	blocks := manual.Blocks(t, "authentication.md", "### Keycloak")
@@ -31,7 +32,7 @@ func TestKeycloak(t *testing.T) {
 	}
 	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--secret-key", "file://" + file}})
 	addTable(t, c)
-	// Under this host name, the browser treats the console and Keycloak as different sites.
+	// Open the console as "localhost", while Keycloak is at 127.0.0.1. The browser then treats the two as different sites.
 	node := c.Nodes[0].URL
 	console := strings.Replace(node, "127.0.0.1", "localhost", 1)
 
@@ -54,7 +55,7 @@ func TestKeycloak(t *testing.T) {
 	b.followElement("#kc-login")
 	b.read("ships")
 
-	// This token is newer than the console's ID token, so it expires later.
+	// The test later waits until this token expires. The console's ID token is older, so it has then expired too.
 	job := provider.Token(t, "lake", url.Values{"grant_type": {"client_credentials"}, "client_id": {"lake-client"}, "client_secret": {"change-me-too"}})
 	wantOnEveryNode(t, c, http.StatusOK, []string{job})
 	python := outputOf(t, exec.CommandContext(t.Context(), "../../tools/python.sh", "../../conformance/pyiceberg/requirements.txt"))

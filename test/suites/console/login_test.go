@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/dexserver"
 )
 
-// writeAndRead writes rows as the admin, and reads them with the catalog from "floeberg connect".
+// writeAndRead is a Python script that writes rows as the admin. It reads the rows back through the Python variable "catalog". The output of
+// "floeberg connect" defines this variable.
 const writeAndRead = `
 import sys
 import pyarrow
@@ -30,7 +31,8 @@ admin.create_table("fleet.voyages", rows.schema).append(rows)
 print(catalog.load_table("fleet.voyages").scan().to_arrow()["ship"].to_pylist())
 `
 
-// TestLogin follows a person without an API key from the first grant to the day she leaves.
+// TestLogin tests "floeberg login" for a person without an API key. The person gets a grant, signs in at the identity provider, and reads a
+// table with the resulting token. After an admin has revoked all of the person's access, every node must refuse the person's tokens.
 func TestLogin(t *testing.T) {
 	t.Parallel()
 	b := newBrowser(t, long.Size(false, true))

@@ -48,7 +48,7 @@ const measure = `return (async () => {
 	return {bytes, answered, complete, painted};
 })()`
 
-// hidden returns the buttons in tables that people see only after scrolling sideways.
+// hidden is a script that finds buttons in HTML tables. It returns the buttons that are visible only after scrolling sideways.
 const hidden = `return [...document.querySelectorAll('td :is(a.button, button)')].filter((e) => e.getBoundingClientRect().right > innerWidth).map((e) => e.outerHTML)`
 
 // cutWords is a script that returns the words that are split across two lines in tables, the header and the tree. It ignores

@@ -70,8 +70,8 @@ func (b *browser) lookAtChangesAndStorage(role, change, storage string) {
 	b.look(role + "-storage")
 }
 
-// addMeasuredTables creates sales.orders, which has grown, and the dropped sales.draft. The group shop owns both tables. The group analysts may read
-// them, under a row filter.
+// addMeasuredTables creates tables and measures their storage usage. After the measurement, it adds a snapshot to sales.orders and drops
+// sales.draft. The group "shop" owns both tables. The group "analysts" may read them, but a row filter applies.
 func addMeasuredTables(t *testing.T, all *client.Client) {
 	t.Helper()
 	post := func(path string, body any) {

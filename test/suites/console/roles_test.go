@@ -108,7 +108,8 @@ func (b *browser) useMasks(all *client.Client) {
 	b.look("filtered-table")
 }
 
-// choose selects an engine. It checks that the page then contains the given text, and shows only that engine's section.
+// choose selects an engine on a page that shows examples for several engines. It checks that the page then contains the given text. It also
+// checks that only one engine's section is visible.
 func (b *browser) choose(engine, text string) {
 	b.t.Helper()
 	b.click(`[href="#` + engine + `"]`)

@@ -76,7 +76,8 @@ func TestBoxEndsWithAKilledTest(t *testing.T) {
 	if err := errors.Join(errRead, errDir, errKill); err != nil {
 		t.Fatal(err)
 	}
-	// The directory is removed only after the cgroups, and the cgroups only after their last process has exited.
+	// Wait until the box's directory is removed, which implies that the box's processes have exited. The cleanup removes the directory after the
+	// cgroups, and removes the cgroups after their last process has exited.
 	await.True(t, "the removal of "+dir, func() bool {
 		_, err := os.Stat(dir)
 		return errors.Is(err, os.ErrNotExist)

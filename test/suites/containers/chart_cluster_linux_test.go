@@ -95,8 +95,8 @@ func (c *chartCluster) section(heading string) []manual.Block {
 	return manual.Blocks(c.t, chartPage, "## "+heading)
 }
 
-// paste runs a shell block of the manual and checks its output. If the block is YAML, paste appends it to values.yaml instead. The argument names
-// has pairs of old and new strings, which replace the block's example values.
+// paste runs a shell block of the manual and checks its output. If the block is YAML, paste appends it to values.yaml instead. The variadic
+// arguments are pairs of an old and a new string, which replace the block's example values.
 func (c *chartCluster) paste(block manual.Block, names ...string) {
 	c.t.Helper()
 	c.pasted[block.Text] = true

@@ -136,7 +136,7 @@ func (c *chartCluster) scaleDown() {
 	})
 }
 
-// pause stops and restarts all pods, so that they get new addresses at once.
+// pause stops all pods and starts them again, so that all of their addresses change at the same time.
 func (c *chartCluster) pause() {
 	c.run(`kubectl -n lake scale statefulset floeberg --replicas 0
 kubectl -n lake wait pod floeberg-0 floeberg-1 floeberg-2 --for delete --timeout 5m

@@ -15,7 +15,8 @@ const (
 	publishedCatalog = "http://127.0.0.1:8181"
 )
 
-// installExtensions gives DuckDB the extensions of the Python packages, so that INSTALL downloads nothing.
+// installExtensions is a Python script that installs DuckDB's extensions from local Python packages. DuckDB's INSTALL statement then has
+// nothing to download.
 const installExtensions = `
 import duckdb, glob, sysconfig
 for file in glob.glob(sysconfig.get_path("purelib") + "/duckdb_extension_*/extensions/*/*.duckdb_extension"):

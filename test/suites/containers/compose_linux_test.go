@@ -15,7 +15,7 @@ import (
 
 const composeUp = "deploy/compose/up.sh"
 
-// TestCompose follows the manual's section, and uses the catalog from the host and from another container.
+// TestCompose runs the section "Compose" of docs/containers.md. It then uses the catalog from the host and from another container.
 func TestCompose(t *testing.T) {
 	d := newWorkstation(t)
 	createComposeStandIns(t, d)
@@ -99,7 +99,7 @@ func checkComposeServices(t *testing.T, host box.Shell) {
   jq -e '[.problems[]?.code | select(test("backup|archived|store|setting|secret|maintenance|node"))] | debug | length == 0'`)
 }
 
-// writeWhileLeaderDies kills the leader while both clients write, on the host and in a container.
+// writeWhileLeaderDies kills the leader while two clients write. One client runs on the host, and the other runs in a container.
 func writeWhileLeaderDies(t *testing.T, host box.Shell, onHost, inContainer string) {
 	t.Helper()
 	sides := map[string]string{"host": onHost, "container": inContainer}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The chart shows this span around a fault.
+// chartStart and chartEnd bound the time that the chart shows. Both are relative to the start of a fault.
 const chartStart, chartEnd = -250 * time.Millisecond, 2 * time.Second
 
 const ownColor, rivalColor = "#0b6bcb", "#6b7280"

@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestDataOfEachRelease kills a node of each release and opens its directory with this version. All records are there,
-// before and after the command version is raised.
+// TestDataOfEachRelease kills a node of each release, and opens the node's data directory with the binary under test. All records must still
+// be there, both before and after the command version is raised.
 func TestDataOfEachRelease(t *testing.T) {
 	parallel(t)
 	for _, release := range cluster.Releases {
@@ -65,7 +65,8 @@ func openData(t *testing.T, release cluster.Release) {
 	must(t, c.Verify(trial.Context(t)))
 }
 
-// sameMetadata loads a table or a view, and returns a function that checks that its metadata has not changed.
+// sameMetadata loads a table or a view, and returns a function. The function loads the table or view again, and checks that the metadata has
+// not changed.
 func sameMetadata(t *testing.T, c *client.Client, path string) func() {
 	t.Helper()
 	load := func() any {

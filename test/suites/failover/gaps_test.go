@@ -97,7 +97,8 @@ func (l timeline) gap() (longest time.Duration) {
 	return longest
 }
 
-// measureFailover sends a signal to the leader while one client writes through each follower, with pauses of 10 ms.
+// measureFailover sends a signal to the leader, and returns the times of the acknowledged writes around that signal. Each follower has one
+// client, which writes with pauses of 10 ms.
 func measureFailover(b *testing.B, s system, signal syscall.Signal) timeline {
 	leader, ctx := s.leader(b), trial.Context(b)
 	fault := time.Now().Add(time.Second + rand.N(time.Second/2))

@@ -59,7 +59,8 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	old.through(restored.Client()).checkRebuilds(restored)
 }
 
-// labelled represents the namespace ns. Each of its tables and views has the label "tier", and their column email has the label "pii".
+// labelled represents the namespace "ns". Each table and view in this namespace has the label "tier", and has a column "email" with the label
+// "pii".
 type labelled struct {
 	t     *testing.T
 	admin *client.Client
@@ -107,7 +108,7 @@ func checkMixedLabels(old, upgraded labelled) {
 	}
 }
 
-// checkRebuilds rebuilds each table and view with its columns in a different order.
+// checkRebuilds rebuilds each table and view with the columns in a different order. It checks that the label stays on the column "email".
 func (l labelled) checkRebuilds(c *cluster.Cluster) {
 	l.checkOriginal("tables/seed", "tables/model", "views/v")
 	run(l.t, c, "table", "undrop", "ns.dropped")

@@ -36,7 +36,7 @@ func TestManualUpgradeBesideARelease(t *testing.T) {
 	auditBesideARelease(t, c.At(0), c.At(2))
 	must(t, c.Verify(trial.Context(t)))
 	must(t, c.Nodes[2].Kill9())
-	// Change the leader, so that the reason in the warning can't date from before the kill.
+	// Change the leader, so that the next warning comes from a node that became the leader after the kill.
 	run(t, c, "cluster", "transfer", "n2")
 	awaitWarning(t, c, held)
 	must(t, uses(t.Context(), c, 1, 1))

@@ -27,8 +27,9 @@ import (
 // manual holds the flags for a manual upgrade. The first two releases don't support them.
 var manual = []string{"--upgrade", "manual"}
 
-// TestManualUpgrade upgrades all nodes of each release with --upgrade manual, goes back to the release in the same
-// directories, upgrades again and finishes. Each version reads what the other one has written, and no request fails.
+// TestManualUpgrade starts a cluster of each release, and upgrades all nodes with --upgrade manual. It then downgrades the nodes to the
+// original release, and keeps their data directories. Finally it upgrades the nodes again, and finishes the upgrade. Each version must read
+// the records that the other version has written, and no request may fail.
 func TestManualUpgrade(t *testing.T) {
 	parallel(t)
 	for _, release := range cluster.Releases {
@@ -168,10 +169,11 @@ func useFeatures(t *testing.T, c *cluster.Cluster, release cluster.Release) (che
 	}
 }
 
-// awaitPurge waits until a purge has deleted a metadata file, or is on hold for a valid reason.
+// awaitPurge waits until a purge has deleted a metadata file, or until the purge is on hold for a valid reason.
 //
-// The test's tables have snapshots without manifest files, so they are unreadable. Before history, a cluster does not record whether
-// a table was created or registered. An unreadable table may then need any file, so this version must hold all purges and report it.
+// The test's tables have snapshots without manifest files, so the tables are unreadable. Releases older than command.HistoryVersion don't
+// record whether a table was created or registered. An unreadable table from such a release may need any file. The binary under test must
+// therefore postpone all purges, and report a warning.
 func awaitPurge(t *testing.T, c *cluster.Cluster, release cluster.Release, metadataLocation string) {
 	t.Helper()
 	await.Success(t, "the purge", func() error {

@@ -19,7 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestRollingUpgrade upgrades from the later releases to this version, and from this version to the next release.
+// TestRollingUpgrade upgrades from each release except the first to the binary under test. It also upgrades from the binary under test to the
+// next release.
 func TestRollingUpgrade(t *testing.T) {
 	parallel(t)
 	for _, release := range cluster.Releases[1:] {
@@ -123,7 +124,7 @@ func awaitVersion(t testing.TB, c *cluster.Cluster, version float64) {
 	}
 }
 
-// uses returns nil if node i applies commands of this version.
+// uses returns nil if node i uses the given command version.
 func uses(ctx context.Context, c *cluster.Cluster, i int, version float64) error {
 	m, err := c.Nodes[i].Metrics(ctx)
 	if err != nil {

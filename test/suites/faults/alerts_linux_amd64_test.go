@@ -40,8 +40,8 @@ const (
 	// wrongClock lasts until the end of the round.
 	wrongClock cause = "a wrong clock"
 
-	// The test detects these causes in the clients' responses or in the logs. The matching alerts aggregate over many minutes, so the test treats
-	// each of these causes as present until it ends.
+	// The test detects these causes in the clients' responses or in the logs. The matching alerts aggregate over many minutes. Once such a cause
+	// has appeared, it therefore counts as present for the rest of the test.
 	failedRequests cause = "failed requests"
 	failedBackups  cause = "backups that met a failing disk"
 	slowRequests   cause = "slow requests"
@@ -115,8 +115,9 @@ func (p periods) end(at time.Time, causes ...cause) {
 	}
 }
 
-// explains reports whether cause c justifies an alert. The alert fired at the time fired, after it had been pending for the duration wait. The
-// cause must have been present without a break for at least half of that duration. The other half allows for delays in the nodes and in Prometheus.
+// explains reports whether cause c justifies an alert. The last two parameters give the time at which the alert fired, and how long the alert
+// was pending before that time. The cause must have been present without a break for at least half of the pending time. The other half allows
+// for delays in the nodes and in Prometheus.
 func (p periods) explains(c cause, fired time.Time, wait time.Duration) bool {
 	return slices.ContainsFunc(p[c], func(present period) bool {
 		before := time.Duration(0)
@@ -153,7 +154,7 @@ func TestCausesOfAlerts(t *testing.T) {
 type watch struct {
 	periods
 	server *prometheus.Server
-	// waits has the time that each alert is pending before it fires, by name and severity.
+	// waits maps an alert's name and severity to how long the alert must be pending before it fires.
 	waits map[[2]string]time.Duration
 	// since is a time after the first scrape. Alerts before this time don't count, because Prometheus may not have seen any node yet.
 	since time.Time
@@ -234,8 +235,8 @@ func (w *watch) awaitEnd(t *testing.T) {
 	}))
 }
 
-// evaluate fails the test for each alert that fired without its cause. Two kinds of alerts fail the test even if they appeared only briefly: alerts
-// about gaps in the log archive, and alerts whose cause is the constant never.
+// evaluate fails the test for each alert that fired without its cause. It also fails the test if the log archive ever had a gap. An alert that
+// has the cause "never" fails the test even if the alert was only pending.
 func (w *watch) evaluate(t *testing.T) {
 	t.Helper()
 	run := time.Since(w.since).Milliseconds()
@@ -252,8 +253,8 @@ func (w *watch) evaluate(t *testing.T) {
 			continue
 		}
 		for i, at := range a.Times {
-			// If two samples are more than wait apart, the alert has resolved and fired again. A shorter gap can't be a new firing, because an
-			// alert must be pending for the duration wait before it fires.
+			// If two samples are further apart than the alert's pending time (wait), the alert has resolved and fired again. A shorter gap can't be
+			// a new firing, because each firing follows a full pending time.
 			if begins := i == 0 || at.Sub(a.Times[i-1]) > wait; begins && !w.explains(c, at, wait) {
 				t.Errorf("an alert fired at %s, although %s had not lasted for half of %s: %v", at.Format(clockTime), c, wait, a.Labels)
 			}

@@ -143,7 +143,7 @@ func (c *chaos) measureMemory() {
 	}
 }
 
-// fault is a kind of fault. begin injects it at a node, and chaos.repair removes it.
+// fault is a kind of fault. The function "begin" injects the fault at a node, and chaos.repair removes the fault.
 type fault struct {
 	name  string
 	begin func(ctx context.Context, node int) error

@@ -93,7 +93,7 @@ func TestDisks(t *testing.T) {
 	})
 }
 
-// mountDisks mounts a disk that can fail for each node of a cluster.
+// mountDisks mounts one disk for each node of a cluster. The test can make these disks fail.
 func mountDisks(t testing.TB, dir string) []*disk.Disk {
 	t.Helper()
 	disks := make([]*disk.Disk, 3)
@@ -104,7 +104,8 @@ func mountDisks(t testing.TB, dir string) []*disk.Disk {
 	return disks
 }
 
-// noticed returns a check that passes once the node has exited, or reports that it is not ready because it can't write its log.
+// noticed returns a check for whether the node has noticed a disk fault. The check passes if the node has exited. It also passes if the node
+// reports that it is not ready because it can't write its log.
 func noticed(n *cluster.Node) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if !n.Running() {

@@ -108,7 +108,8 @@ func (h hanging) hangLeader(t testing.TB, name, only, named string) (took hangTi
 	return took
 }
 
-// stopFollower stops a node whose disk hangs. The node must exit without being killed, and log why. It must then start again with its files.
+// stopFollower stops a follower while the follower's disk hangs. The follower must exit without being killed, and must log the reason. After
+// the disk has recovered, the follower must start again from its existing files.
 func (h hanging) stopFollower(t *testing.T) {
 	tr := trial.New(t, h.Cluster, h.Client(), load.Options{Namespace: "stop"})
 	i := h.Follower(t)

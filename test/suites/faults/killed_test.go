@@ -17,7 +17,7 @@ import (
 // killSeed is a seed with which killAnybody kills each node at least once, and at some point leaves the cluster without a quorum.
 const killSeed = 1
 
-// endings are the ways to end nodes, other than killing the leader.
+// endings lists the scenarios in which TestKilled stops or kills nodes. The list omits the scenario that kills only the leader.
 var endings = []struct {
 	name   string
 	expect trial.Expectation
@@ -31,7 +31,8 @@ var endings = []struct {
 	{"leader, asked to stop", trial.NoFailure, termLeader},
 }
 
-// TestKilled ends nodes in different ways. Whether requests may fail depends on the way.
+// TestKilled stops or kills nodes under load. It runs each scenario from the list "endings". Each scenario specifies whether requests may
+// fail.
 func TestKilled(t *testing.T) {
 	parallel(t)
 	for _, e := range endings {

@@ -24,8 +24,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestLosses tests files whose I/O hangs; test/suites/losses has the other kinds of loss. Each file of a running node hangs in turn, under load. The
-// node goes on serving, or is not ready and names the disk. The other nodes go on if they form a quorum, and nothing is lost.
+// TestLosses makes I/O hang on each file of a running node in turn, under load. The node must either keep serving, or report that it is not
+// ready because its disk hangs. If the other nodes form a quorum, they must keep serving. No change may be lost. The package
+// test/suites/losses tests other kinds of damage to files.
 func TestLosses(t *testing.T) {
 	parallel(t)
 	var table damage.Table
@@ -110,7 +111,8 @@ func (h *hangingFiles) patterns(t *testing.T) (patterns []string) {
 	return slices.Compact(patterns)
 }
 
-// hang runs one case, and returns its outcome.
+// hang makes I/O hang on the first node's files that match the pattern. It checks the cluster's reaction, and returns the outcome for the
+// table of results.
 func (h *hangingFiles) hang(t *testing.T, pattern string) (outcome string) {
 	defer h.disk.Set(disk.Faults{})
 	tr := trial.New(t, h.Cluster, h.Client(), load.Options{Namespace: client.NewName("hang"), Tables: 2})
@@ -125,7 +127,8 @@ func (h *hangingFiles) hang(t *testing.T, pattern string) (outcome string) {
 	if h.others == "behind" {
 		must(t, third.Start())
 	}
-	// Send a change to this node, because a node writes audit records only for the requests that it receives. The change may hang or be refused.
+	// Send a change to the first node, because a node writes audit records only for the requests that it receives. The change may hang or be
+	// refused.
 	_ = succeeds(t.Context(), h.At(0), client.NamespaceRequest(h.At(0), nil, client.NewName("audited")))
 	within := h.writesWithin
 	if pattern == "raft/raft.db" {
@@ -194,7 +197,7 @@ func (h *hangingFiles) awaitReaction(t *testing.T) (outcome string) {
 	return outcome
 }
 
-// succeeds sends a request with a short timeout, and returns an error unless it succeeds. Callers retry it in a loop.
+// succeeds sends a request with a short timeout. If the request fails, succeeds returns an error. Most callers retry in a loop.
 func succeeds(ctx context.Context, c *client.Client, r client.Request) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()

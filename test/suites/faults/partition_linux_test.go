@@ -23,8 +23,8 @@ type meshed struct {
 	network *network.Network
 }
 
-// mesh starts a cluster on a network that can fail. Clients run on the nodes' hosts, so that
-// only the connections between nodes fail.
+// mesh starts a cluster on a network that can fail. Clients run on the nodes' hosts, so that a network fault affects only the connections
+// between nodes.
 func mesh(t testing.TB, hosts int, co cluster.Options) meshed {
 	t.Helper()
 	n := network.Start(t, hosts)

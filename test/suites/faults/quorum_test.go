@@ -22,14 +22,15 @@ func TestQuorumLost(t *testing.T) {
 	loseQuorum(t)
 }
 
-// BenchmarkLimitQuorumLost checks that a request waits at most 30 seconds for a quorum.
+// BenchmarkLimitQuorumLost checks that a node without a quorum responds within 45 seconds. The node's request timeout is 30 seconds.
 func BenchmarkLimitQuorumLost(b *testing.B) {
 	for b.Loop() {
 		trial.Limit(b, "answer", loseQuorum(b), 45*time.Second)
 	}
 }
 
-// loseQuorum returns how long the third node took to respond.
+// loseQuorum kills two of three nodes, and sends requests to the remaining node. It returns how long that node took to respond to all of these
+// requests.
 func loseQuorum(t testing.TB) time.Duration {
 	// Bounded reads succeed until the node's state is older than this limit.
 	c := cluster.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})

@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestReplacedNodeRefusesConnections starts a node with an empty directory at the address of an existing member.
+// TestReplacedNodeRefusesConnections starts a node with an empty directory at the address of an existing member. The node must refuse
+// connections until it has joined the cluster, or until three seconds have passed.
 func TestReplacedNodeRefusesConnections(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})

@@ -58,10 +58,10 @@ func BenchmarkLimitLongAway(b *testing.B) {
 	}
 }
 
-// catchUps are the ways to catch up, and whether each needs a snapshot.
+// catchUps lists the ways in which a follower can catch up. The value is true if the follower needs a snapshot.
 var catchUps = map[string]bool{"log": false, "snapshot": true}
 
-// longAway returns the longest time without a write during each restart of the follower.
+// longAway repeatedly kills a follower and restarts it much later. For each restart, longAway returns the longest time without a write.
 func longAway(t testing.TB, snapshot bool) (gaps load.Gaps) {
 	var o cluster.Options
 	if snapshot {
@@ -161,7 +161,7 @@ func shutUntilReady(t testing.TB, n *cluster.Node) (opened time.Time) {
 	return opened
 }
 
-// letIn waits until a node responds. Until then it must refuse connections.
+// letIn waits until a node responds to /ready, and returns the response. Until then, the node must refuse connections.
 func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 	t.Helper()
 	must(t, await.Check(trial.Context(t), n.ID+" to accept clients", func(ctx context.Context) (err error) {

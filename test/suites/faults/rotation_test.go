@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
 
-// TestNodeWithoutStore cuts the leader off from the warehouse, and then all nodes.
+// TestNodeWithoutStore cuts the leader off from the warehouse's object store. The leader must report that it is not ready, so that load
+// balancers avoid it. The test then cuts all nodes off from the store. In that case all nodes must report that they are ready.
 func TestNodeWithoutStore(t *testing.T) {
 	parallel(t)
 	for name, fault := range map[string]storeproxy.Fault{"reset": {Reset: true}, "hang": {Delay: 6 * time.Second}} {

@@ -26,8 +26,8 @@ const storeBadFor = 2 * time.Second
 // puts selects the requests that write objects.
 var puts = []string{http.MethodPut}
 
-// behindProxy starts an S3 server with a bucket behind a proxy, and returns the settings for
-// nodes.
+// behindProxy starts an S3 server, creates a bucket, and starts a proxy in front of the server. It returns the proxy, and S3 settings that
+// make nodes use the proxy.
 func behindProxy(t *testing.T, bucket string) (*storeproxy.Proxy, *cluster.S3) {
 	t.Helper()
 	server := s3server.Start(t)
@@ -55,8 +55,8 @@ func TestWarehouseStore(t *testing.T) {
 		{name: "slow", faults: []storeproxy.Fault{{Delay: 500 * time.Millisecond}}, hidden: true},
 		{name: "fails", faults: []storeproxy.Fault{{Status: http.StatusInternalServerError}}},
 		{name: "is_busy_now_and_then", faults: []storeproxy.Fault{{Status: http.StatusServiceUnavailable, Every: 3}}},
-		// In the first case, the store writes the object before the node retries. In the second case, it writes the object
-		// after the retry.
+		// In the next two cases, the store writes the object, but the node gets no response and retries. In the first of them, the write happens
+		// before the retry. In the second, the write happens after the retry.
 		{name: "writes_without_an_answer", faults: []storeproxy.Fault{{Methods: puts, Lands: time.Second}}, hidden: true},
 		{name: "writes_long_after_it_was_asked", faults: []storeproxy.Fault{{Methods: puts, Lands: 8 * time.Second}}, hidden: true},
 	} {
@@ -99,7 +99,8 @@ func TestWarehouseStore(t *testing.T) {
 	}
 }
 
-// awaitAffected waits until the faults of the proxy have affected more requests than before.
+// awaitAffected waits until the proxy's count of affected requests exceeds the given number. A request is affected if the proxy has applied a
+// fault to it.
 func awaitAffected(t *testing.T, p *storeproxy.Proxy, before int) {
 	t.Helper()
 	await.True(t, "a request to meet the fault", func() bool { return p.Met() > before })

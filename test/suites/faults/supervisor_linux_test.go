@@ -39,8 +39,7 @@ func (s *supervisor) start(t testing.TB, i int) {
 // diskFailed reports whether a node met a disk error since it started.
 func (s *supervisor) diskFailed(i int) bool { return s.disks[i].Met() > s.errors[i] }
 
-// restart starts every node again that has exited by itself. Nodes that the test
-// ended stay down.
+// restart restarts every node that has exited by itself. Nodes that the test stopped or killed stay down.
 func (s *supervisor) restart(t testing.TB) {
 	t.Helper()
 	for i := range s.disks {
@@ -94,8 +93,8 @@ func (s *supervisor) awaitReady(t testing.TB) {
 	}))
 }
 
-// unlessExited returns the error of an operation on a node's process, or nil if the process had exited by itself. The
-// method restart checks such exits.
+// unlessExited filters err, the error of an operation on the process of node i. If the process has exited by itself, unlessExited returns nil.
+// Otherwise it returns err. The method supervisor.restart checks whether such an exit was allowed.
 func (s *supervisor) unlessExited(t testing.TB, i int, err error) error {
 	t.Helper()
 	if err == nil {
@@ -109,8 +108,7 @@ func (s *supervisor) unlessExited(t testing.TB, i int, err error) error {
 	})
 }
 
-// stop ends a node by SIGTERM. It must exit with code 0 unless it was still
-// starting or its disk failed.
+// stop stops a node with SIGTERM. The node must exit with code 0, unless the node was still starting or its disk has failed.
 func (s *supervisor) stop(t testing.TB, i int) {
 	t.Helper()
 	n := s.cluster.Nodes[i]

@@ -63,8 +63,8 @@ func BenchmarkLimitUnfitDisk(b *testing.B) {
 	}
 }
 
-// reactions records how fast a node reacted to a bad disk. Unready is the time until it became unready. Warning is the
-// further time until the status gave the reason. Response is its longest response time.
+// reactions records how fast a node reacted to a bad disk. Unready is the time until the node became unready. Warning is the additional time
+// until the cluster's status gave the reason. Response is the node's longest response time.
 type reactions struct{ Unready, Warning, Response time.Duration }
 
 func (u unfitDisk) run(t testing.TB) (took reactions) {

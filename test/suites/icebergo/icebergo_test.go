@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestIcebergGo runs the module in suite/, with a different node for each request, and then the example from
-// docs/clients.md. They run one after the other, so that the library is compiled once.
+// TestIcebergGo runs the tests of the Go module in suite/, and sends each of their requests to a different node. It then runs the example from
+// docs/clients.md. The two subtests run one after the other, so that iceberg-go is compiled only once.
 func TestIcebergGo(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")

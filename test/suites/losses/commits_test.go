@@ -29,7 +29,7 @@ func valueOf(name string) []byte {
 	return value
 }
 
-// commit returns nil if the node has acknowledged a commit.
+// commit proposes a commit through the node. It returns nil if the node acknowledges the commit.
 func commit(n *cluster.Node, name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()

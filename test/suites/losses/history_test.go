@@ -19,7 +19,7 @@ type history struct {
 	name string
 	// snapshots makes the nodes flush their states and truncate their logs.
 	snapshots bool
-	// election causes an election after the older copy of the data directories was made. The copy then lacks the newest term and vote.
+	// election causes an election after the copies in recording.oldDir were made. These copies then lack the newest term and vote.
 	election bool
 	// stopped makes the nodes shut down cleanly. Otherwise they crash, with the last commits only in their journals.
 	stopped bool
@@ -43,16 +43,17 @@ var histories = []history{
 // unsyncedFile is the only file that a node does not sync before it responds to a write.
 const unsyncedFile = "raft/acknowledged"
 
-// recording holds the data directories at the end of a history. Each case begins with a copy.
+// recording holds the nodes' data directories at the end of a history. Each test case begins with a copy of these directories.
 type recording struct {
 	history
 	root string
-	// These fields hold the index of the node that last had each role. Only the third node can lack commits.
+	// These fields are node indexes. The fields "leader" and "follower" identify the nodes that had these roles at the end of the history. The
+	// field "third" identifies the other follower, which is the only node that can lack commits.
 	leader, follower, third int
 	acknowledged            commits
 	// shown is the result of each node's last stale read.
 	shown [3]commits
-	// shownByCopy is the result of each node's last stale read when oldDir was copied.
+	// shownByCopy holds the result of each node's last stale read before the copies in oldDir were made.
 	shownByCopy [3]commits
 	end         time.Time
 }

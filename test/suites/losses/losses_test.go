@@ -27,7 +27,7 @@ const (
 	down others = "down"
 )
 
-// column is a column of the test matrix: the cluster's situation when the victim loses a file.
+// column is a column of the test matrix. It describes the cluster's situation when one node, the victim, loses a file.
 type column struct {
 	others others
 	// role is the victim's last role before the loss.
@@ -42,7 +42,7 @@ var columns = []column{
 const (
 	// whole: the cluster recovered without an operator.
 	whole = "whole"
-	// refused: the damaged node stopped, and the repair in its message worked.
+	// refused means that the damaged node stopped with an error message. The message advised a repair, and this repair worked.
 	refused = "refused"
 	// reported: commits were lost, and the node that still has these commits reports the loss and preserves them; see runWithoutObserver.
 	reported = "reported"

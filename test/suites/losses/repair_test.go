@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// The repairs that a message can advise.
+// These constants are parts of the error message with which a damaged node stops. Each constant identifies a repair that the message can
+// advise.
 const (
 	rebuildState = "the state is rebuilt from the log"
 	replaceNode  = "floeberg cluster remove"

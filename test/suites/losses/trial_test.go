@@ -44,7 +44,8 @@ type trial struct {
 	outcome string
 }
 
-// newTrial returns a stopped cluster with the directories of a recording, after applying the loss to them.
+// newTrial returns a trial with a stopped cluster. It copies the nodes' data directories from the recording, and applies the loss to the
+// victim's directory.
 func newTrial(t *testing.T, from *recording, victim int, loss damage.Loss) *trial {
 	time.Sleep(time.Until(from.end) + time.Second)
 	var log output.Buffer
@@ -65,8 +66,8 @@ func newTrial(t *testing.T, from *recording, victim int, loss damage.Loss) *tria
 	}
 }
 
-// run starts the nodes, waits for a full recovery, and returns the outcome. If the victim is an old copy and the other
-// running node is behind, run delegates to runWithoutObserver instead.
+// run starts the nodes, waits for a full recovery, and returns the outcome. One case can't recover: the victim's files were reverted to an old
+// copy, and the only other running node lacks commits. In that case, run calls runWithoutObserver instead.
 func (tr *trial) run(o others) string {
 	if tr.isOldCopy() {
 		tr.shown[tr.victim] = tr.from.shownByCopy[tr.victim]

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestWhoAsks sends invalid keys. All get the same response, and the probes need no key.
+// TestWhoAsks sends requests with missing and invalid API keys. All invalid keys must get the same error message. The endpoints /health and
+// /ready must work without a key.
 func TestWhoAsks(t *testing.T) {
 	t.Parallel()
 	s := shared(t)

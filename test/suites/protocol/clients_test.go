@@ -17,8 +17,8 @@ import (
 
 // This file tests requests of released clients that go beyond the protocol's specification.
 
-// TestTrinoPlacesTables asks for a namespace's location and stages a table in a folder below
-// it, as Trino does. The folder must stay empty, or Trino refuses to write to it.
+// TestTrinoPlacesTables asks for a namespace's location, and stages a table in a directory below that location, as Trino does. The directory
+// must stay empty, or Trino refuses to write to it.
 func TestTrinoPlacesTables(t *testing.T) {
 	t.Parallel()
 	s := shared(t)

@@ -114,7 +114,8 @@ func TestUnknownUpdateOrRequirement(t *testing.T) {
 	}
 }
 
-// TestPropertiesOfTables sets several properties in several updates, and removes the last one.
+// TestPropertiesOfTables sets properties with several updates in one commit. If two updates set the same property, the later update must win.
+// The test then removes all properties, and checks that none is left.
 func TestPropertiesOfTables(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

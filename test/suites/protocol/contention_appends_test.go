@@ -68,8 +68,8 @@ func TestManyWritersOneTable(t *testing.T) {
 	t.Logf("%d writers: %d appends landed, %d conflicts, in %s", writers, ok.Load(), conflicts.Load(), time.Since(began).Round(time.Millisecond))
 }
 
-// appendUntilLanded appends one snapshot and starts again after each conflict, up to a limit. The timeout applies to each attempt, because a writer
-// may have to wait for all other writers.
+// appendUntilLanded appends one snapshot. After a conflict it tries again, up to maxConflicts times. Each attempt has its own timeout, because
+// a writer may have to wait for all other writers.
 func appendUntilLanded(t *testing.T, c *client.Client, ns, name string, maxConflicts int) (id int64, conflicts int, err error) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

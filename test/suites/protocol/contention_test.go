@@ -195,8 +195,8 @@ func TestConcurrentNamespacePropertiesKeepAllKeys(t *testing.T) {
 	}
 }
 
-// together sends n requests at once, each to a different node first, and counts the status codes. Requests without a
-// response count as 0.
+// together sends n requests at once, spread over the nodes. It returns the number of responses for each status code. Requests without a
+// response are counted under the status code 0.
 func together(t *testing.T, n int, request func(int) client.Request, c *client.Client) map[int]int {
 	t.Helper()
 	var mu sync.Mutex

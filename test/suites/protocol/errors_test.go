@@ -93,8 +93,8 @@ func TestQueriesThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// TestNothingIsNotImplemented requests endpoints that this catalog may not support. Clients interpret a 501 as a broken
-// server.
+// TestNothingIsNotImplemented calls endpoints for unsupported operations. The catalog must respond with 406, because clients interpret 501 as
+// a broken server.
 func TestNothingIsNotImplemented(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

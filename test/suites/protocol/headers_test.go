@@ -13,7 +13,7 @@ import (
 
 // This file tests bugs that other catalogs had with headers and caches.
 
-// TestTagsAreEqualOnAllNodes loads a table from one node and revalidates it with the others.
+// TestTagsAreEqualOnAllNodes loads a table from one node, and checks that all nodes return and accept the same ETag.
 func TestTagsAreEqualOnAllNodes(t *testing.T) {
 	t.Parallel()
 	s := shared(t)
@@ -102,7 +102,8 @@ func TestHeadersOfResponses(t *testing.T) {
 	}
 }
 
-// TestAccessDelegationHeader sends lists and unknown values in the header.
+// TestAccessDelegationHeader loads a table several times, and sends lists and unknown values in the header X-Iceberg-Access-Delegation. Each
+// load must succeed, and must not return an empty entry for storage credentials.
 func TestAccessDelegationHeader(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

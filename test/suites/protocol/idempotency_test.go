@@ -72,7 +72,8 @@ func TestKeyAtOnce(t *testing.T) {
 	}
 }
 
-// TestKeyOfSomethingElse reuses a key for another endpoint, another table or another body.
+// TestKeyOfSomethingElse reuses an Idempotency-Key for another endpoint, another table or another body. Each of these requests must be refused
+// with 422.
 func TestKeyOfSomethingElse(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
@@ -100,7 +101,7 @@ func TestKeyOfSomethingElse(t *testing.T) {
 	}
 }
 
-// TestKeysAsTheyCome sends invalid keys.
+// TestKeysAsTheyCome checks which values of the Idempotency-Key header are accepted, and which are refused.
 func TestKeysAsTheyCome(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

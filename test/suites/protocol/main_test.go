@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// shared returns the cluster. If the test fails, it prints the end of the log.
+// shared returns the cluster that all tests share. If the test fails, a cleanup function prints the end of the cluster's log.
 func shared(t *testing.T) *cluster {
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -160,7 +160,7 @@ func resourcesInUse() resources {
 	return resources{runtime.NumGoroutine(), memory.HeapAlloc}
 }
 
-// awaitFreed waits until the running nodes use about as many goroutines and as much memory as before.
+// awaitFreed waits until the number of goroutines and the heap size have fallen to about the given earlier values.
 func (c *cluster) awaitFreed(before resources) error {
 	const moreGoroutines, moreMemory = 75, 96 << 20
 	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)

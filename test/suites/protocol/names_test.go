@@ -61,7 +61,8 @@ func TestNamesInPaths(t *testing.T) {
 	}
 }
 
-// TestNamesThatAreKeptApart uses names that other catalogs confused.
+// TestNamesThatAreKeptApart checks that similar names, such as "a b" and "a+b", denote different tables or namespaces. Other catalogs have
+// mixed up such names.
 func TestNamesThatAreKeptApart(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

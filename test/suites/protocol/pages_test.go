@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestPages lists all tables page by page through different nodes, while other tables are created and dropped. Each table
-// that exists throughout must appear exactly once.
+// TestPages lists all tables page by page through different nodes, and creates more tables between the pages. Each table that exists from the
+// start must appear exactly once.
 func TestPages(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
@@ -54,7 +54,7 @@ func TestPages(t *testing.T) {
 		if n > tables {
 			t.Fatal("the pages do not end")
 		}
-		// After each page, create a table and drop one that was listed.
+		// After each page, create a table with a name that sorts near the start of the listing.
 		must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, ns, "a_"+client.NewName("comes")))
 	}
 	for name, seen := range want {

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestRegisterUnderAnotherName registers a table's metadata under a different table name. It also replaces an existing table if the request sets
-// "overwrite".
+// TestRegisterUnderAnotherName registers a table's metadata under a different table name. It also checks that a request replaces an existing
+// table only if the request sets "overwrite".
 func TestRegisterUnderAnotherName(t *testing.T) {
 	t.Parallel()
 	s := shared(t)
@@ -47,8 +47,7 @@ func TestRegisterUnderAnotherName(t *testing.T) {
 	}
 }
 
-// TestRegisterWhatIsSomethingElse registers table metadata as a view and view metadata as a
-// table.
+// TestRegisterWhatIsSomethingElse tries to register table metadata as a view, and view metadata as a table. Both requests must be refused.
 func TestRegisterWhatIsSomethingElse(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

@@ -131,7 +131,8 @@ func checkRules(t *testing.T, o *object) {
 	}
 }
 
-// TestChartRefusesValues renders the chart with values that can't work or don't belong there.
+// TestChartRefusesValues checks that the chart refuses missing, unknown and unusable values. The chart must also refuse secret settings, which
+// belong in the environment.
 func TestChartRefusesValues(t *testing.T) {
 	refused := map[string][]string{
 		"image is missing":                   needed[1:],

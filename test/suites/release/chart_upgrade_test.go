@@ -66,7 +66,7 @@ func TestChartUpgrade(t *testing.T) {
 		t.Errorf("with the values of the first chart, the pods have the user and groups %q", ids)
 	}
 
-	// Follow the manual's procedure for a pod 0 that can't become ready without the new values.
+	// Follow the manual's procedure for this case: pod 0 can't become ready until it gets the new values.
 	k.setReady(false, 0)
 	refused(0)
 	k.kubectl("patch", "statefulset", chartRelease, "--patch", `{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}`)
@@ -95,7 +95,7 @@ func TestChartUpgrade(t *testing.T) {
 	k.kubectl("delete", "pods", "--all", "--wait=false")
 	k.awaitImages("e e e")
 
-	// Repeat the checks for a cluster that was first installed with this chart.
+	// Repeat the checks for a cluster that was installed with the current chart from the start.
 	run(t, "", binary, "uninstall", chartRelease, "--kubeconfig", k.config, "--namespace", chartNamespace)
 	k.kubectl("delete", "pods", "--all", "--wait=false") // no garbage collector runs
 	accepted(root, needed[1], "image=f")

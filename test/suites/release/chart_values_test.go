@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestChartPlatformValues counts how often each value appears in the manifest: twice if the value applies to both nodes and workers.
+// TestChartPlatformValues sets chart values such as annotations and affinity, and counts how often each value appears in the manifest. If a
+// value applies to both nodes and workers, it must appear twice.
 func TestChartPlatformValues(t *testing.T) {
 	manifest, _ := render(t, append(platformValues, "workers.count=1")...)
 	for text, want := range map[string]int{

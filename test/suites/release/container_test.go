@@ -29,7 +29,7 @@ func TestContainer(t *testing.T) {
 		return append([]string{"buildah", "--storage-driver", "vfs", "--root", filepath.Join(dir, "storage"), "--runroot", filepath.Join(dir, "run")}, args...)
 	}
 	run(t, dir, "tar", "-xf", archive, "--strip-components=1")
-	// build returns a container of a new image, which must trust the CAs in the given file.
+	// build builds an image, and returns a container of that image. It checks that the image's CA bundle equals the file in the first argument.
 	build := func(cas string, args ...string) string {
 		run(t, root, buildah(append(append([]string{"build", "--pull=never", "--isolation", "chroot", "--format", "docker"}, args...),
 			"--file", "deploy/container/Containerfile", "--tag", "floeberg", dir)...)...)

@@ -55,7 +55,7 @@ func clone(t *testing.T) string {
 	return dir
 }
 
-// says adds a command's output to its error.
+// says adds a command's output to the command's error. If err is nil, says returns nil.
 func says(out []byte, err error) error {
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, out)

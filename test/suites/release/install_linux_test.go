@@ -90,7 +90,8 @@ func followImport(t *testing.T, m *loneMachine, store *s3server.Server) {
 	}
 }
 
-// loneMachine simulates a machine with the package, in a directory and on loopback. It needs neither root nor systemd.
+// loneMachine simulates a machine on which the floeberg package is installed. The simulation uses a temporary directory and a loopback
+// address, so it needs neither root nor systemd.
 type loneMachine struct {
 	t            *testing.T
 	dir, address string
@@ -139,8 +140,8 @@ func (m *loneMachine) shell(script string) *exec.Cmd {
 	return cmd
 }
 
-// paste runs commands and returns their standard output. If the last command is systemctl, paste starts the node itself instead of running that
-// command.
+// paste runs commands and returns their standard output. If the last command is systemctl, paste skips that command and starts the node
+// directly.
 func (m *loneMachine) paste(script string) string {
 	m.t.Helper()
 	script, _, starts := strings.Cut(script, "systemctl ")

@@ -40,7 +40,7 @@ func TestReproducible(t *testing.T) {
 	run(t, *dist, "sha256sum", "--check", "--strict", filepath.Join(source, "dist/SHA256SUMS"))
 }
 
-// packReleased builds today's packages, but with the binary of the last release.
+// packReleased builds deb and rpm packages from the current packaging files, but with the binary of the last release.
 func packReleased(t *testing.T) (dir string) {
 	t.Helper()
 	binary, root, work := cluster.LastRelease.MustBinary(t), moduleRoot(t), t.TempDir()
@@ -166,7 +166,8 @@ func TestPackagesWithDNF(t *testing.T) {
 	s.serve()
 }
 
-// checkPurge purges a deb whose node has data and a key, and installs it again.
+// checkPurge runs "dpkg --purge" while the node has data and a key file. It then installs the deb package again. The data and the key must
+// survive.
 func (s *system) checkPurge(deb string) {
 	s.t.Helper()
 	const key = "/etc/floeberg/node.key"

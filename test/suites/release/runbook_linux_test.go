@@ -254,7 +254,7 @@ func startStore(t *testing.T, host *network.Host) *s3server.Server {
 	return store
 }
 
-// client returns a client of some nodes, which verifies their certificates.
+// client returns a client that sends requests to the given nodes. The client verifies the nodes' certificates.
 func (o *operator) client(key string, nodes ...int) *client.Client {
 	o.t.Helper()
 	options := client.Options{Token: key, Dial: o.network.Host(len(o.machines)).Dial}

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// serve runs the command of a node until the node is ready, and then stops it.
+// serve starts a node with cmd, waits until the node is ready, and then stops the node.
 func serve(t *testing.T, cmd *exec.Cmd, ready func() error) {
 	t.Helper()
 	var log strings.Builder

@@ -68,7 +68,7 @@ func (s *system) exists(path string) bool {
 	return err == nil
 }
 
-// calls returns the arguments with which systemctl was called since the last time.
+// calls returns the arguments of each systemctl invocation since this method was last called.
 func (s *system) calls() string {
 	s.t.Helper()
 	log := filepath.Join(s.root, "systemctl.log")

@@ -9,10 +9,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// deletions maps each source file to its number of calls that delete files from a store. A call counts if it deletes files itself, or passes them to
-// code that deletes them.
+// deletions maps each source file to the number of its calls that delete files from a store. A call that hands files to other code for
+// deletion counts too.
 var deletions = map[string]int{
-	// These delete committed files, after deletion.Check has allowed it. TestEachHoldStopsEachDeletion covers each of these code paths.
+	// The calls in these source files delete committed table files, after deletion.Check has allowed the deletion. TestEachHoldStopsEachDeletion
+	// covers each of these calls.
 	"internal/maintenance/delete.go":          1,
 	"internal/maintenance/purge.go":           1,
 	"internal/maintenance/run_calls.go":       1,

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// retiredWords maps each word that identifiers must not contain to the terms that the field uses.
+// retiredWords lists the words that identifiers must not contain. It maps each word to the standard terms to use instead.
 var retiredWords = map[string]string{
 	"answer":       "response, handle or idempotency record",
 	"authorities":  "CAs",
@@ -49,10 +49,11 @@ var retiredWords = map[string]string{
 	"witness":      "divergence detector",
 }
 
-// releasedIdentifiers are a part of the Go API.
+// releasedIdentifiers may contain retired words, because these identifiers are part of the released Go API.
 var releasedIdentifiers = []string{"MaxAnswer", "ReadAnswer", "Obstacle", "PolicyVerdict", "UsageFigures", "Verdict", "ProvenTo"}
 
-// standardUses are terms of Iceberg, mathematics, URLs and X.509.
+// standardUses matches identifiers in which a retired word is allowed, because the word is a standard term of Iceberg, mathematics, URLs or
+// X.509.
 var standardUses = regexp.MustCompile(`(?i:rowLineage)|^(floorDiv|Floor|urlAuthority|AuthorityKeyId|UnknownAuthorityError)$`)
 
 var camelCaseWord = regexp.MustCompile(`[A-Z]?[a-z]+`)

@@ -9,7 +9,7 @@ import (
 // anyBelow stands for all packages that come later in topPackages.
 const anyBelow = "*"
 
-// topPackage is a directory at the top of the module or of internal, with all packages below it.
+// topPackage is a directory directly below the module's root or directly below internal/. It includes all packages in its subdirectories.
 type topPackage struct {
 	name string
 	// imports lists the other top-level packages that this package imports directly, except internal/base.
@@ -44,7 +44,7 @@ var topPackages = []topPackage{
 	{"deploy", ""},
 }
 
-// TestImportOrder checks that the imports between top-level packages are exactly those of the list.
+// TestImportOrder checks that the imports between top-level packages are exactly those that topPackages lists.
 func TestImportOrder(t *testing.T) {
 	t.Parallel()
 	level := func(name string) int {
@@ -108,7 +108,7 @@ var banned = []struct {
 	{"internal/iceberg", nil, []string{"net", "os"}, "the format does no I/O"},
 }
 
-// ours returns the import paths of folders of the module.
+// ours converts directories of this module to import paths.
 func ours(folders ...string) (paths []string) {
 	for _, folder := range folders {
 		paths = append(paths, module+"/"+folder)
@@ -120,7 +120,7 @@ func belowAny(path string, pkgs []string) bool {
 	return slices.ContainsFunc(pkgs, func(pkg string) bool { return below(path, pkg) })
 }
 
-// TestBanned checks that no package imports one that is banned there.
+// TestBanned checks that no package has a forbidden import. The variable "banned" lists the forbidden imports.
 func TestBanned(t *testing.T) {
 	t.Parallel()
 	for path, p := range product(t) {

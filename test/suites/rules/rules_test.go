@@ -130,8 +130,8 @@ func TestHomes(t *testing.T) {
 	}
 }
 
-// TestClient checks that a program that uses the Go API links no server: no Raft, Pebble, Cedar or Gin. The client must
-// also be able to talk to a server of another version.
+// TestClient checks that the packages of the Go API depend on no server code: no Raft, Pebble, Cedar or Gin. Applications that use the API
+// should not link that code, and the client must also work with a server of another version.
 func TestClient(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
@@ -150,8 +150,8 @@ func TestClient(t *testing.T) {
 	}
 }
 
-// TestFormat checks that internal/iceberg depends only on the standard library and a few others. The allowed libraries are for JSON, Parquet,
-// Roaring bitmaps, and the compression of Avro files and temporary files.
+// TestFormat checks that internal/iceberg depends only on the standard library and on a few other libraries. The allowed libraries handle
+// JSON, Parquet and Roaring bitmaps, or compress Avro files and temporary files.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)

@@ -118,7 +118,8 @@ var standardTerms = map[string]string{
 	"temporary credentials?": "vended credentials",
 }
 
-// Released names and the messages of older releases keep the retired terms. These patterns match the places where a text cites them.
+// A text may contain a retired term inside a released name, such as a command, or inside a quoted message of an older release. These patterns
+// match such places.
 var (
 	codeOrName    = regexp.MustCompile("(?s:```.*?```)|`[^`\n]*`" + `|table folders|="[a-z -]+"`)
 	quotedMessage = regexp.MustCompile(`"[^"\n]*"`)

@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// nodeUser stands for the user "floeberg" of the packages.
+// nodeUser is the UID with which the nodes run. It takes the place of the user "floeberg" that the deb and rpm packages create.
 const nodeUser = 4321
 
 // machines are the nodes of the manual, as processes on this machine: node1 to node3, and node4 to node6 at a second site.
@@ -39,7 +39,7 @@ type machines struct {
 	again bool
 
 	namespace, table string
-	// last is the table after the last commit that must survive.
+	// last is the table from the response to the most recent commit. This commit must survive the emergency.
 	last *client.Table
 }
 
@@ -108,7 +108,8 @@ func (m *machines) twice(emergency func()) {
 	}
 }
 
-// commit changes the table through the given nodes, as soon as they are ready. The change does not depend on the test's clock.
+// commit waits until the given nodes are ready, and then changes the table through them. It sets a property, so the request contains no
+// timestamp from the test's clock.
 func (m *machines) commit(through ...*cluster.Node) {
 	m.t.Helper()
 	m.awaitReady(through...)

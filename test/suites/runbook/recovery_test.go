@@ -41,7 +41,8 @@ func (m *machines) recoverCluster(remaining []*cluster.Node, lost ...*cluster.No
 // positionRow matches the last term and the last entry in the output of a command that inspects a data directory.
 var positionRow = regexp.MustCompile(`(?m)^\S+ +node\d +(\d+) +(\d+) `)
 
-// choose applies the manual's rule to each node's last term and entry. It returns the node to recover from, and the other nodes.
+// choose picks the node to recover from, as the manual advises: the highest last term wins, and then the highest last entry. It returns that
+// node and the other nodes.
 func (m *machines) choose(nodes []*cluster.Node, outputs []string) (winner *cluster.Node, others []*cluster.Node) {
 	m.t.Helper()
 	best, bestTerm, bestEntry := 0, 0, 0

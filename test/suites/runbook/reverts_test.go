@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestRunbookOldCopy reverts one node while another one is down.
+// TestRunbookOldCopy reverts one node to an old disk image while another node is down. The cluster must warn about the reverted node, and the
+// manual's repair must work.
 func TestRunbookOldCopy(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3).boot()
@@ -34,7 +35,8 @@ func TestRunbookOldCopy(t *testing.T) {
 	})
 }
 
-// showProgress makes a new commit, and lets the node "to" learn that the node "of" has applied it. No other node may be running.
+// showProgress makes a new commit. It ensures that the node "to" learns that the node "of" has applied the commit. No other node may be
+// running.
 func (m *machines) showProgress(of, to *cluster.Node) {
 	m.t.Helper()
 	m.commit(of, to)

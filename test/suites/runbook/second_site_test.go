@@ -21,7 +21,7 @@ import (
 
 const secondSite = "second-site.md"
 
-// startSites starts the main site, and sets up the replicas as the page does.
+// startSites starts the main site, and sets up read replicas at the second site as the manual describes.
 func startSites(t *testing.T) (m *machines, main, second []*cluster.Node) {
 	t.Helper()
 	m = prepare(t, 6)
@@ -171,7 +171,7 @@ func (m *machines) awaitRoles(voters, replicas []*cluster.Node) {
 	})
 }
 
-// age returns the age of a stale response.
+// age sends a stale read to a node, and returns the Floeberg-Age header of the response.
 func (m *machines) age(n *cluster.Node, path string) string {
 	m.t.Helper()
 	r := client.Get(path)
@@ -183,7 +183,8 @@ func (m *machines) age(n *cluster.Node, path string) string {
 	return age
 }
 
-// checkOwnChanges creates, loads and commits through a replica, as engines do.
+// checkOwnChanges creates tables, commits to them and loads them through a read replica, as engines do. Each load must show the preceding
+// commit.
 func (m *machines) checkOwnChanges(ns string) {
 	m.t.Helper()
 	replica := m.At(3)

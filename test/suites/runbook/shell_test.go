@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// callSystemd passes the arguments of systemctl to the test, and waits for its response.
+// callSystemd defines a shell function that replaces systemctl. The function passes its arguments to the test, and waits for the test's
+// response.
 const callSystemd = `systemctl() { echo "$*" >&3; read -r _ <&4; }` + "\n"
 
 // shell runs a script as root and returns its output. If the argument "on" is a node, the script runs on that node's machine, without an API key.
@@ -65,7 +66,7 @@ func (m *machines) systemctl(n *cluster.Node, args string) error {
 		if !n.Running() {
 			return nil
 		}
-		// A node that is still starting is killed by the signal. systemctl does not treat that as a failure.
+		// If a node is still starting, SIGTERM kills it instead of stopping it cleanly. The real systemctl does not treat that as a failure.
 		if err := n.Term(await.Timeout); !errors.As(err, new(*exec.ExitError)) {
 			return err
 		}
@@ -84,7 +85,7 @@ func (m *machines) mustRun(script string) string {
 	return out
 }
 
-// says adds the output of a script to its error.
+// says adds a script's output to the script's error. If err is nil, says returns nil.
 func says(out string, err error) error {
 	if err != nil {
 		return fmt.Errorf("%w:\n%s", err, out)

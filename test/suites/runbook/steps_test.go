@@ -101,7 +101,7 @@ func (m *machines) paste(on *cluster.Node, b manual.Block) string {
 	return printed
 }
 
-// try runs a block. It returns an error if a command fails, or the output is not that of the page.
+// try runs a block of commands from the manual. It returns an error if a command fails, or if the output lacks a line that the manual shows.
 func (m *machines) try(on *cluster.Node, b manual.Block) (string, error) {
 	m.t.Helper()
 	printed, err := m.shell(on, stopAtError+b.Text)

@@ -20,8 +20,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Filler creates tables without the catalog: it sends transactions to the cluster port, each with many tables and without
-// metadata files. The replicated state is the same as if clients had created the tables.
+// Filler creates many tables quickly by bypassing the REST API. It sends transactions directly to a node's cluster port. Each transaction
+// creates many tables, and no metadata files are written. The replicated state is the same as if clients had created the tables.
 type Filler struct {
 	addresses []string // the node that accepted the last transaction comes first
 	client    *http.Client
@@ -139,8 +139,7 @@ func (f *Filler) propose(ctx context.Context, tx *command.Transaction) error {
 	}
 }
 
-// offer sends a transaction to the first node. decided reports whether another attempt is
-// pointless.
+// offer sends a transaction to the first node in f.addresses. The first result is true if a retry would not help.
 func (f *Filler) offer(ctx context.Context, tx *command.Transaction, again bool) (decided bool, err error) {
 	body, err := proto.Marshal(&cluster.ProposeRequest{
 		Proposals: []*cluster.Proposal{{Transaction: tx, Again: again}}, TimeoutMs: uint64(timeout.Milliseconds()),

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/suites/scale"
 )
 
-// fillWith creates very many copies of one table and returns the document of that table.
+// fillWith creates a template table and the given number of copies. It returns the template's metadata.
 func fillWith(t *testing.T, s *cluster.Cluster, count int) client.Object {
 	t.Helper()
 	fill, pattern := filler(t, s)
@@ -53,7 +53,7 @@ func filler(t *testing.T, s *cluster.Cluster) (fill func(first, last int), patte
 	}, pattern
 }
 
-// read parses the document in the response to a load, a create or a commit.
+// read parses the table metadata in the response to a load, a create or a commit.
 func read[T any](t *testing.T, res *client.Response) T {
 	t.Helper()
 	var shown struct {

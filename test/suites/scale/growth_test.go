@@ -135,7 +135,8 @@ func (w work) String() string {
 	return fmt.Sprintf("%.0f bytes allocated, %.1f blocks read", w.allocated, w.blocks)
 }
 
-// workOf returns the minimum work of a node for a batch, excluding the work of serving its metrics.
+// workOf runs the given function several times, and returns the least work that the node did for one run. It subtracts the work of serving the
+// metrics.
 func workOf(t *testing.T, node *cluster.Node, batch func()) work {
 	t.Helper()
 	total := func() work {
@@ -228,7 +229,7 @@ func processorTime(t *testing.T, node *cluster.Node) time.Duration {
 	return time.Duration(metricsOf(t, node)["process_cpu_seconds_total"] * float64(time.Second))
 }
 
-// metricsOf returns the metrics of a node, which may be too busy to respond at once.
+// metricsOf returns a node's metrics. It retries, because the node may be too busy to respond at once.
 func metricsOf(t *testing.T, node *cluster.Node) (m cluster.Metrics) {
 	t.Helper()
 	await.Success(t, "the metrics of "+node.ID, func() (err error) {

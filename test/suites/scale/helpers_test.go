@@ -24,9 +24,10 @@ const (
 	// tablesEnv sets the number of tables.
 	tablesEnv   = "SCALE_TABLES"
 	usualTables = 5_000
-	// roundsEnv sets how many times commits with and without a snapshot are compared.
+	// roundsEnv names the environment variable that sets the number of rounds. Each round measures the latency of commits before, during and
+	// after a snapshot, and compares the results.
 	roundsEnv = "SCALE_ROUNDS"
-	// commitsPerSecond is the rate of the load, which has its own tables.
+	// commitsPerSecond is the rate at which the background load commits. The load commits to separate tables.
 	commitsPerSecond = 200
 	writers          = 40
 )

@@ -132,7 +132,7 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-// fill creates a snapshot of very many tables and ends the cluster.
+// fill starts a cluster, creates very many tables, takes a backup, and stops the cluster. It returns the description of the backup.
 func fill(t *testing.T, o cluster.Options, count int) *snapshot {
 	t.Helper()
 	s := cluster.Start(t, o)

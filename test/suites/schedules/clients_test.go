@@ -118,8 +118,8 @@ func (p *process) read(ctx context.Context, c cluster.Consistency) (point, error
 	return seen, nil
 }
 
-// plan builds the next change to a table, based on the state v. It returns the timeline, the model's change, and the
-// transaction that makes it.
+// plan builds the next change to a table, based on the state v. It returns the timeline of that state, the model's record of the change, and
+// the transaction that makes the change.
 func (p *process) plan(v *state.View, table int, key string) (*timeline, *change, *command.Transaction, error) {
 	seen, err := p.model.observe(p.id, v)
 	if err != nil || seen.timeline == nil {
@@ -200,7 +200,7 @@ func (p *process) propose(ctx context.Context, table int) error {
 	return err
 }
 
-// resend sends a transaction again, and checks invariant I3.
+// resend sends a transaction again, and checks that the result is the same as in the first attempt (invariant I3 in DESIGN.md).
 func (p *process) resend(ctx context.Context, r repeat) {
 	// A real node never resends a transaction after its process has ended. So the test must not resend a transaction after a possible data loss
 	// either: by then, the revisions in the transaction may belong to different changes.

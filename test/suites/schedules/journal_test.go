@@ -47,7 +47,7 @@ func (j *journal) step(kind, format string, args ...any) {
 	j.printf("%s: %s", kind, fmt.Sprintf(format, args...))
 }
 
-// violation records a broken invariant. The first ones suffice, because the others follow from them.
+// violation records that an invariant is broken. It logs only the first three violations, because later violations follow from those.
 func (j *journal) violation(format string, args ...any) {
 	j.mu.Lock()
 	j.violations++

@@ -25,7 +25,8 @@ const (
 	// leapAfter is how long a clock jump must last before the cluster's time follows it. It is short, so that some clock jumps of a schedule last
 	// longer and others don't.
 	leapAfter = 1500 * time.Millisecond
-	// keptFor is how long history and dropped objects are kept. It is longer than any schedule, and shorter than each leap.
+	// keptFor is how long history and dropped objects are kept. It is longer than any schedule, and shorter than any amount by which leapClocks
+	// moves the clocks.
 	keptFor = time.Hour
 	year    = 365 * 24 * time.Hour
 )
@@ -67,8 +68,8 @@ func (r *run) setTime() {
 	}
 }
 
-// repairClusterTime confirms the time as an operator would. It returns why the cluster's time is still wrong, or "" if it is
-// correct. All clocks must be correct.
+// repairClusterTime makes the cluster accept the time of the nodes' clocks, as an operator would. All clocks must be correct. It returns why
+// the cluster's time is still wrong, or "" if that time is correct.
 func (r *run) repairClusterTime(leader *cluster.Node) string {
 	if err := request(leader.SetTime); err != nil {
 		return "the time can't be set: " + err.Error()
@@ -122,8 +123,8 @@ func (p *process) newCatalog(l *ledger.Ledger) *catalog.Catalog {
 	return c
 }
 
-// trimmer is the node as seen by the code that trims history and dropped objects. Nothing in a schedule is old enough to be trimmed, so trimmer
-// reports each attempt to write to the log as a violation.
+// trimmer wraps a node for the code that trims history and dropped objects. Nothing in a schedule is old enough to be trimmed, so trimmer
+// reports each attempt to write to the Raft log as a violation.
 type trimmer struct {
 	*cluster.Node
 	journal *journal

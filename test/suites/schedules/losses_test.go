@@ -17,7 +17,8 @@ func (r *run) isSound(n *node) bool {
 	return !n.damaged && !n.forgetful && r.model.shownBy(n.id).timeline == r.model.currentTimeline()
 }
 
-// mayLose reports whether a node may lose files: another node must remain from which the cluster can be recovered.
+// mayLose reports whether the schedule is allowed to damage a node's files. Another node must have undamaged data, so that the cluster can be
+// recovered from that other node.
 func (r *run) mayLose(n *node) bool {
 	return n.used && r.isCalm() && slices.ContainsFunc(r.nodes, func(other *node) bool { return other != n && r.isSound(other) })
 }
@@ -44,7 +45,7 @@ func (r *run) copyFolder(n *node) {
 	r.c.CopyDir(n.index, n.oldCopy)
 }
 
-// loseFile damages any file or directory of a node.
+// loseFile damages a random file or directory of a random node.
 func (r *run) loseFile() {
 	n := r.pick(r.mayLose)
 	if n == nil {
@@ -86,8 +87,8 @@ func (r *run) rollBack() {
 	}
 }
 
-// rollBackUnseen tries to cause a data loss that no node can prevent. It reverts a node to an old copy of its data directory. Only one other node
-// is running then. This node can't detect the revert, because it has been down since the copy was made.
+// rollBackUnseen tries to cause a data loss that no node can prevent. It reverts a node to an old copy of the node's data directory, and
+// restarts the node while only one peer runs. The peer can't detect the revert, because the peer has been down since the copy was made.
 func (r *run) rollBackUnseen() {
 	if nodes := r.shuffled(isRunning); len(nodes) == 3 && r.mayLose(nodes[0]) {
 		r.copyFolder(nodes[0])
@@ -114,8 +115,9 @@ func (r *run) rollBackSeen() {
 	r.forgetChanges(nodes[0], nodes[1], nodes[2], true)
 }
 
-// forgetChanges stops the three nodes in turn, and reverts the node "forgets" to its old copy. The reverted node thereby loses changes that the
-// node "behind" never had, so only the node "observer" still has them. The observer stays down, while the other two nodes restart.
+// forgetChanges stops three nodes in turn: first the node "behind", then "observer", then "forgets". It reverts the node "forgets" to its old
+// copy. Afterwards only the observer has the latest changes. The observer stays down, while the other two nodes restart. If the other nodes
+// can recognize the copy as old, the last parameter must be true.
 func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.end(behind)
 	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)

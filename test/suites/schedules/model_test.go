@@ -23,7 +23,8 @@ type change struct {
 	parent    *change
 	// key is the Idempotency-Key of the request, or "".
 	key string
-	// responseUntilMs is the steady time until which the idempotency record for key must be kept.
+	// responseUntilMs is the time until which the cluster must keep the idempotency record for key. It is in steady time, which ignores leaps of
+	// the clocks.
 	responseUntilMs uint64
 	// repeatsExpired is set if an ancestor of this change has the same Idempotency-Key, and the ancestor's idempotency record may have expired.
 	repeatsExpired bool
@@ -61,8 +62,8 @@ type point struct {
 	tables        [tables]*change
 }
 
-// covers reports whether p has all changes of an earlier point. If both points belong to the same cluster, p's log index and time must also be at
-// least those of the earlier point.
+// covers reports whether p has all changes of an earlier point. If both points belong to the same cluster, covers also requires that the log
+// index and the time have not decreased.
 func (p point) covers(earlier point) bool {
 	for i, c := range p.tables {
 		if !c.includes(earlier.tables[i]) {
@@ -76,7 +77,7 @@ func (p point) String() string {
 	return fmt.Sprintf("entry %d (changes %v, time %d)", p.index, p.tables, p.timeMs)
 }
 
-// timeline is the history of one cluster id. A recovery and a restore each begin a new one.
+// timeline is the cluster's history under a single cluster id. Each recovery and each restore begins a new timeline.
 type timeline struct {
 	id string
 	// known has every change that was acknowledged or returned by a read.
@@ -103,11 +104,12 @@ type model struct {
 
 	mu        sync.Mutex
 	timelines []*timeline
-	// current is the timeline of the cluster that the operator keeps. It is nil while the test waits for a new cluster.
+	// current is the timeline of the cluster that the simulated operator intends to keep using. It is nil while the test waits for a new
+	// cluster.
 	current   *timeline
 	changes   []*change // indexed by change id
 	revisions map[revision]*change
-	// shown is the newest state that each node has returned from a read since it last lost files.
+	// shown maps a node's id to the newest state that the node has returned from a read. If a node loses files, its entry is deleted.
 	shown   map[string]point
 	repeats []repeat
 }
@@ -228,7 +230,8 @@ func (m *model) observe(node string, v *state.View) (p point, err error) {
 	return p, m.checkResponses(node, v, p)
 }
 
-// checkResponses checks invariant I4 for the latest changes. The caller holds m.mu.
+// checkResponses checks invariant I4 in DESIGN.md for the latest changes. A state must contain both a change and the change's idempotency
+// record, or neither. If the record may have expired, it may be missing. The caller holds m.mu.
 func (m *model) checkResponses(node string, v *state.View, p point) error {
 	for _, c := range m.changes[max(0, len(m.changes)-4):] {
 		if c.key == "" {
@@ -325,7 +328,8 @@ func (m *model) checkRead(node string, f lowerBound, p point) {
 	}
 }
 
-// checkSum checks invariant I1 for one entry.
+// checkSum checks that all nodes have the same state checksum and the same term after the log entry at the given index (invariant I1 in
+// DESIGN.md).
 func (m *model) checkSum(l *timeline, index uint64, own checksum) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -23,7 +23,7 @@ type node struct {
 	id    string
 	// used is false for a spare machine.
 	used bool
-	// process is nil while the node is stopped. refusal is then the error with which it has stopped itself, if any.
+	// process is nil while the node is stopped. If the node has stopped itself, the field "refusal" holds the node's error.
 	process *process
 	refusal error
 	// clock is the offset of the node's wall clock from the correct time.
@@ -68,13 +68,13 @@ func isRemoved(n *node) bool {
 	return errors.Is(err, cluster.ErrRemoved)
 }
 
-// abstains reports whether a running node is unready because it has learned from a peer that its own data directory is an old copy. The node may
-// learn this late: after it has wrongly helped to elect a leader, and has caught up with that leader.
+// abstains reports whether a running node is unready because its data directory was reverted to an old copy. The node learns of the revert
+// from a peer. This can happen late: the node may already have wrongly helped to elect a leader, and have caught up with that leader.
 func abstains(n *node) bool {
 	return (n.damaged || n.reverted) && strings.Contains(n.process.node.Status().NotReady, "old copy")
 }
 
-// voters returns the voters in the newest configuration that a running node has.
+// voters returns the ids of the voters in n's newest Raft configuration. The node must be running.
 func (n *node) voters() (ids []string) {
 	for _, peer := range n.process.node.Status().Peers {
 		if peer.Voter {
@@ -157,8 +157,8 @@ func (r *run) matching(holds func(*node) bool) []*node {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(n *node) bool { return !holds(n) })
 }
 
-// shuffled returns the matching nodes in a random order. Before shuffling, it rotates the list so that the leader is first. A seed then picks the
-// same roles (leader or follower) in each run, no matter which node won the election.
+// shuffled returns the matching nodes. It rotates the list so that the leader is first, and then shuffles the list in three of four calls.
+// Because of the rotation, a seed picks the same roles (leader or follower) in each run, no matter which node won the election.
 func (r *run) shuffled(holds func(*node) bool) []*node {
 	nodes := r.matching(holds)
 	if at := slices.IndexFunc(nodes, isLeader); at >= 0 {

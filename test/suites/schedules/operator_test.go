@@ -28,7 +28,7 @@ const (
 	leaderlessTime = 3 * time.Second
 )
 
-// await polls until missing returns "", and ends the schedule after healingTime.
+// await polls the given function until that function returns "". If this takes longer than healingTime, await fails the schedule.
 func (r *run) await(what string, missing func() string) {
 	for began := time.Now(); ; r.pause(100 * time.Millisecond) {
 		why := missing()
@@ -96,8 +96,8 @@ func (r *run) demandWhole() {
 
 // repair performs the next repair. It returns why the cluster has not fully recovered, or "" if it has.
 func (r *run) repair(leader *node) string {
-	// Repair a replaced copy first, because it acts as a second leader. Otherwise, when the code below empties a node, both leaders would add that
-	// node to their clusters.
+	// First repair a removed node that leads a cluster of its own (see isReplacedCopy). Otherwise there would be two leaders. When the code
+	// below empties a node, both leaders would add that node to their clusters.
 	if n := r.pick(r.isReplacedCopy); n != nil {
 		r.journal.step("two histories", "empty the old copy %s", n)
 		r.founders = 0
@@ -154,8 +154,8 @@ func (r *run) isReplacedCopy(n *node) bool {
 	return slices.ContainsFunc(r.matching(isLeader), func(other *node) bool { return !slices.Contains(other.voters(), n.id) })
 }
 
-// isRemovedFounder reports whether the operator has removed a node that crashed before it knew its cluster's id. Such a
-// node ignores a leader that reports its removal, because that leader could belong to another cluster.
+// isRemovedFounder reports whether the operator has removed node n, and n does not know its cluster's id because n crashed too early. Such a
+// node ignores a leader that reports the node's removal, because that leader could belong to another cluster.
 func isRemovedFounder(n, leader *node) bool {
 	if !n.removalAsked || !isRunning(n) || n.process.node.Status().ClusterID != "" {
 		return false
@@ -213,8 +213,9 @@ func (r *run) empty(n *node) {
 	r.model.update(func() { delete(r.model.shown, n.id) })
 }
 
-// hasLostMajority reports whether data loss explains the lack of a leader. This is the case if, according to some node's Raft configuration, too
-// few voters for a quorum still have all their data.
+// hasLostMajority reports whether data loss explains the lack of a leader. It checks the Raft configuration of each running member with
+// hasMajority. If any configuration has no quorum of running voters with intact data, the result is true. If no member is running, the result
+// is also true.
 func (r *run) hasLostMajority() bool {
 	members := r.matching(func(n *node) bool { return isRunning(n) && !isRemoved(n) && len(n.voters()) > 0 })
 	if r.model.currentTimeline() == nil {
@@ -253,7 +254,8 @@ func (r *run) otherHistories(n *node) map[string]bool {
 	return apart
 }
 
-// recoverOne recovers the cluster from a random node, although that node may be behind and the other nodes may return.
+// recoverOne recovers the cluster from a random node with undamaged data. The chosen node may be behind, and the other nodes may come back
+// later.
 func (r *run) recoverOne() {
 	survivor := r.pick(r.isSound)
 	if survivor == nil || !r.isCalm() {
@@ -378,7 +380,7 @@ func takesChanges(n *node) bool {
 // backedUp is a snapshot in the snapshot store.
 type backedUp struct {
 	manifest *backup.Manifest
-	// The snapshot must include this state, which the node returned from a read before the snapshot was taken.
+	// The field "has" is a state that the node returned from a read before the node took the snapshot. The snapshot must include this state.
 	has point
 }
 
@@ -464,8 +466,8 @@ func (r *run) restore() {
 	}
 }
 
-// continueRestore starts or continues the restore on a node, and returns why the restore has not ended yet. The restorer ends with the node's
-// process.
+// continueRestore starts or continues the restore on a node. It returns why the restore has not finished yet, or "" if the restore is done.
+// The restorer that it creates keeps running until the node's process ends.
 func (r *run) continueRestore(n *node, briefly bool) string {
 	p, b := n.process, r.backup
 	restorer, err := restore.New(restore.Options{

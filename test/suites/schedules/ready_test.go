@@ -18,8 +18,8 @@ const (
 	settlingWithBadDisk = 20 * time.Second
 )
 
-// checkReadyServes checks that each node that remains ready serves a linearizable read and a write. No step happens
-// meanwhile.
+// checkReadyServes checks each node that reports that it is ready. As long as the node stays ready, it must serve a linearizable read. If
+// mustWrite is true for the node, it must also serve a write. The schedule takes no further step during the check.
 func (r *run) checkReadyServes() {
 	for _, n := range r.matching(isReady) {
 		p := n.process
@@ -31,7 +31,8 @@ func (r *run) checkReadyServes() {
 	}
 }
 
-// mustWrite reports whether a node must serve writes. "Ready" promises only reads, which don't need a quorum of working disks.
+// mustWrite reports whether a node must serve writes. A ready node promises only to serve reads. Writes also need a quorum of voters with
+// working disks.
 func (r *run) mustWrite(n *node) bool {
 	writes := func(voter *node) bool {
 		// After a recovery, a voter may be ready in another cluster.

@@ -27,7 +27,7 @@ type images struct {
 	refused   []*timeline
 }
 
-// machineImage is the test's knowledge of a node when its image was taken.
+// machineImage holds what the test knew about a node when the node's data directory was copied.
 type machineImage struct {
 	used, damaged, forgetful bool
 	shown                    point
@@ -93,8 +93,8 @@ func (r *run) imageAll() {
 	}
 }
 
-// revertAll reverts all machines to images taken at the same time. For the nodes this looks like a crash, so all
-// invariants hold from there. The backup store stays as it is.
+// revertAll reverts all machines to images that were taken at the same time. To the nodes this looks like a crash at the time of the images,
+// so all invariants must still hold afterwards. The backup store is not reverted.
 func (r *run) revertAll() {
 	if r.images == nil || r.images.timeline != r.model.currentTimeline() {
 		if !r.isCalm() {

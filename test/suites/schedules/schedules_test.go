@@ -84,7 +84,8 @@ type run struct {
 
 	// founders is the number of nodes that bootstrap a cluster. It is 0 once all nodes must join an existing cluster instead.
 	founders int
-	// snapshots makes the nodes truncate their logs each second. verifies makes leaders compare the states often.
+	// If the field "snapshots" is set, the nodes truncate their logs each second. If the field "verifies" is set, leaders compare the nodes'
+	// states often.
 	snapshots, verifies bool
 	// split is set while nodes still have their data directories from before a recovery.
 	split bool

@@ -31,7 +31,7 @@ type row struct {
 	Data *string `parquet:"data,optional,id(2)"`
 }
 
-// dataFile returns the content of each Parquet file.
+// dataFile returns the bytes of a Parquet file. All data files in the test have this content.
 var dataFile = sync.OnceValues(func() ([]byte, error) {
 	rows := make([]row, rowsPerFile)
 	for i := range rows {

@@ -28,7 +28,8 @@ const (
 	levelPeriods = 6
 )
 
-// TestSoak runs three nodes with appends, drops, plans, feeds, backups and maintenance.
+// TestSoak runs three nodes for a long time under a mixed load: appends, drops, scan plans, reads of the change feed, backups and maintenance.
+// Each node must stay within its memory limit. In a long enough run, the resource usage must also level off.
 func TestSoak(t *testing.T) {
 	minutes, err := strconv.Atoi(cmp.Or(os.Getenv("SOAK_MINUTES"), "5"))
 	if err != nil {

@@ -56,7 +56,8 @@ func (w *workload) createRequest(name string) client.Request {
 	}}
 }
 
-// start begins the work. The function that it returns ends it, and returns the counts.
+// start starts the workload. The returned function stops the workload and returns its counters. They count successful requests by kind, failed
+// requests by status code, and the events read from the change feed.
 func (w *workload) start() (stop func() map[string]int) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var group sync.WaitGroup
@@ -156,7 +157,8 @@ func (w *workload) page() func(int) error {
 	}
 }
 
-// events reads one page of the feed, puts its token into the query, and returns the number of events.
+// events reads one page of the change feed, and returns the number of events. It stores the page's continuation token in query, so that the
+// next call reads the next page.
 func (w *workload) events(parameters string, query client.Object) (int, error) {
 	res, err := w.send("feed pages", client.Request{Method: http.MethodPost, Path: "/v1/default/events" + parameters, Body: query, Key: client.NoKey})
 	if err != nil {

@@ -63,9 +63,9 @@ func printAffected(files []testFile, changed []string, stdout, stderr io.Writer)
 	return err
 }
 
-// affectedBy returns the packages whose tests depend on the files, in groups from the nearest to the farthest:
+// affectedBy returns the packages that need testing after a change to the files. It returns them in groups, from the nearest to the farthest:
 //  1. The packages that contain the files.
-//  2. The packages that depend on group 1, and are also in one of its parent directories.
+//  2. The packages in parent directories of group 1, if they depend on group 1.
 //  3. The direct importers of group 1, then their importers, and so on, with one group for each level.
 //
 // A package can appear in several groups.
@@ -105,7 +105,8 @@ func (g graph) enclosing(path string) []string {
 	return dirs
 }
 
-// importers returns the packages whose code or tests depend on dirs, with one level for each distance.
+// importers returns the packages that depend on dirs, through their code or their tests. The first list holds the direct importers, the second
+// list holds the importers of those, and so on.
 func (g graph) importers(dirs []string) [][]string {
 	var levels [][]string
 	reached := map[string]bool{}

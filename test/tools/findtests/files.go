@@ -41,7 +41,7 @@ func (f testFile) compiledWith(tags ...string) bool {
 // addedBy reports whether the file is compiled with the tag, but not without it.
 func (f testFile) addedBy(tag string) bool { return f.compiledWith(tag) && !f.compiledWith() }
 
-// readTestFiles returns all test files of the module. Unlike go list, it also finds a package whose files all have unknown tags.
+// readTestFiles returns all test files of the module. Unlike go list, it also finds a package in which every file has an unknown build tag.
 func readTestFiles() ([]testFile, error) {
 	var files []testFile
 	err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {

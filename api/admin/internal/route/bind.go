@@ -34,8 +34,8 @@ func (b Body[T]) Decode(into *T) error {
 	return jsonbody.Decode(b.data, into)
 }
 
-// DecodeEmbedded parses the body into outer, a struct that embeds T and overrides some of T's fields, for example to detect a missing
-// value. Pass the address of the embedded T as the second argument. It is unused, but makes the compiler check the embedded type.
+// DecodeEmbedded parses the body into outer. The struct outer embeds T and overrides some of T's fields, for example to detect a missing
+// value. Pass the address of the embedded T as the second argument. This argument is unused, but makes the compiler check the embedded type.
 func (b Body[T]) DecodeEmbedded(outer any, _ *T) error {
 	return jsonbody.Decode(b.data, outer)
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// Target returns one object as the result of serve.Route.Targets.
+// Target returns a list of audit targets that contains only the given object. A serve.Route.Targets function can return this list.
 func Target(object audit.Resource) []serve.Target { return []serve.Target{{Object: object}} }
 
 // LenientBody returns the decoded body of a request. It returns the zero value if the body has not been read yet or is invalid.

@@ -28,8 +28,8 @@ type Client struct {
 	addresses []string
 	catalog   string // empty for the default catalog
 	timeout   time.Duration
-	// comparesNoPointers is set once the metastore has proved unable to compare and swap the metadata pointer. The
-	// result is cached, because each failed attempt takes 20 seconds.
+	// comparesNoPointers is set after a write has shown that the metastore can't compare and swap the metadata pointer. Later writes then omit
+	// the comparison, because each failed attempt takes 20 seconds.
 	comparesNoPointers atomic.Bool
 
 	mu     sync.Mutex
@@ -101,7 +101,7 @@ type request struct {
 	// notFound is the Thrift field id of the response's "not found" exception, such as NoSuchObjectException. It is
 	// zero if the method has none.
 	notFound int16
-	// once forbids a second attempt, because the first one may still take effect.
+	// once forbids sending the request again after a failure, because the first attempt may still take effect.
 	once bool
 }
 
@@ -157,7 +157,7 @@ func (c *Client) callOn(ctx context.Context, conn *connection, r request) (thrif
 	return result, err
 }
 
-// ErrNotFound matches the refusal for a database or table that does not exist.
+// ErrNotFound matches the Refusal that a metastore returns if a database or table does not exist.
 var ErrNotFound = errors.New("not found in the metastore")
 
 // errUnknownMethod matches the Refusal that a metastore returns if its Hive version lacks the called method.

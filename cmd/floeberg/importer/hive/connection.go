@@ -32,7 +32,7 @@ type connection struct {
 	greeted  bool
 }
 
-// connect returns a connection to a server that has responded to a call.
+// connect opens a connection, and makes a test call to check that the server responds like a metastore.
 func connect(ctx context.Context, address string, timeout time.Duration) (*connection, error) {
 	socket, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -70,7 +70,8 @@ func (c *connection) call(ctx context.Context, r request, timeout time.Duration)
 	return thrift.Value{}, fmt.Errorf("the metastore %s %w", c.address, err)
 }
 
-// exchange sends a call and reads the response. Its error messages lack a subject, which the caller adds.
+// exchange sends a call and reads the response. Its error messages are incomplete sentences, such as "did not respond". The caller prefixes
+// them with "the metastore ADDRESS".
 func (c *connection) exchange(r request, timeout time.Duration) (response thrift.Message, err error) {
 	c.sequence++
 	if _, err = c.Write(thrift.Message{Kind: thrift.Call, Method: r.method, Sequence: c.sequence, Body: r.args}.Encode()); err == nil {

@@ -35,19 +35,19 @@ const (
 	savedLocationKey = savedPrefix + "location"
 	savedTypeKey     = savedPrefix + "type"
 
-	// movedText is the prefix of the text that a fenced entry has in place of its table format and its metadata pointer.
+	// movedText is the beginning of the fence's notice. In a fenced entry, this notice replaces the table format and the metadata pointer.
 	movedText = "moved to floeberg"
 )
 
-// replacedKeys are the parameters that the fence removes or replaces. They include the storage handler, because it would make
-// Hive run Iceberg's code in DROP TABLE.
+// replacedKeys are the parameters that the fence removes or replaces. The storage handler is among them, because with that parameter Hive
+// would run Iceberg's code in DROP TABLE.
 var replacedKeys = []string{pointerKey, formatKey, purgeKey, "storage_handler"}
 
 // summaryKeys are the parameters that describe one metadata file. They are optional, and Java's next commit writes them again.
 var summaryKeys = strings.Fields(`previous_metadata_location uuid current-schema default-partition-spec default-sort-order snapshot-count
 	current-snapshot-id current-snapshot-summary current-snapshot-timestamp-ms numFiles numRows totalSize COLUMN_STATS_ACCURATE`)
 
-// entry is the metastore's record of a table, with all fields that it was read with.
+// entry is the metastore's record of a table. It keeps every field that the metastore sent.
 type entry struct {
 	fields, storage thrift.Struct
 	parameters      map[string]string
@@ -74,8 +74,8 @@ func (e *entry) isFenced() bool {
 	return strings.HasPrefix(e.parameters[pointerKey], movedText) && e.parameters[savedPrefix+pointerKey] != ""
 }
 
-// isSealed reports whether the entry has a fence from release 0.4, which prevented drops with an empty location or the index table
-// type. Either of these makes Spark's SHOW TABLE EXTENDED fail for the whole database.
+// isSealed reports whether the entry has a fence from release 0.4. Release 0.4 prevented drops in one of two ways: it set the entry's location
+// to "", or it set the entry's type to INDEX_TABLE. Both make Spark's SHOW TABLE EXTENDED fail for the whole database.
 func (e *entry) isSealed() bool {
 	_, hasLocation := e.storage[fieldLocation]
 	return e.isFenced() && (hasLocation || e.parameters[savedTypeKey] != "")

@@ -31,8 +31,8 @@ func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Ta
 	})
 }
 
-// probeDirectory is appended to a location to test whether the metastore accepts that location. The subdirectory contains no
-// files, so an entry can safely point to it.
+// probeDirectory is the suffix of a temporary location. SetReturn writes LOCATION/floeberg-probe into an entry to test whether the metastore
+// accepts LOCATION. This subdirectory contains no files, so an entry can safely point to it.
 const probeDirectory = "/floeberg-probe"
 
 // SetReturn stores in a fenced entry the metadata file and the location that Unfence will restore. The entry remains fenced. If

@@ -160,8 +160,8 @@ func TestFenceBesideWritersWithoutLocks(t *testing.T) {
 	}
 }
 
-// TestOverwrittenFence simulates a writer that has lost its lock. The writer overwrites the fence with the metastore
-// entry that it read earlier.
+// TestOverwrittenFence checks that Fence sets the fence again if a writer has overwritten it. The test simulates a writer that has lost its
+// lock, and still commits on top of the entry that it read earlier.
 func TestOverwrittenFence(t *testing.T) {
 	t.Parallel()
 	m, c := withOrders(t, hivetest.Settings{})

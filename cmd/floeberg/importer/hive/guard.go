@@ -16,13 +16,13 @@ import (
 // metastore refuses to drop a source of such a view: Hive 4 checks that, and Hive 3 has a foreign key. One view for each table
 // would be simpler, but Hive 4 reads all materialized views in each drop.
 
-// GuardDatabase is the database that contains the guards. Each guard is named after the database that it protects. A guard can't be in
-// that database, because DROP DATABASE CASCADE drops the materialized views first.
+// GuardDatabase is the database that contains the guards. Each guard is named after the database that it protects. A guard can't be in the
+// protected database, because DROP DATABASE CASCADE drops the materialized views first.
 const GuardDatabase = "moved_to_floeberg"
 
 const guardComment = "Keeps the metastore from dropping tables that have moved to floeberg"
 
-// ErrNoGuards is returned by Guard for Hive 2, whose materialized views have no sources.
+// ErrNoGuards is returned by Guard for Hive 2. Hive 2 does not record the source tables of a materialized view, so a guard can't work there.
 var ErrNoGuards = errors.New("the metastore is older than Hive 3")
 
 // Guard prevents the metastore from dropping the tables in guarded, and removes this protection from the database's other tables. Only

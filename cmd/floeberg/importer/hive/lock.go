@@ -13,8 +13,8 @@ import (
 const (
 	// agent is the name that identifies an import's locks in the metastore.
 	agent = "floeberg import"
-	// abandonedAfter is the age after which another import's lock counts as abandoned, because that import was probably killed.
-	// Many metastores never remove old locks by themselves.
+	// abandonedAfter is how long another import's lock may go without a renewal. After this time the lock counts as abandoned, because that
+	// import was probably killed. Many metastores never remove old locks by themselves.
 	abandonedAfter = 20 * time.Second
 
 	// The values of Thrift's LockType, LockLevel and LockState.

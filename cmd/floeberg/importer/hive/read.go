@@ -18,7 +18,7 @@ const tablesPerCall = 100
 // Database is a database of the metastore.
 type Database struct {
 	Name, Comment, Location, Owner string
-	// ManagedLocation is a second folder in Hive 4. Optional.
+	// ManagedLocation is the directory for the database's managed tables. It is optional, and exists only in Hive 4.
 	ManagedLocation string
 	Properties      map[string]string
 }
@@ -135,8 +135,8 @@ func (c *Client) entry(ctx context.Context, database, name string) (*entry, erro
 	return parseEntry(value), nil
 }
 
-// get reads one or several tables. Hive 4.0.1 has only the methods that end in _req, and versions
-// before 2.3 have only the others.
+// get reads one or several tables. It first calls the method with the suffix _req. If the metastore lacks that variant, get calls the method
+// without the suffix. Hive 4.0.1 has only the _req variants, and versions before 2.3 don't have them.
 func (c *Client) get(ctx context.Context, method, database string, names thrift.Value, notFound int16) (thrift.Value, error) {
 	// Without this capability, Hive 3 refuses the whole call if any requested table is insert-only.
 	const insertOnlyTables = 2

@@ -22,7 +22,7 @@ type Table struct {
 	// MetadataLocation is the current metadata file. It is empty for an IcebergTable whose entry is only a reference to a table
 	// in another catalog.
 	MetadataLocation string
-	// Location is the table's folder.
+	// Location is the table's directory.
 	Location string
 	Fenced   bool
 	// Sealed is true for a fence from release 0.4, which breaks listings of the database (see isSealed). Client.Fence repairs

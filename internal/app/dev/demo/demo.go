@@ -101,7 +101,8 @@ func (l *loader) createKeys(ctx context.Context) error {
 	return nil
 }
 
-// writeTables commits day by day, so that the list of changes mixes the tables.
+// writeTables creates the tables, and commits to all of them one simulated day at a time. The catalog's history thus interleaves the changes
+// of different tables.
 func (l *loader) writeTables(ctx context.Context) error {
 	var writers []*writer
 	for _, t := range tables() {

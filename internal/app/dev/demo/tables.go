@@ -12,9 +12,10 @@ import (
 const (
 	days   = 28
 	oneDay = 24 * time.Hour
-	// maxAge is the largest value of table.age. All rows are at least this old, so each row is older than its snapshot.
+	// maxAge is the largest value of table.age. The rows' timestamps lie at least this far in the past, so each row is older than the snapshot
+	// that adds it.
 	maxAge = 3 * time.Hour
-	// money is the type of amounts. Its values are cents.
+	// money is the Iceberg type of monetary amounts. The demo computes these amounts in cents.
 	money = "decimal(9, 2)"
 
 	firstCustomers, firstProducts = 2000, 120
@@ -31,16 +32,16 @@ var namespaces = map[string]string{
 type table struct {
 	name    client.Name
 	comment string
-	// key is the name of the key that writes the table.
+	// The field key names the API key that writes the table.
 	key string
-	// age is the age of the last day's commit.
+	// The field age backdates the table's commits. The last day's commit is dated this long before the demo's start.
 	age     time.Duration
 	columns []column
-	// partitionedBy is the id of the column whose day is the partition, or 0.
+	// partitionedBy is the id of the column by which the table is partitioned, with one partition per day. It is 0 for an unpartitioned table.
 	partitionedBy int
 	// added returns the number of new rows on a day.
 	added func(day int) int
-	// deleted is the number of rows to delete from the first file on the last day. If it is set, no rows are added on that day.
+	// The field deleted is the number of rows to delete from the first file on the last day. If the field is set, no rows are added on that day.
 	deleted int
 }
 
@@ -56,7 +57,7 @@ type row struct {
 	at         time.Time
 }
 
-// random returns a number below n, which is always the same for one row and one n.
+// random returns a pseudo-random number below n. The same row and the same n always give the same result.
 func (r row) random(n int) int {
 	return rand.New(rand.NewPCG(uint64(r.day<<20+r.index), uint64(n))).IntN(n)
 }

@@ -22,7 +22,7 @@ type Reader struct {
 	Err     error
 }
 
-// Object returns a reader of an object's members. what names the object in errors.
+// Object returns a reader of an object's members. The parameter "what" names the object in error messages.
 func Object(raw []byte, what string) *Reader {
 	r := &Reader{Members: make([]Member, 0, 8)}
 	c := WalkObject(raw)

@@ -262,9 +262,8 @@ func AppendRawMember(dst []byte, name string, raw []byte) []byte {
 	return append(AppendName(dst, name), raw...)
 }
 
-// AppendWithoutNulls appends compact JSON without members that are null. Some of
-// Iceberg's parsers accept a missing member but reject a null one. It runs in linear time
-// at any depth.
+// AppendWithoutNulls appends compact JSON, and omits the members that are null. Some of Iceberg's parsers accept a missing member but reject a
+// null one. The function runs in linear time at any nesting depth.
 func AppendWithoutNulls(dst, raw []byte) []byte {
 	start := len(dst)
 	separate := func() {

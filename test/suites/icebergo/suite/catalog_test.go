@@ -17,7 +17,7 @@ import (
 	"github.com/apache/iceberg-go/table"
 )
 
-// open connects to the catalog from the environment.
+// open connects to the catalog at the address in the environment variable FLOEBERG_TEST_URI.
 func open(t *testing.T) *rest.Catalog {
 	t.Helper()
 	uri := os.Getenv("FLOEBERG_TEST_URI")

@@ -110,7 +110,7 @@ func TestReferences(t *testing.T) {
 	}
 }
 
-// TestConflicts commits from an outdated state.
+// TestConflicts checks that the catalog refuses a schema change and an append that are based on outdated table metadata.
 func TestConflicts(t *testing.T) {
 	cat := open(t)
 	ns := namespace(t, cat)

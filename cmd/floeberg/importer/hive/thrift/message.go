@@ -54,7 +54,7 @@ func Read(r io.Reader) (Message, error) {
 	return m, s.err
 }
 
-// scanner finds the ends of values, and checks them. After an error it returns zero values.
+// scanner finds the end of each encoded value, and validates the value. After an error, its methods return zero values.
 type scanner struct {
 	from io.Reader // nil when rescanning bytes that were already validated
 	buf  []byte

@@ -31,7 +31,8 @@ const (
 	typeSet  Type = 14
 )
 
-// Value is an encoded, valid value. Its methods return zero values if it has another type.
+// Value is a valid Thrift value in encoded form. A decoding method, such as Int or Text, returns a zero value if the Value has a different
+// type.
 type Value struct {
 	Type Type
 	raw  []byte
@@ -71,7 +72,7 @@ func Texts(texts []string) Value {
 	return List(TypeText, values...)
 }
 
-// TextSet encodes a set of strings, which must differ.
+// TextSet encodes a set of strings. texts must not contain duplicates.
 func TextSet(texts []string) Value { return Value{typeSet, Texts(texts).raw} }
 
 // Map encodes a map of strings.
@@ -111,10 +112,10 @@ func (v Value) Text() string {
 	return string(v.raw[4:])
 }
 
-// IsListOf reports whether the value is a list with elements of that type.
+// IsListOf reports whether the value is a list with the given element type.
 func (v Value) IsListOf(of Type) bool { return v.Type == TypeList && Type(v.raw[0]) == of }
 
-// List returns the elements of a list of that type.
+// List returns the elements of a list. If v is not a list with the given element type, the sequence is empty.
 func (v Value) List(of Type) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		if !v.IsListOf(of) {
