@@ -67,8 +67,12 @@ func (tools trinoTools) start(t *testing.T, catalogs map[string]string) string {
 
 // trinoConfig returns the settings of a single Trino. It turns the failure detector off, because on a busy machine the detector
 // would mark Trino's own node as failed.
+//
+// With static catalogs, Trino's scheduler learns of a node's catalogs only at its next poll, up to five seconds after the start. An earlier
+// read fails with "No nodes available to run query". Dynamic catalog management reads the same files, and assumes that each node has them.
 func trinoConfig(port int) string {
 	return fmt.Sprintf("coordinator=true\nnode-scheduler.include-coordinator=true\nfailure-detector.enabled=false\nnode.environment=test\n"+
+		"catalog.management=dynamic\n"+
 		"node.bind-ip=127.0.0.1\nnode.internal-address=127.0.0.1\nhttp-server.http.port=%d\ndiscovery.uri=http://127.0.0.1:%[1]d\n", port)
 }
 
