@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// gossipKeyNote is the name under which the node's store keeps the id of the configured gossip key, as a note (a small named value). The note
-// is updated at each start until the node joins a cluster.
+// gossipKeyNote names a note (a small value in the node's store) that holds the id of the configured gossip key. The note is updated at each
+// start until the node joins a cluster.
 const gossipKeyNote = "configured-gossip-key"
 
 // followGossipKey deletes the keyring file if this node is in no cluster yet and its configured key has changed since the last

@@ -20,8 +20,8 @@ type batch struct {
 	before appliedState
 	// marks holds the state's position (log index, term and checksum) after each log entry of the batch.
 	marks []position
-	// The field moved is set once the batch contains a log entry. The field heard is set once the batch contains a command, and
-	// thus a timestamp from a leader.
+	// moved is set once the batch has something to commit: a log entry, or the change made by SkipRevisions. heard is set once the batch contains
+	// a command, and thus a timestamp from a leader.
 	moved, heard bool
 	nextExpiry   uint64
 

@@ -12,9 +12,9 @@ import (
 // syncs. The argument timeout is extra time that this call may need even on a healthy disk.
 type Watch func(bytes int64, timeout time.Duration, do func() error) error
 
-// WatchedFS returns the operating system's file system for Options.FS, and passes each system call through w separately. So a flush or a
-// restore may take any amount of time, as long as it makes progress. Pebble's own detection of slow disks is not enough: it checks only every
-// two seconds, and does not report the end of a hang.
+// WatchedFS returns the operating system's file system for Options.FS. It passes calls such as Open, ReadAt, Write and Sync through w, which
+// times each call separately. A flush or a restore may therefore take any amount of time, as long as no single call hangs. Pebble's own
+// detection of slow disks is not enough: it checks only every two seconds, and does not report the end of a hang.
 func WatchedFS(w Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
 
 type watchedFS struct {

@@ -37,7 +37,7 @@ func (r *request) statusTabs() (all []tab) {
 
 var taskTones = map[string]string{"waiting": "warn", "running": "info", "done": "good"}
 
-// subjectOf returns the table that a task is about.
+// subjectOf returns the name of a task's table. For a task without one, it returns "NAMESPACE.*", or "*" if there is no namespace either.
 func subjectOf(t *management.Task) string {
 	if t.Name == "" {
 		return strings.TrimPrefix(client.Name(t.Namespace).String()+".*", ".")

@@ -39,8 +39,8 @@ type Table struct {
 	Labels
 }
 
-// acceptsOutline is the request header for a caller that needs neither a table's files nor its values. If a mask or filter restricts the
-// caller, the server then returns reduced metadata instead of a refusal. See management.OutlineHeader.
+// acceptsOutline is the request header of a caller that reads no table files. With this header, a caller that a mask or filter restricts gets
+// reduced metadata instead of a refusal. See management.OutlineHeader.
 var acceptsOutline = http.Header{management.OutlineHeader: {"true"}}
 
 // PartitionField is one field that a table is partitioned by.

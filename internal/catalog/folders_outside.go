@@ -28,7 +28,7 @@ type OutsideFiles struct {
 	Folders []folders.Outside
 	// Unreadable describes why a manifest list or a manifest could not be read, or is "".
 	Unreadable string
-	// Warning is set if the search is incomplete, or if one credential may not reach all folders.
+	// Warning is set if the search is incomplete, or if the table would have more directories than a single vended credential is sure to cover.
 	Warning string
 }
 

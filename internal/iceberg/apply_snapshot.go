@@ -114,8 +114,10 @@ func (b *builder) setRef(ref namedRef) error {
 	return nil
 }
 
-// afterSnapshotLog adjusts the time of a new snapshot log entry, so that it is later than the last entry. DuckDB sorts the log by
-// time, and reads the last snapshot instead of the current one. DuckDB's sort is not stable, so equal times must be avoided too.
+// afterSnapshotLog returns the time for a new snapshot log entry: ms, raised if necessary to 1 ms after the previous entry. DuckDB reads the
+// snapshot with the latest time in the log, not the current snapshot, so an earlier or equal time could make it read old data. If the previous
+// entry is already maxLeadMs or more in the future, the new entry gets that same time. A time that is outOfOrder is returned unchanged, for
+// checkSnapshotLogOrder to report.
 func (b *builder) afterSnapshotLog(ms int64) int64 {
 	const maxLeadMs = 100 // DuckDB ignores an entry until its time has come.
 	for last := range b.lists[SnapshotLog].newestFirst() {

@@ -15,8 +15,8 @@ import (
 type seenTable struct {
 	// basis is a digest of the table's format version, schema and name mapping at the last load. See iceberg.Table.RewriteBasis.
 	basis string
-	// mixed is true if the digest in the field basis changed between two loads during a compaction. The node then can't know which table version
-	// the worker used for its plan.
+	// mixed is true if two loads during one compaction gave different values of basis. The node then can't know which of those loads the worker
+	// used for its plan.
 	mixed bool
 	// branchAhead is true if another branch was ahead of main when the worker last loaded the table.
 	branchAhead bool

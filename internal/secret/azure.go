@@ -72,7 +72,7 @@ func (k azureKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, e
 	}
 	plain, err := base64.RawURLEncoding.DecodeString(out.Value)
 	if err != nil {
-		// Don't return the decoder's error: it may contain part of the key.
+		// Don't quote the response, because it holds the key.
 		return nil, errors.New("the response is not base64")
 	}
 	return plain, nil

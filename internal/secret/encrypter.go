@@ -324,7 +324,7 @@ func (b *Encrypter) poll(ctx context.Context) {
 	}
 }
 
-// checkInterval is how often the secret keys are checked.
+// checkInterval is how often the secret keys are checked, unless a Vault token needs renewal sooner.
 const checkInterval = time.Hour
 
 // checkKeys reloads and tests the secret keys, so that a lost key is noticed before the next restart. If a secret key is in Vault, checkKeys

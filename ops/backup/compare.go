@@ -17,9 +17,9 @@ type comparisons struct {
 	end   func()
 }
 
-// compare checks the backup store for a Revert if this node is the leader. The check runs right after an election and then periodically. Each
-// backup includes the same check, but an idle cluster writes no backups. compare reports whether the newest known snapshot belongs to an
-// earlier series of backups (see Revert).
+// compare checks whether the backup store has log entries that the cluster lacks (a Revert). Only the leader checks: right after its election,
+// and then periodically. Writing a backup runs the same check, but an idle cluster writes no backups. A Revert starts a new line (series) of
+// backups. The result newLine is true if the check ran and found that the newest backup known to this node is not in the current line.
 func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	c := &k.comparisons
 	if !k.opts.Leading() {

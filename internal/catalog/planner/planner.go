@@ -26,8 +26,8 @@ const (
 	maxReads, maxRunning = 8, 4
 	// maxWaiting limits the plans of one warehouse that wait for a free slot.
 	maxWaiting = 200
-	// quick limits the time that one request spends on reading data manifests. The remaining manifests are left to
-	// later requests.
+	// quick is how long one request may keep reading data manifests, unless its preparation took longer. The remaining manifests are left to later
+	// requests.
 	quick = 500 * time.Millisecond
 	// stepFiles is the approximate number of data files that one request plans. stepManifests limits the manifests in each Part that
 	// is left to a follow-up request.

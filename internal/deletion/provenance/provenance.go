@@ -84,9 +84,9 @@ func highestFirst(a, b storage.Object) int { return version(b) - version(a) }
 // as follows:
 //
 //   - It omits the files that this catalog has written for the table.
-//   - For each other table of this catalog, it returns only the last file.
-//   - Many files are older than the metadata log. It returns such a file only if it is the oldest one, if another file has the same
-//     version, or if toDelete returns true for it. toDelete may be nil.
+//   - For each other table of this catalog, it returns only the file with the highest version.
+//   - It omits a file that is older than the metadata log, unless that file is the oldest one, another file has the same version, or
+//     toDelete returns true for it. toDelete may be nil.
 func (h *History) Suspects(toDelete func(storage.Object) bool) (suspects []storage.Object) {
 	versions, seen := map[int]int{}, map[Mark]bool{}
 	for _, o := range h.listed {

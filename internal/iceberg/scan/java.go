@@ -10,13 +10,13 @@ import (
 // Engines with Iceberg's Java library differ from other clients:
 //
 //   - They don't filter rows by a comparison that selects whole partitions, so an extra file in a plan
-//     adds wrong rows to the result. They get exactly the partitions that the library itself would
-//     select. The library orders -0.0 below 0.0.
+//     adds wrong rows to the result. A plan for them must have exactly the partitions that the library
+//     would select. The library orders -0.0 below 0.0.
 //   - They order NaN above all numbers. The library follows that order for partition values, but not for
 //     statistics. So a plan includes a file with a matching NaN if the library itself would find the file.
 //     It also includes each matching NaN partition, because the library's own DELETE removes such a partition.
-//   - They must not get residual filters. To change some rows of a file, they write it again. Up
-//     to version 1.12, the library then leaves out the parts that the residual filter excludes.
+//   - They change rows by rewriting the whole file. Up to version 1.12, the library omits from the new file the data
+//     that the residual filter excludes, which loses rows. So a plan for them has no residual filters.
 //   - They ask for the snapshot's schema in every scan, but use it only for time travel. In other scans,
 //     their column names come from the table's current schema at the time when they loaded the table.
 //   - They can't parse the partition value of a column that the current schema lacks.

@@ -119,8 +119,8 @@ type Order struct {
 	// ConvertsDeletes is true if OpCommit accepts an "overwrite" snapshot that replaces equality deletes with position deletes; see
 	// iceberg.DeletesWork. Older nodes refuse such a snapshot.
 	ConvertsDeletes bool `json:"ConvertsDeletes,omitempty"`
-	// Measure requests a measurement of the table after the parts. Forecast also requests dry runs of the parts that delete files.
-	// Older workers ignore both fields.
+	// Measure asks the worker to measure the table's storage after it has run Parts. Forecast adds a prediction of the files that a maintenance
+	// run would delete and write. Forecast has an effect only together with Measure and DryRun. Older workers ignore both fields.
 	Measure  bool `json:"Measure,omitempty"`
 	Forecast bool `json:"Forecast,omitempty"`
 	// If Brief is set, the worker skips all work that grows with the number of snapshots. A later run does that work.

@@ -33,7 +33,7 @@ type policyStatement struct {
 // seaweedActions returns the additional policy actions that SeaweedFS 4.18 requires for access to the files of a grant. In other
 // stores, these actions give no extra access.
 func seaweedActions(g storage.Grant) []string {
-	actions := []string{"s3:ListBucket"} // It takes the prefix of a listing for the resource.
+	actions := []string{"s3:ListBucket"} // SeaweedFS treats a listing's prefix as the resource.
 	if g.Write {
 		// For multipart uploads, SeaweedFS requires s3:CreateMultipartUpload, s3:UploadPart and s3:CompleteMultipartUpload. AWS has
 		// no such actions, and MinIO refuses their names. So use wildcard patterns: MinIO accepts a pattern if it also matches an
