@@ -131,7 +131,11 @@ revision that the last call has printed as --since, and so misses no change.`,
 			return true, nil
 		})
 		if err != nil && ctx.Err() != nil {
-			return fmt.Errorf("branch %s of %s got no snapshot with other rows within %s", *branch, name, timetext.FormatDuration(*limit))
+			period := "within " + timetext.FormatDuration(*limit)
+			if since != "" {
+				period = "since " + since + ", nor " + period + " of waiting"
+			}
+			return fmt.Errorf("branch %s of %s got no snapshot with other rows %s", *branch, name, period)
 		}
 		return err
 	})

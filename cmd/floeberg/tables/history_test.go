@@ -48,6 +48,7 @@ func TestUndoAndEventCommands(t *testing.T) {
 	n.Expect(t, clitest.ExitDone, "table history a.second --limit 2", "append +3 rows", "from a.first", "older changes")
 	n.Expect(t, clitest.ExitDone, "table wait a.second --since "+good, "update-table", "append +3 rows")
 	n.Expect(t, clitest.ExitFailed, "table wait a.second --for 50ms", "got no snapshot")
+	n.Expect(t, clitest.ExitFailed, "table wait a.never --since 1d --for 50ms", "since 1d, nor within 50ms")
 	n.Expect(t, clitest.ExitDone, "undo a --dry-run --to "+good, "gets its name back from a.second", "is dropped", "--unchanged-since ")
 	n.Expect(t, clitest.ExitFailed, "undo a --yes --unchanged-since "+good[1:]+" --to "+good, "has changed since")
 	n.Expect(t, clitest.ExitDone, "undo a --yes --to "+good, "to take that back: floeberg undo a --to r")
