@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -178,6 +179,29 @@ func TestMaintenanceReportsDamageUntilTheRepair(t *testing.T) {
 			l.wantProblems(0, 0)
 			l.expect(worker.Orphans, "skipped") // until the broken snapshot expires
 		}
+	})
+}
+
+func TestInvalidMetadataFileIsReportedUntilTheRepair(t *testing.T) {
+	t.Parallel()
+	inReviewedLake(t, func(t *testing.T, l *lake) {
+		l.intact()
+		compare := func() *metadata.Verification {
+			compared, err := l.schedule.Catalog.VerifyTable(t.Context(), ledger.Read{}, "", ident("t"))
+			l.check(err)
+			return compared
+		}
+		l.check(os.Truncate(path(compare().MetadataLocation), 10))
+		for range 2 {
+			report, err := l.schedule.VerifyFiles(t.Context(), ledger.Read{}, "", ident("t"), compare())
+			l.check(err)
+			if len(report.Defects) != 1 {
+				t.Errorf("want one defect: %v", report.Defects)
+			}
+			l.wantProblems(1, 0, "is no valid metadata file")
+		}
+		l.intact()
+		l.wantProblems(0, 0)
 	})
 }
 

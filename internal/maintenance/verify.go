@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -59,7 +60,7 @@ func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse 
 			return err
 		}
 		if compared != nil && compared.Corrupt && compared.Revision == table.Revision {
-			c.defects = append(c.defects, reach.Defect{Location: compared.MetadataLocation, Problem: "is no valid metadata file"})
+			c.addInvalidMetadata()
 		}
 		report.Defects, report.More = c.defects[:min(len(c.defects), maxDefects)], len(c.defects) > maxDefects
 		if err := c.record(ctx, s.Ledger); err != nil {
@@ -126,8 +127,38 @@ func checkFiles(ctx context.Context, tx *catalog.Tx, table *catalog.StoredTable,
 	c.headsDamaged = len(c.defects) > 0
 	if !exists {
 		c.defects = append(c.defects, reach.Defect{Location: table.Record.MetadataLocation, Problem: reach.IsMissing})
+		return c, nil
+	}
+	if err := c.rereadMetadata(ctx, store); err != nil {
+		return nil, err
 	}
 	return c, nil
+}
+
+// rereadMetadata parses the metadata file if the table is recorded as damaged. An invalid file still exists, so a check of its existence
+// alone would clear the record. A healthy table is spared this read.
+func (c *fileCheck) rereadMetadata(ctx context.Context, store reach.Store) error {
+	recorded, _, err := c.tx.View.TableProblem(state.ProblemDamaged, c.table.Record.Id)
+	if err != nil || recorded.Damage == "" {
+		return err
+	}
+	_, err = reach.ReadMetadata(ctx, store, c.table.Record.MetadataLocation)
+	if _, isInvalid := errors.AsType[*reach.Damage](err); isInvalid {
+		c.addInvalidMetadata()
+		return nil
+	}
+	if err != nil {
+		return metadata.StoreFailed(err, "The files of the table can't be checked")
+	}
+	return nil
+}
+
+// addInvalidMetadata adds the current metadata file to the defects, unless it is already listed.
+func (c *fileCheck) addInvalidMetadata() {
+	defect := reach.Defect{Location: c.table.Record.MetadataLocation, Problem: "is no valid metadata file"}
+	if !slices.Contains(c.defects, defect) {
+		c.defects = append(c.defects, defect)
+	}
 }
 
 // olderDefects returns the first defect of any snapshot.
