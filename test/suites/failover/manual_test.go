@@ -60,7 +60,8 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	var written []func() // each function checks the records that one version wrote
 	useAndCheck := func() {
 		t.Helper()
-		written = append(written, useFeatures(t, c, release))
+		purgeMayBeHeld := release.Version < command.HistoryVersion
+		written = append(written, useFeatures(t, c, purgeMayBeHeld))
 		for _, again := range written {
 			again()
 		}
@@ -142,7 +143,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 }
 
 // useFeatures writes records of many kinds, and returns a function that checks them.
-func useFeatures(t *testing.T, c *cluster.Cluster, release cluster.Release) (checkAll func()) {
+func useFeatures(t *testing.T, c *cluster.Cluster, purgeMayBeHeld bool) (checkAll func()) {
 	t.Helper()
 	all := c.Client()
 	ns := check.Namespace(t, all)
@@ -163,25 +164,25 @@ func useFeatures(t *testing.T, c *cluster.Cluster, release cluster.Release) (che
 		}
 		check.Do(t, all.With(func(o *client.Options) { o.Token = revoked.Key }), http.StatusUnauthorized, client.Get(all.TablePath(ns, table)))
 		check.Do(t, all, http.StatusNotFound, client.Get(all.TablePath(ns, purged)))
-		awaitPurge(t, c, release, last.MetadataLocation)
+		awaitPurge(t, c, last.MetadataLocation, purgeMayBeHeld)
 		run(t, c, "backup", "verify", backup.ID)
 		run(t, c, "audit", "verify")
 	}
 }
 
-// awaitPurge waits until a purge has deleted a metadata file, or until the purge is on hold for a valid reason.
+// awaitPurge waits until a purge has deleted a metadata file. If mayBeHeld is true, it also accepts a purge that is on hold.
 //
 // The test's tables have snapshots without manifest files, so the tables are unreadable. Releases older than command.HistoryVersion don't
 // record whether a table was created or registered. An unreadable table from such a release may need any file. The binary under test must
 // therefore postpone all purges, and report a warning.
-func awaitPurge(t *testing.T, c *cluster.Cluster, release cluster.Release, metadataLocation string) {
+func awaitPurge(t *testing.T, c *cluster.Cluster, metadataLocation string, mayBeHeld bool) {
 	t.Helper()
 	await.Success(t, "the purge", func() error {
 		_, err := os.Stat(strings.TrimPrefix(metadataLocation, "file://"))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if release.Version < command.HistoryVersion {
+		if mayBeHeld {
 			return findWarning(t, c, "it may need files of other tables because it was registered, or its origin is unknown")
 		}
 		return errors.New("the metadata file still exists")
