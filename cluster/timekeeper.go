@@ -88,8 +88,8 @@ func (k *timekeeper) observe(term uint64, members []memberStatus) {
 }
 
 // timeout returns how long a leap must persist before replicated time is set to the clocks. It returns 0 if an operator must decide. A
-// backward leap needs an operator, unless it undoes a recent forward leap. The reason is that setting the time back triggers a repair of the
-// tables. If the clocks were wrong, this repair would destroy the tables' snapshot timestamps.
+// backward leap needs an operator, unless it undoes a recent forward leap, because setting the time back triggers a repair of the tables. If
+// the clocks were wrong, this repair would destroy the tables' snapshot timestamps.
 func (k *timekeeper) timeout(clocksMs uint64) time.Duration {
 	dates := k.clock.calendar()
 	switch now := dates.Time(k.clock.now()); {

@@ -60,8 +60,8 @@ func (d *draft) chooseVersion() error {
 	return nil
 }
 
-// key returns the text to use as the API key in the configuration. If the target has a key, the result is that key. Otherwise the method adds
-// a note on how to supply a key, and returns envExpr, which is the engine's syntax for reading keyVariable from the environment. If envExpr is
+// key returns the text to use as the API key in the configuration. If the target has a key, the method returns it. Otherwise the method adds a
+// note on how to supply a key, and returns envExpr, which is the engine's syntax for reading keyVariable from the environment. If envExpr is
 // empty, the method returns KeyPlaceholder instead.
 func (d *draft) key(envExpr string) string {
 	switch {

@@ -81,7 +81,8 @@ type leaderCall struct {
 
 var errLeaderMoved = errors.New("another node is the leader now")
 
-// NewCaller returns a Caller for the local node. The parameter self is that node's id. clusterID returns "" until the node knows its cluster.
+// NewCaller returns a Caller for the local node. The parameter self holds the node's id. clusterID returns "" until the node knows its
+// cluster.
 func NewCaller(self string, p *port.Port, clusterID func() string, logger *slog.Logger) *Caller {
 	return &Caller{
 		self:      self,

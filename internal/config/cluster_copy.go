@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 )
 
-// incompleteID is the ID of the unencrypted part of a node's local copy. That part lacks the secrets. The ID matches no version in the
+// incompleteID is the ID of the unencrypted part of a node's local copy. The unencrypted part has no secrets. The ID matches no version in the
 // replicated state. So if a node can't decrypt the encrypted part, the node sees its settings as outdated, and reloads them from the state.
 const incompleteID = "without-secrets"
 

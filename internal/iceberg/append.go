@@ -185,7 +185,7 @@ func rebasedSummary(raw []byte, parent *jsonread.Reader) []byte {
 	return appendStringMap(nil, own)
 }
 
-// rebasedMark is part of the manifest list name of a rebased append. That name consists of the client's original name, rebasedMark and a
+// rebasedMark is part of the manifest list name of a rebased append. The new name consists of the client's original name, rebasedMark and a
 // unique suffix.
 const rebasedMark = "-rebased-"
 

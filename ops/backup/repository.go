@@ -256,7 +256,7 @@ func newestFirst(a, b *Manifest) int {
 const NewestID = "newest"
 
 // Find returns the snapshot with the given id, or ErrNoSnapshot. If id is NewestID, Find prefers this cluster's snapshots to those of
-// Options.Others. The reason is that after a recovery, the original cluster may still be running and writing newer snapshots.
+// Options.Others, because after a recovery, the original cluster may still be running and writing newer snapshots.
 func (v *Repository) Find(ctx context.Context, id string) (*Manifest, error) {
 	if id == NewestID {
 		l, err := v.List(ctx)

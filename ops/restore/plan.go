@@ -110,7 +110,8 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 	return nil, fmt.Errorf("%w: this cluster is %s; name the one to restore: %s", ErrForeign, own.GetId(), strings.Join(choices, " or "))
 }
 
-// planFrom plans a restore from the backups of one cluster, and selects the starting snapshot. The parameter source is that cluster's id.
+// planFrom plans a restore from the backups of one cluster, and selects the starting snapshot. The parameter source holds the id of that
+// cluster.
 func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *plan, err error) {
 	p := &plan{place: place, request: r}
 	if p.backups, err = backup.Open(backup.Options{

@@ -59,7 +59,7 @@ const comparedFiles = 16
 func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table, dropped *state.Dropped, load func() (*iceberg.Table, error)) (string, error) {
 	own, listed, err := f.list(ctx, v, warehouse, rec)
 	// own.Inherited is the time when this cluster took over the state of another cluster. If the table was dropped before that time, the other
-	// cluster dropped it. That cluster may still run and may have undropped the table, so count all files of that cluster as foreign.
+	// cluster dropped it. The other cluster may still run and may have undropped the table, so count all files of that cluster as foreign.
 	if dropped != nil && state.Time(dropped.DroppedMs).Before(own.Inherited) {
 		own.Inherited = time.Time{}
 	}
