@@ -13,6 +13,8 @@ export FLOEBERG_TOOLS ?= $(HOME)/.cache/floeberg-tools
 
 # All builds share compiled packages, whatever folder the checkout is in.
 export GOFLAGS += -trimpath
+# The binary and the tests are linked without debug information, so the compiler need not generate it.
+export GOFLAGS += -gcflags=all=-dwarf=false
 
 # The commit, its time and the version: from git, or in an archive of the source from the file that git filled.
 SOURCE  := $(shell if [ -e .git ]; then git log -1 --format='%H %ct' && git describe --tags --always --dirty; \

@@ -21,7 +21,8 @@ if [ ! -x "$binary" ]; then
 	trap 'rm -rf "$build"' EXIT
 	# In a module of its own: go install refuses modules with a replace directive, such as Dex's.
 	(
-		export GOOS='' GOARCH='' GOFLAGS=-mod=mod GOWORK=off CGO_ENABLED=0
+		# With the caller's flags, the build reuses the packages that the caller has compiled.
+		export GOOS='' GOARCH='' GOFLAGS="${GOFLAGS:-} -mod=mod" GOWORK=off CGO_ENABLED=0
 		if [ -d "$package" ]; then
 			cd "$package"
 			package=.
