@@ -105,11 +105,10 @@ func extremeIntegers(v *values) (lower, upper int) {
 
 func extremeFloats(v *values) (lower, upper, nans int) {
 	least, most := int64(math.MaxInt64), int64(math.MinInt64)
-	for i, data := 0, v.data; len(data) > 0; i, data = i+1, data[v.width:] {
-		f := readFloat(data[:v.width])
+	visit := func(i int, f float64) {
 		if math.IsNaN(f) {
 			nans++
-			continue
+			return
 		}
 		n := floatRank(f)
 		if n < least {
@@ -117,6 +116,15 @@ func extremeFloats(v *values) (lower, upper, nans int) {
 		}
 		if n > most {
 			most, upper = n, i
+		}
+	}
+	if data := v.data; v.width == 4 {
+		for i := range len(data) / 4 {
+			visit(i, readFloat(data[4*i:4*i+4]))
+		}
+	} else {
+		for i := range len(data) / 8 {
+			visit(i, readFloat(data[8*i:8*i+8]))
 		}
 	}
 	return lower, upper, nans

@@ -39,7 +39,18 @@ func nextRecord(dst []byte, l *layout, row []cursor) record {
 			def := at.def[at.entry]
 			dst = append(dst, def)
 			if at.entry++; def == c.maxDef {
-				dst = appendValue(dst, at.at(at.value), c.width)
+				// Common widths have their own cases, because copying a fixed number of bytes needs no function call.
+				switch n := at.value; at.width {
+				case 4:
+					dst = binary.LittleEndian.AppendUint32(dst, binary.LittleEndian.Uint32(at.data[4*n:4*n+4]))
+				case 8:
+					dst = binary.LittleEndian.AppendUint64(dst, binary.LittleEndian.Uint64(at.data[8*n:8*n+8]))
+				case 0:
+					value := at.data[at.offsets[n]:at.offsets[n+1]]
+					dst = appendArray(binary.AppendUvarint(dst, uint64(len(value))), value)
+				default:
+					dst = appendArray(dst, at.at(n))
+				}
 				at.value++
 			}
 			if c.maxRep == 0 {
@@ -54,20 +65,6 @@ func nextRecord(dst []byte, l *layout, row []cursor) record {
 	}
 	binary.LittleEndian.PutUint32(dst[4:], uint32(len(dst)))
 	return dst
-}
-
-// appendValue appends a value. If sizes vary (width is 0), it first appends the value's size. The widths 4 and 8 have their own
-// cases, because copying a fixed number of bytes needs no function call.
-func appendValue(dst, value []byte, width int) []byte {
-	switch width {
-	case 0:
-		dst = binary.AppendUvarint(dst, uint64(len(value)))
-	case 4:
-		return binary.LittleEndian.AppendUint32(dst, binary.LittleEndian.Uint32(value))
-	case 8:
-		return binary.LittleEndian.AppendUint64(dst, binary.LittleEndian.Uint64(value))
-	}
-	return append(dst, value...)
 }
 
 // recordBatch converts a batch of records back into vectors.
@@ -110,11 +107,11 @@ func (b *recordBatch) readEntries(v *vector, c *column) {
 			switch at++; {
 			case def != c.maxDef:
 			case c.width > 0:
-				values = appendValue(values, data[at:at+c.width], c.width)
+				values = appendArray(values, data[at:at+c.width])
 				at += c.width
 			default:
 				size, n := binary.Uvarint(data[at:])
-				values = append(values, data[at+n:][:size]...)
+				values = appendArray(values, data[at+n:][:size])
 				offsets = append(offsets, uint32(len(values)))
 				at += n + int(size)
 			}
