@@ -240,6 +240,21 @@ func TestApplyAsksBeforeDeletingSooner(t *testing.T) {
 		"default] set property", "sales] remove property")
 }
 
+// An owner can't see the warehouse's retention, so only a value on the namespace shows that a new one is longer.
+func TestApplyLetsAnOwnerRaiseARetention(t *testing.T) {
+	t.Parallel()
+	n := startServer(t)
+	owner := n.withNewKey(t, "owner", "sales")
+	const owned = salesSection + "own = ['group:sales']\n"
+	const age = "properties.history.expire.max-snapshot-age-ms = "
+	n.apply(t, clitest.ExitDone, warehouseSection+age+"900000000\n"+owned, "")
+
+	owner.apply(t, clitest.ExitFailed, owned+age+"700000000", "", "! this can delete data sooner")
+	owner.apply(t, clitest.ExitDone, owned+age+"700000000", "--yes", "made 1 change")
+	owner.apply(t, clitest.ExitDone, owned+age+"800000000", "", "made 1 change")
+	owner.apply(t, clitest.ExitFailed, owned+age+"700000000", "", "! this can delete data sooner")
+}
+
 func TestApplyKeepsLinesWithEndedKeys(t *testing.T) {
 	t.Parallel()
 	n := startServer(t, "oidc-issuer", "http://"+port.Address(t), "oidc-audience", "floeberg")

@@ -77,7 +77,8 @@ func (p *plan) changeProperty(ctx context.Context, s *section, at value, key str
 	if to != nil {
 		change.Change, body = "set property "+key+" = "+format(*to), management.UpdateWarehouse{Properties: map[string]string{key: *to}}
 	}
-	if old, isSet := p.properties(ctx, s.place)[key]; isSet {
+	old, isSet := p.properties(ctx, s.place)[key]
+	if isSet {
 		change.Change += " (was " + format(old) + ")"
 	}
 	change.send = func(ctx context.Context) ([]string, error) {
@@ -98,9 +99,11 @@ func (p *plan) changeProperty(ctx context.Context, s *section, at value, key str
 	} else {
 		change.rank -= len(s.path)
 	}
+	replacesOwnValue := old != "" && to != nil && *to != ""
+	inheritsUnknownValue := !replacesOwnValue && p.warehouse(ctx, s.warehouse) == nil
 	if !p.exists(ctx, s.place) {
 		change.Risk = ""
-	} else if to == nil || p.warehouse(ctx, s.warehouse) == nil { // the inherited value may be unknown
+	} else if to == nil || inheritsUnknownValue {
 		change.Risk = riskDeletion
 	}
 	return change
