@@ -104,8 +104,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int)
 	}
 	limit := int64(memoryMB) << 20
 	debug.SetMemoryLimit(limit / 4 * 3)
-	// Most of the heap is pages without pointers, so a collection is cheap. Collecting early leaves room for large allocations.
-	debug.SetGCPercent(50)
+	debug.SetGCPercent(25) // Most of the heap is pages without pointers, so a collection is cheap.
 	ended, replies := make(chan error, 2), make(chan *Reply)
 	go func() {
 		for decoder := json.NewDecoder(in); ; {
