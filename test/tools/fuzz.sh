@@ -8,6 +8,7 @@ while IFS=: read -r file line; do
 	target=$(sed -E 's/^func (Fuzz[A-Za-z0-9_]+).*/\1/' <<<"$line")
 	package=./$(dirname "$file")
 	echo "== $package $target ($each)"
-	go test -run '^$' -fuzz "^$target\$" -fuzztime "$each" "$package" || failed=1
+	# By default, Go may spend a minute on shrinking each input that adds coverage, which leaves no time to fuzz.
+	go test -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$each" -fuzzminimizetime 100x "$package" || failed=1
 done < <(grep -rHE --include='*_test.go' '^func Fuzz[A-Za-z0-9_]+\(' . | sed 's|^\./||')
 exit $failed
