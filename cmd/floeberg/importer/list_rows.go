@@ -121,15 +121,23 @@ func findColumns(records []record) (columns, []record, error) {
 			return columns{}, nil, fmt.Errorf("line %d: expected namespace, table and metadata file in this order. "+
 				"Other columns need a header with the names table_namespace, table_name and metadata_location", r.line)
 		}
-		for len(filled(records[0].cells)) == 1 && !strings.Contains(records[0].cells[0], ":/") { // a title
-			records = records[1:]
+		titles := 0
+		for titles < n && isTitle(records[titles].cells) {
+			titles++
 		}
+		records = records[titles:]
 		return columns{namespace: file - 2, table: file - 1, file: file, kind: file + 1, catalog: -1, first: file - 2, count: file + 2}, records, nil
 	}
 	if len(records) == 0 {
 		return columns{catalog: -1}, nil, nil
 	}
 	return columns{}, nil, fmt.Errorf("line %d: expected namespace, table and metadata file, separated by commas, semicolons, tabs or bars", records[0].line)
+}
+
+// isTitle reports whether the cells have a single text that contains no URL.
+func isTitle(cells []string) bool {
+	texts := filled(cells)
+	return len(texts) == 1 && !strings.Contains(texts[0], ":/")
 }
 
 // headerColumns returns the columns that a header names. It reports false if the cells are not a header.
