@@ -52,11 +52,18 @@ func generate(b *testing.B, dir string, from, to int) {
 // addTeam creates a namespace with tables, a grant and a mask.
 func (s *site) addTeam(i int) error {
 	team := fmt.Sprint("team", i)
+	create, manifestLists := newTables(team, "table%d", teamTables)
+	// Without its manifest list, a table is unreadable. Maintenance and the status then examine it again and again.
+	for _, location := range manifestLists {
+		if err := s.put(location, manifesttest.Listing(nil)); err != nil {
+			return err
+		}
+	}
 	return s.send(
 		client.NamespaceRequest(s.admin, nil, team),
 		grant("own", team, team),
 		post(warehouseAPI+"/restrictions", object{"type": "mask", "path": []string{team}, "column": "column2", "for": []string{"group:contractors"}}),
-		createTables(team, "table%d", teamTables))
+		create)
 }
 
 func grant(level, group, namespace string) client.Request {
@@ -69,6 +76,12 @@ func identifier(namespace, name string) object {
 
 // createTables returns a transaction that creates n tables of twelve columns. Each has a snapshot without files.
 func createTables(namespace, nameFormat string, n int) client.Request {
+	create, _ := newTables(namespace, nameFormat, n)
+	return create
+}
+
+// newTables is like createTables, but also returns the locations of the snapshots' manifest lists.
+func newTables(namespace, nameFormat string, n int) (create client.Request, manifestLists []string) {
 	var fields, changes []object
 	for id := 1; id <= 12; id++ {
 		fields = append(fields, object{"id": id, "name": fmt.Sprint("column", id), "type": "string", "required": false})
@@ -76,6 +89,8 @@ func createTables(namespace, nameFormat string, n int) client.Request {
 	for i := range n {
 		name, id := fmt.Sprintf(nameFormat, i), uuid.NewString()
 		t := client.Table{Metadata: client.Metadata{Location: bucketURL + "warehouse/" + namespace + "/" + name + "-" + id}}
+		snapshot := t.NewSnapshot(firstSnapshot, 0, 1)
+		manifestLists = append(manifestLists, snapshot["manifest-list"].(string))
 		changes = append(changes, object{"identifier": identifier(namespace, name), "requirements": []object{{"type": "assert-create"}}, "updates": []object{
 			{"action": "assign-uuid", "uuid": id},
 			{"action": "upgrade-format-version", "format-version": 2},
@@ -86,11 +101,11 @@ func createTables(namespace, nameFormat string, n int) client.Request {
 			{"action": "add-sort-order", "sort-order": object{"order-id": 0, "fields": []object{}}},
 			{"action": "set-default-sort-order", "sort-order-id": -1},
 			{"action": "set-location", "location": t.Metadata.Location},
-			{"action": "add-snapshot", "snapshot": t.NewSnapshot(firstSnapshot, 0, 1)},
+			{"action": "add-snapshot", "snapshot": snapshot},
 			client.SetRef("main", firstSnapshot),
 		}})
 	}
-	return post("/v1/default/transactions/commit", object{"table-changes": changes})
+	return post("/v1/default/transactions/commit", object{"table-changes": changes}), manifestLists
 }
 
 // addSnapshots adds n snapshots to a table in one commit, which also contains the given updates. If withFiles is set, each

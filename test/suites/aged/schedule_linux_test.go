@@ -58,7 +58,7 @@ func (s *site) measureSchedule() {
 		}
 		return sum
 	}
-	check(s.b, s.send(patch(warehouseAPI, object{"maintenance": "off"}))) // The other tables have no files.
+	check(s.b, s.send(patch(warehouseAPI, object{"maintenance": "off"}))) // The other tables have no data files.
 	set(object{"paused": false})
 	s.awaitSchedule(drained)
 	set(object{"paused": true})
