@@ -5,7 +5,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 umask 022
-export TZ=UTC LC_ALL=C CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+# The caller's GOFLAGS could change the bytes. The compiler's flags are the Makefile's, so both share compiled packages.
+export TZ=UTC LC_ALL=C CGO_ENABLED=0 GOFLAGS='-trimpath -gcflags=all=-dwarf=false -buildvcs=false'
 # Leaves out Gin's MessagePack codec: 3 MB that no route uses.
 tags=nomsgpack
 
