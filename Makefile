@@ -170,7 +170,7 @@ long-containers: containers
 
 # The tools of each part. The rule for tool-NAME runs test/tools/NAME.sh; python-NAME and jars-NAME install the
 # dependencies of test/conformance/NAME.
-long-clients: shell-tools spark-tools trino-tools tool-minio tool-haproxy python-pyiceberg python-duckdb old-pyiceberg-tools spark3-tools
+long-clients: shell-tools spark-tools trino-tools tool-minio tool-haproxy python-pyiceberg python-duckdb python-clickhouse old-pyiceberg-tools spark3-tools
 long-console: shell-tools tool-chromium tool-axe tool-dex tool-keycloak python-pyiceberg
 long-dbt: shell-tools tool-s3server tool-java25 tool-trino python-dbt
 long-faults: faults-tools tool-haproxy

@@ -36,12 +36,7 @@ func TestKafkaConnect(t *testing.T) {
 	write := func(tables ...string) {
 		k.produce(t, 100)
 		for _, table := range tables {
-			await.True(t, "the events in "+table, func() bool {
-				if state, trace := k.taskState(t, table); state == "FAILED" {
-					t.Fatalf("the sink %s has failed: %s", table, trace)
-				}
-				return loadStreamTable(t, c, table).total("total-records") >= len(k.events)
-			})
+			k.awaitEvents(t, c, table)
 		}
 	}
 	for range 5 {
@@ -179,4 +174,15 @@ func (k *kafka) produce(t *testing.T, events int) {
 		}
 		k.events = append(k.events, fmt.Sprint(id, id%7))
 	}
+}
+
+// awaitEvents waits until a sink has committed all events to its table. It fails the test if the sink has failed.
+func (k *kafka) awaitEvents(t *testing.T, c *cluster.Cluster, table string) {
+	t.Helper()
+	await.True(t, "the events in "+table, func() bool {
+		if state, trace := k.taskState(t, table); state == "FAILED" {
+			t.Fatalf("the sink %s has failed: %s", table, trace)
+		}
+		return loadStreamTable(t, c, table).total("total-records") >= len(k.events)
+	})
 }

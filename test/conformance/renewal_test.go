@@ -1,4 +1,4 @@
-//go:build engines
+//go:build long_clients
 
 package conformance_test
 
@@ -7,32 +7,12 @@ import (
 	"flag"
 	"testing"
 	"time"
-
-	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/servers/minioserver"
-	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
 
-var renewing = flag.Duration("renewing", 0, "how long the engines of TestCredentialsOfAMinute work")
-
-// startWithShortCredentials starts a cluster whose store refuses vended credentials after a short life.
-func startWithShortCredentials(t *testing.T, nodes int, life time.Duration) (*cluster.Cluster, *storeproxy.Proxy) {
-	t.Helper()
-	server := minioserver.Start(t, "lake")
-	store := storeproxy.Start(t, server.Endpoint)
-	store.Expire(life)
-	return cluster.Start(t, cluster.Options{
-		Nodes: nodes, Warehouse: "s3://lake/warehouse",
-		S3:   &cluster.S3{Endpoint: store.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey},
-		Args: []string{"--s3-sts-endpoint", store.Endpoint},
-	}), store
-}
+var renewing = flag.Duration("renewing", 150*time.Second, "how long the engines of TestCredentialsOfAMinute work")
 
 // TestCredentialsOfAMinute runs engines for much longer than their temporary credentials are valid.
 func TestCredentialsOfAMinute(t *testing.T) {
-	if *renewing == 0 {
-		t.Skip("runs with -renewing 10m -parallel 5 only")
-	}
 	pyiceberg, duckdb, clickhouse := environment(t, "pyiceberg"), environment(t, "duckdb"), environment(t, "clickhouse")
 	spark, trino := newSparkTools(t), newTrinoTools(t)
 	c, store := startWithShortCredentials(t, 3, time.Minute)
@@ -54,5 +34,7 @@ func TestCredentialsOfAMinute(t *testing.T) {
 			})
 		}
 	})
-	t.Logf("%d credentials ended meanwhile", store.Expired())
+	if store.Expired() == 0 {
+		t.Error("no credentials have expired")
+	}
 }
