@@ -74,7 +74,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 40s
     healthcheck:
-      test: test -e /tmp/buckets-exist && wget -q -O /dev/null http://127.0.0.1:8333/status
+      test: test -e /tmp/store-is-ready && wget -q -O /dev/null http://127.0.0.1:8333/status
       interval: 5s
       start_period: 2m
 

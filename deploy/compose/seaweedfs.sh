@@ -30,7 +30,7 @@ cat >/tmp/iam.json <<EOF
 }
 EOF
 
-# A bucket is a directory of the filer. The health check waits for the file.
+# A bucket is a directory of the filer.
 create_buckets() {
 	for bucket in lake backups; do
 		until wget -q -O /dev/null "http://127.0.0.1:8888/buckets/$bucket/" 2>/dev/null; do
@@ -38,9 +38,20 @@ create_buckets() {
 			echo "s3.bucket.create -name $bucket" | weed shell -master=127.0.0.1:9333 -filer=127.0.0.1:8888 || true
 		done
 	done
-	touch /tmp/buckets-exist
 }
-create_buckets &
+
+# In its first 15 seconds, the master blocks all writes once it has a volume. In a new store, the first
+# bucket's request creates that volume, so only the second one shows when writes are accepted.
+await_writes() {
+	for bucket in lake backups; do
+		until wget -q -O /dev/null "http://127.0.0.1:9333/dir/assign?collection=$bucket" 2>/dev/null; do
+			sleep 1
+		done
+	done
+}
+
+# The health check waits for this file.
+(create_buckets && await_writes && touch /tmp/store-is-ready) &
 
 # The master, the volume server and the filer need no key, so they listen only inside this container.
 exec weed server -dir=/data -ip=127.0.0.1 -ip.bind=127.0.0.1 \
