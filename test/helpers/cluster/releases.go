@@ -25,8 +25,9 @@ var (
 	ThirdRelease  = newRelease("0.3", "d302c88e", 4)
 	FourthRelease = newRelease("0.4", "97f1e9a3", 5)
 	FifthRelease  = newRelease("0.5", "aedcf0fd", 6)
-	LastRelease   = newRelease("0.6", "ab2034ea", 7)
-	Releases      = []Release{FirstRelease, SecondRelease, ThirdRelease, FourthRelease, FifthRelease, LastRelease}
+	SixthRelease  = newRelease("0.6", "ab2034ea", 7)
+	LastRelease   = newRelease("0.7", "ae98b5d8", 8)
+	Releases      = []Release{FirstRelease, SecondRelease, ThirdRelease, FourthRelease, FifthRelease, SixthRelease, LastRelease}
 )
 
 func newRelease(number, commit string, version uint32) Release {

@@ -14,11 +14,11 @@ import (
 
 const chartOldImage = "registry.example.com/floeberg:old"
 
-// TestChartFromLastRelease upgrades the last release's chart and image, and then does planned maintenance on all machines
+// TestChartFromTheSixthRelease upgrades the chart and the image of release 0.6, and then does planned maintenance on all machines
 // while a client writes.
-func TestChartFromLastRelease(t *testing.T) {
+func TestChartFromTheSixthRelease(t *testing.T) {
 	c := startChartCluster(t)
-	c.installLastRelease()
+	c.installSixthRelease()
 	c.createTable()
 	id := c.clusterID()
 
@@ -52,16 +52,16 @@ func TestChartFromLastRelease(t *testing.T) {
 	}
 }
 
-// installLastRelease installs the last release by following that release's manual. It uses the default resources, a non-default user and the
-// strictest Pod Security level.
-func (c *chartCluster) installLastRelease() {
+// installSixthRelease installs release 0.6 by following its manual, in which the operator creates the Secrets by hand. It uses the default
+// resources, a non-default user and the strictest Pod Security level.
+func (c *chartCluster) installSixthRelease() {
 	archive := exec.Command("git", "-C", "../../..", "archive", "--prefix=old/", "--output", filepath.Join(c.box.Checkout, "old.tar"),
-		cluster.LastRelease.Commit, "deploy", "docs/"+chartPage)
+		cluster.SixthRelease.Commit, "deploy", "docs/"+chartPage)
 	out, err := archive.CombinedOutput()
 	if err != nil {
 		c.t.Fatalf("%v: %s", err, out)
 	}
-	c.run("tar -xf old.tar; install -D " + cluster.LastRelease.MustBinary(c.t) + " old/bin/floeberg")
+	c.run("tar -xf old.tar; install -D " + cluster.SixthRelease.MustBinary(c.t) + " old/bin/floeberg")
 	c.workstation.Run("docker build -f old/deploy/container/Containerfile -t " + chartOldImage + " old/bin")
 	c.kubernetes.Load(chartOldImage)
 

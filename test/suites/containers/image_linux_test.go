@@ -79,10 +79,7 @@ except Exception as error:
 // buildImage06 builds floeberg:0.6 from the binary and the Containerfile of that release.
 func buildImage06(t *testing.T, d *box.Docker, engine string) {
 	t.Helper()
-	release, err := cluster.FindRelease("0.6")
-	if err != nil {
-		t.Fatal(err)
-	}
+	release := cluster.SixthRelease
 	root, err := cluster.ModuleRoot()
 	if err != nil {
 		t.Fatal(err)

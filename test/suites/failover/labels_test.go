@@ -24,8 +24,7 @@ import (
 // that release's backup.
 func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	parallel(t)
-	release, err := cluster.FindRelease("0.6")
-	must(t, err)
+	release := cluster.SixthRelease
 	args := []string{"--read-restrictions", "--snapshot-store", "file://" + t.TempDir()}
 	warehouse := "file://" + t.TempDir()
 	c := cluster.Start(t, cluster.Options{Binary: release.MustBinary(t), Warehouse: warehouse, Args: args})

@@ -34,7 +34,8 @@ func TestManualUpgrade(t *testing.T) {
 	parallel(t)
 	for _, release := range cluster.Releases {
 		t.Run(release.Number, func(t *testing.T) {
-			if release.Number != cluster.LastRelease.Number {
+			// The last release may have the newest command version, which leaves no upgrade to finish. So CI also runs the version before.
+			if release.Version < command.NewestVersion-1 {
 				long.Only(t)
 			}
 			t.Parallel()
