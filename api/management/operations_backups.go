@@ -54,7 +54,7 @@ var (
 		ID: "startRestore", Tag: "backups", Method: http.MethodPost, Path: pathRoot + "/restores", Permission: "RestoreBackup", Change: "RestoreBackup",
 		Summary: "Restore a backup into this empty cluster",
 		Description: "Restores a backup, or with the archived log the state at a later point. The called node does this; request its progress\n" +
-			"with the id of the restore. The cluster must have no namespaces, tables, views or tasks (otherwise 409), and keeps its\n" +
+			"with the id of the restore. The cluster must have no namespaces, tables or views (otherwise 409). It loses its tasks, and keeps its\n" +
 			"identity and its keys. Another request with the same id returns the same restore, and continues it if it is `interrupted`.\n",
 		Returns: "The restore was started, now or earlier.", Status: http.StatusAccepted, Index: true, Errors: map[int]string{404: "notFound", 422: "keyReused"},
 	})

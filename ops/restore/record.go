@@ -147,7 +147,8 @@ func underWay(s *state.Restore) bool {
 	}
 }
 
-// mustBeEmpty are the keyspaces whose records a restore would delete.
+// mustBeEmpty are the keyspaces whose records a restore must not delete. Tasks are not among them. A restore discards the cluster's tasks, and
+// a running task stops before its next step, because tasks.Attempt.Guard no longer finds its lease.
 var mustBeEmpty = []struct {
 	space state.Space
 	name  string
@@ -155,7 +156,6 @@ var mustBeEmpty = []struct {
 	{state.SpaceNamespace, "namespaces"},
 	{state.SpaceTable, "tables"},
 	{state.SpaceView, "views"},
-	{state.SpaceTask, "tasks"},
 }
 
 // stillEmpty returns the preconditions that the cluster is empty.

@@ -579,3 +579,37 @@ func TestMadeMeanwhile(t *testing.T) {
 		}
 	})
 }
+
+// Tasks don't block a restore, whether they have ended or still run. The restore discards them.
+func TestTasksOfTheTargetAreDiscarded(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		o := newSource(t, nil)
+		o.snapshot()
+		c := single(t)
+		for _, task := range []*state.Task{
+			{Id: []byte("a finished task."), Kind: state.TaskKindMeasure, Status: state.TaskStatus_TASK_STATUS_DONE},
+			{Id: []byte("a running purge."), Kind: state.TaskKindPurge, Status: state.TaskStatus_TASK_STATUS_RUNNING},
+		} {
+			write(t, c.Node(0), putRecord(t, state.TaskKey(task.Id), task))
+		}
+		r := o.restorer(c, 0, o.place())
+		_, err := r.Start(within(t, 20*time.Second), restore.Request{ID: "op", ClusterID: o.clusterID()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := awaitEnd(t, c, r, "op")
+		if got.Status != restore.Done {
+			t.Fatalf("%+v", got)
+		}
+		v, err := c.Machine(0).View()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer v.Close()
+		none, err := v.Empty(state.SpaceRange(state.SpaceTask))
+		if err != nil || !none {
+			t.Errorf("tasks are left: %v", err)
+		}
+	})
+}
