@@ -175,7 +175,7 @@ func backupsPage(r *request, list *management.BackupList, work []management.Back
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = restoreSnippet("The first backup in the list", restoreCommand(b, b.ID)).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = restoreSnippet("Everything up to now", restoreCommand(b, "--to-index latest")).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -183,7 +183,7 @@ func backupsPage(r *request, list *management.BackupList, work []management.Back
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = restoreSnippet("Everything up to now", restoreCommand(b, "--to-index latest")).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = restoreSnippet("Only the first backup in the list, without later changes", restoreCommand(b, b.ID)).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

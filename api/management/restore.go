@@ -42,6 +42,7 @@ type Restore struct {
 	Unchecked       uint64        `json:"unchecked" doc:"Number of tables and views whose metadata file could not be checked."`
 	UncheckedReason *string       `json:"unchecked_reason"`
 	Error           *string       `json:"error" doc:"The reason for a failure."`
+	ArchivedIndex   *uint64       `json:"archived_index,omitempty" doc:"The archive's last log entry, or 0. Only when a restore of just a backup starts."`
 	LeftToDo        []string      `json:"left_to_do,omitempty" doc:"After 'done': the steps that are still left to the operator, one line each."`
 }
 

@@ -157,8 +157,8 @@ func (p *plan) choose(ctx context.Context) error {
 	if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool {
 		return p.snapshot == nil && m.Abandoned && m.Term > l.Newest().Term && m.CreatedAt.After(l.Newest().CreatedAt)
 	}); i >= 0 {
-		return fmt.Errorf("%w: backup %s is of an abandoned line, but later than backup %s, as if an older version wrote it; name the one to restore",
-			ErrOutOfRange, l.Snapshots[i].ID, l.Newest().ID)
+		return fmt.Errorf("%w: backup %s is of an abandoned line, but later than backup %s, as if an older version wrote it; name the one to restore%s",
+			ErrOutOfRange, l.Snapshots[i].ID, l.Newest().ID, p.request.keepArchiveHint())
 	}
 	if !p.request.pointInTime() {
 		if p.snapshot == nil {
@@ -183,6 +183,23 @@ func (p *plan) choose(ctx context.Context) error {
 		p.snapshot = c.newestBefore()
 	}
 	return c.check(ctx)
+}
+
+// lastArchived returns the last entry in the log archive that belongs to the snapshot, also behind a gap. It returns 0 if the archive is empty.
+func (p *plan) lastArchived(ctx context.Context) (uint64, error) {
+	log, err := p.backups.Archive(p.snapshot.Line)
+	if err != nil {
+		return 0, err
+	}
+	segments, err := log.List(ctx)
+	if err != nil {
+		return 0, err
+	}
+	var last uint64
+	for _, s := range segments {
+		last = max(last, s.Last)
+	}
+	return last, nil
 }
 
 // coverage determines which points in time or log indexes can be restored from the snapshots and the archived log.

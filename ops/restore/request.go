@@ -46,5 +46,13 @@ func (r *Request) check() error {
 	return nil
 }
 
+// keepArchiveHint returns a suffix for an error that advises naming a backup. With a backup's name, the CLI replays the archive only on request.
+func (r *Request) keepArchiveHint() string {
+	if r.ToEnd {
+		return ", and with --to-index latest for the changes after that backup"
+	}
+	return ""
+}
+
 // pointInTime reports whether the restore needs the archived log.
 func (r *Request) pointInTime() bool { return r.ToIndex > 0 || !r.ToTime.IsZero() || r.ToEnd }

@@ -124,7 +124,9 @@ func (r *Restorer) Start(ctx context.Context, q Request) (*Restore, error) {
 	if err == nil {
 		err = p.checkDrillTarget(own)
 	}
+	var archived *uint64
 	if err == nil {
+		archived = r.archivedIndex(ctx, p)
 		err = rec.update(ctx, step{
 			preconditions: stillEmpty(),
 			writes:        []*command.Write{deletePieces()},
@@ -134,9 +136,27 @@ func (r *Restorer) Start(ctx context.Context, q Request) (*Restore, error) {
 	if err != nil {
 		return nil, errors.Join(justStarted(err), place.close())
 	}
-	return r.run(rec, func(ctx context.Context) error {
+	started, err := r.run(rec, func(ctx context.Context) error {
 		return errors.Join(r.restore(ctx, p, rec), place.close())
 	})
+	if err != nil {
+		return nil, err
+	}
+	started.ArchivedIndex = archived
+	return started, nil
+}
+
+// archivedIndex returns the value of Restore.ArchivedIndex. It only logs an error, because a restore of just a snapshot does not need the archive.
+func (r *Restorer) archivedIndex(ctx context.Context, p *plan) *uint64 {
+	if p.request.pointInTime() {
+		return nil
+	}
+	last, err := p.lastArchived(ctx)
+	if err != nil {
+		r.opts.Logger.Warn("failed to list the log archive; it may have changes that the restored backup lacks", "error", err)
+		return nil
+	}
+	return &last
 }
 
 // resume takes over a restore that was interrupted after the state was replaced.

@@ -56,6 +56,9 @@ type Restore struct {
 	UncheckedReason string
 	// Error is the reason of a failure.
 	Error string
+	// ArchivedIndex is the last entry of the log archive, or 0 if the archive is empty. It is not stored: only the call that starts a restore of
+	// just a snapshot returns it, and only if the archive can be listed.
+	ArchivedIndex *uint64
 	// LeftToDo lists the steps that the operator must still take once the restore is Done.
 	LeftToDo []string
 	// LogIndex is the index in this cluster's log at which this status was read.

@@ -81,8 +81,9 @@ func (p *plan) offerSuccessors(choices []string) error {
 	if len(choices) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: cluster %s lacks the changes of its successor; use %s; if that was only a rehearsal, repeat the command with the backup %s (of %s) as its argument",
-		ErrForeign, p.backups.ClusterID(), strings.Join(choices, " or "), p.snapshot.ID, format(p.snapshot.Time))
+	return fmt.Errorf("%w: cluster %s lacks the changes of its successor; use %s; "+
+		"if that was only a rehearsal, repeat the command with the backup %s (of %s) as its argument%s",
+		ErrForeign, p.backups.ClusterID(), strings.Join(choices, " or "), p.snapshot.ID, format(p.snapshot.Time), p.request.keepArchiveHint())
 }
 
 // outlasts reports whether the requested state is known to be later than all backups and archived log entries of another cluster.

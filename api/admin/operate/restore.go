@@ -24,6 +24,7 @@ func restoreOf(r *restore.Restore) management.Restore {
 		BytesDone: r.BytesRead, BytesTotal: r.BytesTotal, BytesWritten: r.BytesWritten, Entries: r.Entries,
 		Tables: r.Tables, Checked: r.Checked, MissingCount: r.MissingCount, Missing: []management.MissingFile{},
 		Unchecked: r.Unchecked, UncheckedReason: route.OptionalText(r.UncheckedReason), Error: route.OptionalText(r.Error), LeftToDo: r.LeftToDo,
+		ArchivedIndex: r.ArchivedIndex,
 	}
 	for _, f := range r.Missing {
 		out.Missing = append(out.Missing, management.MissingFile{

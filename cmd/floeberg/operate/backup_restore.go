@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,11 +32,14 @@ const (
 func backupRestoreCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore [ID|newest]",
-		Short: "Restore a backup or a point in time into this empty cluster",
-		Long: `Restore a backup into this cluster, by default the newest one. The cluster must have no
-namespaces, tables, views and tasks. It keeps its API keys, and gets the restored ones too.
---to-time restores a point in time, and "--to-index latest" everything that is archived.
+		Short: "Restore the latest state, a point in time or a backup into this empty cluster",
+		Long: `Restore everything that is archived into this cluster: the newest backup, and all changes after
+it. If the archive has a gap or is damaged, nothing is restored. --to-time restores a point in time.
+An ID or "newest" restores only that backup, unless you add "--to-index latest".
 If all machines were reverted to an earlier state, an earlier backup is used only by its id.
+
+The cluster must have no namespaces, tables or views. It keeps its API keys, and gets the restored
+ones too. Its own tasks are discarded, so an unfinished purge leaves its files.
 
 To restore a lost cluster, name it with --cluster-id. The nodes read the backup store
 themselves, so a local directory must exist on all of them. They decrypt the backup with their
@@ -44,8 +48,9 @@ the warehouse. The restore continues if this command is interrupted.
 
 To rehearse, or to read an earlier state beside production, use --drill. The cluster then stays
 read-only permanently: it changes no warehouse, gives clients no write access and writes no backups.`,
-		Example: `  floeberg backup restore --from s3://vault/floeberg --cluster-id 8b1c… --to-time 2026-05-04T11:59:00Z`,
-		Args:    cli.AtMostOneArg,
+		Example: `  floeberg backup restore --cluster-id OLD-ID
+  floeberg backup restore --from s3://vault/floeberg --cluster-id OLD-ID --to-time 2026-05-04T11:59:00Z`,
+		Args: cli.AtMostOneArg,
 	}
 	body := management.RestoreRequest{}
 	cmd.Flags().StringVar(&body.From, "from", "", "the backup store, such as s3://BUCKET/PATH (default the cluster's own)")
@@ -65,6 +70,10 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 		if err := restorePoint(&body, *toTime, *toIndex); err != nil {
 			return cli.AsUsage(err)
 		}
+		hasTarget := *toIndex != "" || !toTime.IsZero()
+		if len(args) == 0 && !hasTarget {
+			body.ToEnd = true // the route's default is only the newest backup
+		}
 		if err := confirm("Restore " + restoreText(&body) + " into this cluster?"); err != nil {
 			return err
 		}
@@ -73,29 +82,71 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 		done, err := RunRestore(cmd.Context(), r, &body, bar)
 		bar.End()
 		if err != nil {
-			printChoices(cmd, r, args, err)
+			hasChoices := printChoices(cmd, r, args, err)
+			if body.ToEnd && !hasChoices {
+				printWithoutArchive(cmd, r, body.Snapshot, err)
+			}
 			return err
 		}
-		return r.Print(done, func(w io.Writer) error { return errors.Join(WriteRestore(w, done), WriteLeftToDo(w, done.LeftToDo)) })
+		err = r.Print(done, func(w io.Writer) error { return errors.Join(WriteRestore(w, done), WriteLeftToDo(w, done.LeftToDo)) })
+		if len(args) == 1 && !hasTarget {
+			warnOfLaterChanges(r.Err, done)
+		}
+		return err
 	})
 	return cmd
 }
 
 // printChoices prints command lines for a retry, if err suggests values for --cluster-id. Each line is the user's command line with one of
-// these values.
-func printChoices(cmd *cobra.Command, r *cli.Remote, args []string, err error) {
-	line := strings.Join(append([]string{cmd.CommandPath()}, args...), " ")
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if f.Name != "key" && f.Name != "cluster-id" { // the key is a secret
-			line += fmt.Sprintf(" --%s=%q", f.Name, f.Value)
-		}
-	})
+// these values. It reports whether it has printed any.
+func printChoices(cmd *cobra.Command, r *cli.Remote, args []string, err error) (printed bool) {
+	line := retryLine(cmd, args, "cluster-id")
 	for _, word := range strings.Fields(err.Error()) {
 		if strings.HasPrefix(word, "--cluster-id=") {
 			fmt.Fprintln(r.Err, line, word)
+			printed = true
 		}
 	}
+	return printed
 }
+
+// printWithoutArchive prints the command line that restores only the backup, if a restore has failed while it read the backup or the archive. The
+// advice names its condition, because the record of a failed restore has no code for the cause.
+func printWithoutArchive(cmd *cobra.Command, r *cli.Remote, backupID string, err error) {
+	var failed *failedRestore
+	if !errors.As(err, &failed) || failed.restore.BytesWritten > 0 {
+		return
+	}
+	fmt.Fprintln(r.Err, "Nothing was restored. If the archive has a gap or is damaged, this command restores only the backup, without the later changes:")
+	fmt.Fprintln(r.Err, retryLine(cmd, []string{cmp.Or(backupID, backup.NewestID)}, "to-index"))
+}
+
+// retryLine returns the user's command line with the given arguments, and without one of its flags.
+func retryLine(cmd *cobra.Command, args []string, omittedFlag string) string {
+	line := strings.Join(append([]string{cmd.CommandPath()}, args...), " ")
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if f.Name != "key" && f.Name != omittedFlag { // the key is a secret
+			line += fmt.Sprintf(" --%s=%q", f.Name, f.Value)
+		}
+	})
+	return line
+}
+
+// warnOfLaterChanges warns after a restore of only a backup, unless the node has reported that the archive has no later entry.
+func warnOfLaterChanges(w io.Writer, done *management.Restore) {
+	const fix = "to get them, repeat the command with --to-index latest in an empty cluster"
+	switch {
+	case done.ArchivedIndex == nil:
+		fmt.Fprintf(w, "warning: the archive may have later changes, which were not restored: %s\n", fix)
+	case *done.ArchivedIndex > done.Index:
+		fmt.Fprintf(w, "warning: the archive has later changes, up to log entry %d, which were not restored: %s\n", *done.ArchivedIndex, fix)
+	}
+}
+
+// failedRestore is the error of a restore that has started and then failed. The cluster's state is unchanged.
+type failedRestore struct{ restore *management.Restore }
+
+func (e *failedRestore) Error() string { return *e.restore.Error }
 
 // restorePoint sets the point to restore from --to-time or --to-index.
 func restorePoint(body *management.RestoreRequest, toTime time.Time, toIndex string) error {
@@ -148,6 +199,7 @@ func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequ
 	if err != nil {
 		return nil, err
 	}
+	archivedIndex := now.ArchivedIndex // only this response has it
 	heard := time.Now()
 	for now.FinishedAt == nil {
 		reportRestore(bar, now)
@@ -169,11 +221,12 @@ func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequ
 		}
 	}
 	if now.Error != nil {
-		return nil, errors.New(*now.Error)
+		return nil, &failedRestore{now}
 	}
 	if body.Drill && !now.Drill {
 		return nil, errors.New("a node of an older release has ignored --drill, so this copy can change production's files: stop it, and repeat the drill with this release")
 	}
+	now.ArchivedIndex = archivedIndex
 	return now, nil
 }
 

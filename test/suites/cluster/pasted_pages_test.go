@@ -226,7 +226,7 @@ func TestBackupPage(t *testing.T) {
 	restored := start(t, o).Nodes[0].URL
 	pastedPage{
 		name:   "backup.md",
-		except: []string{"recovery.json", "backup create", "backup verify", "--to-index", "systemctl ", "table verify"},
+		except: []string{"recovery.json", "backup create", "backup verify", "OLD-ID --yes", "systemctl ", "table verify"},
 		words:  []string{"OLD-ID", ids[0].Name(), "2026-05-04T11:59:00Z", at},
 	}.paste(t, restored)
 	if code, _, stderr := floeberg(t, restored, "table", "show", "sales.orders"); code != 0 {

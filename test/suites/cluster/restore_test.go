@@ -7,10 +7,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
@@ -189,4 +191,45 @@ func TestRestoreSurvivesItsNode(t *testing.T) {
 	await.Success(t, "the table", func() error {
 		return status(must.Send(t, restoredCluster, client.Get(c.TablePath(ns, name))), nil, http.StatusOK)
 	})
+}
+
+// TestRestoreAsInTheHelp loses all machines after a commit and a revocation that no backup has. The first example of the command's help must
+// restore both changes.
+func TestRestoreAsInTheHelp(t *testing.T) {
+	t.Parallel()
+	needProcesses(t)
+	store := t.TempDir()
+	options := cluster.Options{Nodes: 1, Warehouse: "file://" + t.TempDir(), Args: []string{"--snapshot-store", store, "--log-archive-interval", "100ms"}}
+	lost := start(t, options)
+	c, old := lost.Client(), lost.Nodes[0]
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
+	var key management.NewKey
+	asJSON(t, &key, old.URL, "key", "create", "analyst", "--group", "analysts")
+	wantAnalystsLoad := func(c *client.Client, status int) {
+		t.Helper()
+		must.Do(t, c.With(func(o *client.Options) { o.Token = key.Key }), status, client.Get(c.TablePath(ns, name)))
+	}
+	outputOf(t, old, "grant read "+ns+" --to group:analysts")
+	wantAnalystsLoad(c, http.StatusOK)
+	var backup listed
+	asJSON(t, &backup, old.URL, "backup", "create")
+
+	committed := must.Append(t, c, ns, name).Metadata.Current()
+	outputOf(t, old, "revoke read "+ns+" --from group:analysts")
+	archived(t, lost, indexNow(t, c, ns))
+	noErrors(t, old.Kill9(), os.RemoveAll(old.Dir))
+
+	next := start(t, options)
+	help := outputOf(t, next.Nodes[0], "backup restore --help")
+	example := regexp.MustCompile(`(?m)^ *floeberg (backup restore .*OLD-ID.*)$`).FindStringSubmatch(help)
+	if example == nil {
+		t.Fatalf("the help has no example:\n%s", help)
+	}
+	outputOf(t, next.Nodes[0], strings.ReplaceAll(example[1], "OLD-ID", backup.ClusterID)+" --yes")
+	current := must.Load(t, next.Client(), ns, name).Metadata.Current()
+	if current != committed {
+		t.Errorf("the table has snapshot %d, want %d", current, committed)
+	}
+	wantAnalystsLoad(next.Client(), http.StatusNotFound)
 }
