@@ -49,7 +49,8 @@ func TestDemo(t *testing.T) {
 		})
 		admin.Expect(t, clitest.ExitDone, "table snapshots web.page_views", "replace")
 		owner.Expect(t, clitest.ExitDone, "table undrop web.legacy_clicks")
-		owner.Expect(t, clitest.ExitDone, "table drop shop.products --yes")
+		admin.Expect(t, clitest.ExitDone, "warehouse show default", "purge 7d")
+		owner.Expect(t, clitest.ExitDone, "table drop shop.products --purge --yes", "it comes back with")
 	})
 	start("--demo", func(as func(string) *clitest.Node, _ string) {
 		as("Analyst").Expect(t, clitest.ExitDone, "table show shop.orders", "26380")

@@ -64,6 +64,10 @@ func Run(ctx context.Context, opts Options, signals <-chan os.Signal) error {
 		return err
 	}
 	defer folder.close(opts.Out)
+	isNew := folder.isNew()
+	if opts.Demo && isNew {
+		opts.Settings = withDemoSettings(opts.Settings)
+	}
 	anyNode := func() (string, error) { return "node1", nil }
 	if _, err := config.Load(config.Sources{Flags: folder.settings(opts.Settings), HostName: anyNode}); err != nil {
 		return err
@@ -84,7 +88,6 @@ func Run(ctx context.Context, opts Options, signals <-chan os.Signal) error {
 	go func() { _ = server.Serve(listener) }() // until Close
 	defer c.stop(signals)
 
-	isNew := folder.isNew()
 	fmt.Fprintf(opts.Out, "Starting %d nodes in %s …\n", len(c.nodes), folder.dir)
 	for _, n := range c.nodes {
 		if err := n.start(); err != nil {
