@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -161,7 +162,10 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 		return nil, nil
 	}
 	if s.today == nil && t.kind != NamespaceObject {
-		s.Problem = "It was purged, unregistered or replaced by a register, or dropped too long ago; if its files exist, use floeberg table register"
+		s.Problem, err = f.whyGone(t)
+		if err != nil {
+			return nil, err
+		}
 	}
 	seen, err := newObjectVersion(f.v, f.wh.Name, cmp.Or(s.then, s.today), s.today)
 	if err != nil {
@@ -174,6 +178,25 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 		return s, err
 	}
 	return f.hiddenStep(s)
+}
+
+// whyGone returns the problem of a table or view that can't be undropped. It advises a register only if the table may still have its files.
+func (f *finder) whyGone(t *trail) (string, error) {
+	if t.kind == ViewObject {
+		return "It was dropped too long ago, or replaced by a register", nil
+	}
+	tombstone, _, err := readTombstone(f.v, f.wh.Name, t.id)
+	if err != nil {
+		return "", err
+	}
+	const advice = "; if its files exist, use floeberg table register"
+	switch {
+	case f.v.CommandVersion < command.ClaimsVersion: // The cluster keeps no tombstones yet.
+		return "It was purged, unregistered or replaced by a register, or dropped too long ago" + advice, nil
+	case tombstone == nil || len(tombstone.TaskId) > 0:
+		return "It was purged, or replaced by a register", nil
+	}
+	return "It was unregistered or replaced by a register, or dropped too long ago" + advice, nil
 }
 
 // hiddenStep handles an object whose past version the caller may not see. It returns a step that only reports this

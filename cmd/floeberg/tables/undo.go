@@ -27,7 +27,8 @@ type undoOutput struct {
 // UndoCommand returns "floeberg undo".
 func UndoCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("undo NAME [--before REVISION | --to TIME]", "Roll a table, a view or a whole namespace back to a point in time",
-		`Without --before or --to, it lists the last changes with the command that undoes each.
+		`Without --before or --to, it lists the last changes, each with the command that undoes it, or
+with the reason why it can't be undone.
 
 It shows what it removes, and asks. Rows, schemas, partitioning, properties and names
 go back, dropped tables return, and newer ones are dropped. Labels, policies and keys stay.
@@ -58,7 +59,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		case req.To == "":
 			return listUndoOffers(cmd, r, req.Path)
 		}
-		preview, err := client.Call(cmd.Context(), r.Client, management.OpPreviewUndo.With(url.Values{"path": {cli.PathParam(req.Path)}, "to": {req.To}, "by": {req.By}}))
+		preview, err := previewUndo(cmd.Context(), r, req)
 		if err != nil {
 			return err
 		}
@@ -74,6 +75,8 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		}
 		var result string
 		switch possible := out.PossibleSteps(); {
+		case out.refused(&req) && possible == 0:
+			result = out.lastLine("nothing was changed, because no object can be brought back")
 		case out.refused(&req):
 			result = out.lastLine("nothing was changed, because not all objects can be brought back", "to undo the rest, add --partial")
 		case possible == 0:
@@ -115,6 +118,10 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		}), failure)
 	})
 	return cmd
+}
+
+func previewUndo(ctx context.Context, r *cli.Remote, req management.UndoRequest) (*management.UndoPreview, error) {
+	return client.Call(ctx, r.Client, management.OpPreviewUndo.With(url.Values{"path": {cli.PathParam(req.Path)}, "to": {req.To}, "by": {req.By}}))
 }
 
 // refused reports whether a request can't be carried out. With --by, objects that other principals have also changed don't cause a refusal.

@@ -1,12 +1,16 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -21,12 +25,50 @@ const (
 	// maxOfferedChanges limits how many changes are read from the history. maxOfferLines limits how many are printed
 	// for each suggested command.
 	maxOfferedChanges, maxOfferLines = 10_000, 6
+	// checkOffersTimeout limits the previews of all offers together, so that a slow store does not hold the list back.
+	checkOffersTimeout = 5 * time.Second
 )
 
 // undoOffer is a group of changes that can be undone, with the command line that undoes them.
 type undoOffer struct {
 	management.UndoOffer
+	// Command is "" if no object can be brought back.
 	Command string `json:"command"`
+	// Problem says what the undo can't bring back, and why.
+	Problem string `json:"problem,omitempty"`
+}
+
+// check previews the undo. It removes the command if the undo is impossible, and adds --partial if only a part is possible. The command stays
+// if the preview fails for a reason that may pass.
+func (o *undoOffer) check(ctx context.Context, r *cli.Remote, name client.Name) {
+	preview, err := previewUndo(ctx, r, management.UndoRequest{Path: name, To: fmt.Sprint("r", o.Before-1)})
+	refusal, isRefusal := errors.AsType[*client.Error](err)
+	switch {
+	case client.IsNotFound(err):
+		o.Command, o.Problem = "", name.String()+" did not exist before this change, and does not exist now"
+	case isRefusal && refusal.Status == http.StatusGone:
+		o.Command, o.Problem = "", refusal.Message
+	case err != nil, preview.Whole():
+	case preview.PossibleSteps() == 0:
+		o.Command, o.Problem = "", firstProblem(preview)
+	default:
+		o.Command, o.Problem = o.Command+" --partial", firstProblem(preview)
+	}
+}
+
+// firstProblem describes the first object that an undo leaves out, and counts the others.
+func firstProblem(p *management.UndoPreview) string {
+	leftOut := slices.DeleteFunc(slices.Clone(p.Steps), func(s management.UndoStep) bool { return !s.LeftOut() })
+	if len(leftOut) == 0 {
+		return "objects that others have dropped (this needs the permission LoadDropped) or moved out of your sight are not considered"
+	}
+	// A step that brings an object back comes first, because its problem is often the cause of the others.
+	first := leftOut[max(0, slices.IndexFunc(leftOut, func(s management.UndoStep) bool { return s.Today == nil }))]
+	text := fmt.Sprintf("%s %s: %s", first.Kind, client.Name(first.Path()), *cmp.Or(first.Problem, first.Skipped))
+	if len(leftOut) > 1 {
+		text += fmt.Sprintf(" (and %d more)", len(leftOut)-1)
+	}
+	return text
 }
 
 // listUndoOffers prints the last changes of the named object, with the commands that undo them. For a namespace, it includes the changes of
@@ -46,8 +88,11 @@ func listUndoOffers(cmd *cobra.Command, r *cli.Remote, name client.Name) (err er
 		return err
 	}
 	offers := make([]undoOffer, len(found))
+	ctx, cancel := context.WithTimeout(cmd.Context(), checkOffersTimeout)
+	defer cancel()
 	for i, offer := range found {
-		offers[i] = undoOffer{offer, fmt.Sprintf("%s --before r%d", cli.CommandOn(cmd, "undo", name), offer.Before)}
+		offers[i] = undoOffer{UndoOffer: offer, Command: fmt.Sprintf("%s --before r%d", cli.CommandOn(cmd, "undo", name), offer.Before)}
+		offers[i].check(ctx, r, name)
 	}
 	return r.Print(offers, func(w io.Writer) error { return writeOffers(w, name, offers) })
 }
@@ -67,7 +112,7 @@ func undoOffers(ctx context.Context, r *cli.Remote, name client.Name) (offers []
 	if len(changes) == 0 {
 		// The list of changes is also empty for an unknown name. To detect that case, request a preview, which fails with "not found" if the name
 		// is unknown.
-		_, err = client.Call(ctx, r.Client, management.OpPreviewUndo.With(url.Values{"path": {cli.PathParam(name)}, "to": {"0s"}}))
+		_, err = previewUndo(ctx, r, management.UndoRequest{Path: name, To: "0s"})
 		if client.IsNotFound(err) {
 			err = errors.New("no table, view or namespace that you may see has the name " + name.String() + ", or had it within the history")
 		}
@@ -91,7 +136,14 @@ func writeOffers(w io.Writer, name client.Name, offers []undoOffer) error {
 				fmt.Fprintf(&out, "(%d more)\n", last-maxOfferLines+1)
 			}
 		}
-		fmt.Fprintf(&out, "  %s\n", cli.Printable(offer.Command))
+		switch {
+		case offer.Command == "":
+			fmt.Fprintf(&out, "  can't be undone: %s\n", cli.Printable(offer.Problem))
+		case offer.Problem != "":
+			fmt.Fprintf(&out, "  can be undone only in part: %s\n  %s\n", cli.Printable(offer.Problem), cli.Printable(offer.Command))
+		default:
+			fmt.Fprintf(&out, "  %s\n", cli.Printable(offer.Command))
+		}
 	}
 	if len(offers) == maxOffers {
 		out.WriteString("\nThere may be older changes: floeberg table history lists those of a table, with their revisions.\n")

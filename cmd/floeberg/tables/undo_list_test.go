@@ -71,3 +71,64 @@ func TestFirstOfferedUndoBringsTheTableBack(t *testing.T) {
 	admin.Expect(t, clitest.ExitDone, "history forget --yes")
 	n.Expect(t, clitest.ExitDone, "undo a.last", "no change of a.last")
 }
+
+// offeredUndos returns the output of "floeberg undo NAME", and the commands in it.
+func offeredUndos(t *testing.T, n *clitest.Node, name string) (list string, commands []string) {
+	t.Helper()
+	list, _ = n.Run(t, clitest.ExitDone, "undo", name)
+	for _, match := range regexp.MustCompile(`(?m)^  floeberg (undo .*)$`).FindAllStringSubmatch(list, -1) {
+		commands = append(commands, match[1])
+	}
+	return list, commands
+}
+
+func TestUndoOffersNothingAfterAFinalPurge(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.Expect(t, clitest.ExitDone, "namespace create a")
+	for table, drops := range map[string][]string{
+		"purged":  {"table drop a.purged --purge --yes"},
+		"dropped": {"table drop a.dropped --yes", "table drop a.dropped --purge --now --yes"},
+	} {
+		n.CreateTable(t, "a", table)
+		before := n.NewestPointInTime(t)
+		n.RunAll(t, drops...)
+		list, commands := offeredUndos(t, n, "a."+table)
+		if len(commands) > 0 || !strings.Contains(list, "can't be undone: table a."+table+": It was purged") {
+			t.Errorf("the list is\n%s", list)
+		}
+		stdout, stderr := n.Run(t, clitest.ExitFailed, "undo", "a."+table, "--to", before, "--yes")
+		for _, advice := range []string{"--partial", "floeberg table register"} {
+			if strings.Contains(list+stdout+stderr, advice) {
+				t.Errorf("%s is advised in\n%s%s%s", advice, list, stdout, stderr)
+			}
+		}
+	}
+}
+
+func TestUndoAdvisesToRegisterAnUnregisteredTable(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.Expect(t, clitest.ExitDone, "namespace create a")
+	n.CreateTable(t, "a", "t")
+	n.RunAll(t, "table unregister a.t")
+	list, commands := offeredUndos(t, n, "a.t")
+	if len(commands) > 0 || !strings.Contains(list, "if its files exist, use floeberg table register") {
+		t.Errorf("the list is\n%s", list)
+	}
+}
+
+func TestUndoOffersThePossiblePart(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.Expect(t, clitest.ExitDone, "namespace create a")
+	n.CreateTable(t, "a", "kept")
+	n.CreateTable(t, "a", "purged")
+	n.RunAll(t, "table drop a.kept --yes", "table drop a.purged --purge --yes")
+	list, commands := offeredUndos(t, n, "a")
+	if len(commands) == 0 || !strings.Contains(list, "only in part: table a.purged") {
+		t.Fatalf("the list is\n%s", list)
+	}
+	n.Expect(t, clitest.ExitDone, commands[0]+" --yes", "undone in part", "not back: a.purged")
+	n.Expect(t, clitest.ExitDone, "table show a.kept")
+}
