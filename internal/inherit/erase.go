@@ -94,3 +94,41 @@ func (c Chain) Parts(ofWarehouse string) string {
 	slices.Sort(parts)
 	return strings.Join(slices.Compact(parts), ",")
 }
+
+// HasPart reports whether a list of maintenance parts, such as "all" or "compact,expire", includes a part.
+func HasPart(parts, part string) bool {
+	for name := range strings.SplitSeq(strings.ToLower(parts), ",") {
+		name = strings.TrimSpace(name)
+		if name == part || name == "all" {
+			return true
+		}
+	}
+	return false
+}
+
+// failedCommitDeadline is the shortest deadline that also covers the files of a failed commit, with the default settings. A job can copy deleted
+// rows until the older snapshots have expired, which takes about 11 days. Its orphan files then stay for up to 17 days.
+const failedCommitDeadline = 30 * timetext.Day
+
+// FailedCommitWarnings returns one warning if the files of a failed commit can outlast an erasure deadline, and otherwise nil. The deadline is a
+// value of EraseWithin. The parts are those of the scheduled maintenance, or "" if the caller may not see them.
+func FailedCommitWarnings(deadline, parts string) []string {
+	within, err := timetext.ParseDuration(deadline)
+	if err != nil || !iceberg.IsDeadline(deadline) {
+		return nil
+	}
+	var fixes []string
+	if within < failedCommitDeadline {
+		fixes = append(fixes, "set at least "+timetext.FormatDuration(failedCommitDeadline))
+	}
+	switch {
+	case parts == "":
+		fixes = append(fixes, "check that maintenance includes orphans")
+	case !HasPart(parts, "orphans"):
+		fixes = append(fixes, "add orphans to maintenance")
+	}
+	if fixes == nil {
+		return nil
+	}
+	return []string{"files of a failed commit can outlast the erasure deadline of " + timetext.FormatDuration(within) + ": " + strings.Join(fixes, ", and ")}
+}

@@ -72,6 +72,12 @@ func (m *maintained) erasureStatus() (*Erasure, error) {
 	status := &Erasure{Within: time.Duration(deadline.WithinMs) * time.Millisecond, Through: state.Time(e.GetThroughMs())}
 	status.Overdue = isOverdue(e, deadline.WithinMs, m.tx.NowMs())
 	status.Caveats = m.erasureCaveats(status)
+	parts, err := m.tx.ScheduledParts(m.Name.Namespace, t)
+	if err != nil {
+		return nil, err
+	}
+	within, _ := t.Property(inherit.EraseWithin)
+	status.Caveats = append(status.Caveats, inherit.FailedCommitWarnings(within, parts)...)
 	if status.BlockedBy, err = m.erasureBlocker(t, status); err != nil || invalid == nil {
 		return status, err
 	}

@@ -81,7 +81,7 @@ func TestErasureWarnsOfEarlierBuilds(t *testing.T) {
 		l.overwrite("")
 		l.rename("t", "secret")
 		l.try(l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("secret"), false))
-		l.create("t", map[string]string{inherit.EraseWithin: "30d"})
+		l.create("t", map[string]string{inherit.EraseWithin: "30d", catalog.PropMaintenance: "all"})
 		got := strings.Join(l.erasure().Caveats, "; ")
 		if l.contains(got, "earlier build", "floeberg reclaim"); strings.Contains(got, "secret") {
 			t.Errorf("the caveats are %q", got)
@@ -379,7 +379,7 @@ func TestErasureQualifiesDate(t *testing.T) {
 			l.changeWarehouse(func(w *state.Warehouse) { w.PurgeDelayMs = uint64((40 * day).Milliseconds()) })
 		},
 	} {
-		inLakeWith(t, map[string]string{inherit.EraseWithin: "30d"}, func(t *testing.T, l *lake) {
+		inLakeWith(t, map[string]string{inherit.EraseWithin: "30d", catalog.PropMaintenance: "all"}, func(t *testing.T, l *lake) {
 			prepare(l)
 			l.deleteOneRow(false)
 			erased := l.erasedAfter(24, l.compactAndExpire, nil)

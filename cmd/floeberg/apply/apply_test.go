@@ -285,3 +285,11 @@ func TestApplyKeepsLinesWithEndedKeys(t *testing.T) {
 	n.RunAll(t, "key revoke bi --yes", "key create bi")
 	n.unchanging(t).apply(t, clitest.ExitFailed, file+"read = ['key:bi']", "--prune --yes", "lake.toml:4:")
 }
+
+func TestApplyWarnsOfFailedCommits(t *testing.T) {
+	t.Parallel()
+	n := startServer(t)
+	const deadline = "properties.floeberg.erase-within = "
+	n.apply(t, clitest.ExitDone, salesSection+deadline+"'30d'", "--yes", "failed commit can outlast the erasure deadline of 30d: add orphans")
+	n.apply(t, clitest.ExitDone, warehouseSection+"maintenance = 'all'\n"+deadline+"'20d'", "--yes", "deadline of 20d: set at least 30d\n")
+}

@@ -43,6 +43,9 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 			p.fail(v.errorf("tables don't inherit the property %q%s", key, cmp.Or(spelling.Suggest(key, inherit.Names()), ": remove it")))
 		}
 		p.changeProperty(ctx, s, v, key, new(v.text()))
+		if key == inherit.EraseWithin {
+			p.warnOfFailedCommits(ctx, s, v.text())
+		}
 	}
 	for _, key := range sortedKeys(current) {
 		switch _, listed := s.properties[key]; {
@@ -52,6 +55,14 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 		case p.prune:
 			p.warnf("%s lists no properties, so the current ones stay; properties = {} removes them", s)
 		}
+	}
+}
+
+// warnOfFailedCommits adds a warning if the files of a failed commit can outlast a section's new erasure deadline.
+func (p *plan) warnOfFailedCommits(ctx context.Context, s *section, deadline string) {
+	_, parts := p.inherited(ctx, s.place, inherit.Maintenance)
+	for _, text := range inherit.FailedCommitWarnings(deadline, parts) {
+		p.warnf("%s: %s", s, text)
 	}
 }
 

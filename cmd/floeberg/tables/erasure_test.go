@@ -1,6 +1,8 @@
 package tables_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,4 +73,34 @@ func TestRestoreBringsBackTheDateOfErasure(t *testing.T) {
 	if got := date(); !got.Equal(want) {
 		t.Errorf("erased through %v, want %v", got, want)
 	}
+}
+
+func TestDeadlineWarnsOfFailedCommits(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.RunAll(t, "namespace create a", "namespace create a.below")
+	n.CreateTable(t, "a", "t")
+	const notice, deadline = "files of a failed commit can outlast the erasure deadline of ", " --property floeberg.erase-within="
+	for i, c := range []struct{ maintenance, within, want string }{
+		{"off", "30d", "30d: add orphans to maintenance"},
+		{"compact,manifests,expire", "14d", "14d: set at least 30d, and add orphans to maintenance"},
+		{"compact,expire,orphans", "29d", "29d: set at least 30d"},
+		{"all", "30d", ""},
+		{"off", "off", ""},
+	} {
+		n.RunAll(t, "warehouse update default --maintenance "+c.maintenance)
+		for _, line := range []string{
+			"warehouse update default" + deadline + c.within, "namespace update a.below" + deadline + c.within,
+			fmt.Sprint("namespace create b", i, deadline, c.within), "table update a.t" + deadline + c.within, "table show a.t",
+		} {
+			stdout, stderr := n.RunLine(t, clitest.ExitDone, line)
+			_, rest, _ := strings.Cut(stdout+stderr, notice)
+			if got, _, _ := strings.Cut(rest, "\n"); got != c.want {
+				t.Errorf("%s with the maintenance %s: the notice ends with %q, want %q", line, c.maintenance, got, c.want)
+			}
+		}
+	}
+	n.RunAll(t, "warehouse update default --maintenance all", "namespace update a --property floeberg.maintenance=compact,expire")
+	n.Expect(t, clitest.ExitDone, "namespace update a.below"+deadline+"40d", notice+"40d: add orphans")
+	n.Expect(t, clitest.ExitDone, "table update a.t"+deadline+"40d", notice+"40d: add orphans")
 }
