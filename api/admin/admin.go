@@ -85,7 +85,7 @@ func allRoutes(o Options) []serve.Route {
 			Cluster: o.Cluster, Tasks: o.Tasks, History: o.History, Maintenance: o.Maintenance, Backups: o.Backups,
 			Restores: o.Restores, Secrets: o.Secrets, JoinTokens: o.JoinTokens, Config: o.Config, Traffic: o.Traffic, Supersede: o.Supersede,
 		}).Routes(),
-		(&warehouses.API{Warehouses: o.Warehouses, Maintenance: o.Maintenance, Workers: o.Workers, StoreProblems: o.StoreProblems}).Routes(),
+		(&warehouses.API{Warehouses: o.Warehouses, UndoWindows: o.History, Maintenance: o.Maintenance, Workers: o.Workers, StoreProblems: o.StoreProblems}).Routes(),
 		(&tables.API{Catalog: o.Catalog, Maintenance: o.Maintenance, Search: o.Search, Previews: o.Previews}).Routes(),
 		(&history.API{Catalog: o.Catalog, History: o.History, Lifted: accessAPI.LiftedRestrictions}).Routes(),
 	)

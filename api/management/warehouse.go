@@ -35,6 +35,7 @@ type Warehouse struct {
 	ReadOnly          bool              `json:"read_only" doc:"Changes of namespaces, tables and views are refused."`
 	MaxFormatVersion  uint32            `json:"max_format_version" doc:"The highest format version that tables may get. 0 is any."`
 	PurgeDelaySeconds int64             `json:"purge_delay_seconds" doc:"How long a drop with purge can be undone."`
+	UndoWindow        string            `json:"undo_window,omitempty" doc:"How long changes can be taken back, for people. Lists leave it out."`
 	Maintenance       string            `json:"maintenance" doc:"The scheduled maintenance of its tables: all, off, or a list of parts with commas."`
 	MaintenanceEngine *string           `json:"maintenance_engine" doc:"The URL of the Spark or Trino that compacts what a worker can't."`
 	Properties        map[string]string `json:"properties" doc:"The properties that its tables inherit."`

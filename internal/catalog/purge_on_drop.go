@@ -32,9 +32,19 @@ func (p *plan) purgeOnDrop(o *object) (_ purgeOptions, delayMs uint64) {
 	if cmp.Or(err, errHistory, errSettings) != nil {
 		return purgeOptions{}, 0
 	}
-	// Keep the files at least as long as the files of expired snapshots are kept.
-	expiredMs := *cmp.Or(settings.DeleteDelayMs, &history.MaxAgeMs)
-	return purgeOptions{purged: own, implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
+	return purgeOptions{purged: own, implied: true}, uint64(purgeOnDropDelay(p.wh, history, settings).Duration.Milliseconds())
+}
+
+// purgeOnDropDelay returns the delay of a purge that no client has requested. The files stay at least as long as those of expired snapshots.
+func purgeOnDropDelay(wh *WarehouseInfo, history *state.HistorySettings, settings *state.MaintenanceSettings) UndoLimit {
+	delay := undoLimit(history.MaxAgeMs, LimitHistoryAge)
+	if wh.PurgeDelayMs != 0 {
+		delay = undoLimit(wh.PurgeDelayMs, LimitPurgeDelay)
+	}
+	if expired := deleteDelay(history, settings); expired.Duration > delay.Duration {
+		return expired
+	}
+	return delay
 }
 
 // purgeExemption returns the reason why purge on drop does not apply to a table, or "".

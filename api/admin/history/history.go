@@ -31,6 +31,8 @@ type Histories interface {
 	// PlanUndo returns the plan of an undo, and Undo applies that plan.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
+	// UndoWindow returns how long the changes in a warehouse can be taken back.
+	UndoWindow(warehouse string) (*catalog.UndoWindow, error)
 	// Status describes the cluster's history. Configure sets the history's limits, and Forget erases the history up to a point in time.
 	Status(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
 	Configure(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)

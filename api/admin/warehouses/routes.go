@@ -16,6 +16,7 @@ import (
 // API holds the services that the handlers call. admin.Options documents the fields.
 type API struct {
 	Warehouses    *warehouse.Warehouses
+	UndoWindows   UndoWindows
 	Maintenance   *maintenance.Schedule
 	Workers       func(context.Context, *worker.Message) (*worker.Response, error)
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string

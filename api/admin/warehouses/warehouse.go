@@ -43,14 +43,15 @@ func (a *API) showWarehouse(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	if err != nil {
 		return nil, err
 	}
-	return a.warehouseReply(ctx, wh, c.Sees(ctx, authz.ActionManageWarehouse, route.OnWarehouseNamed(wh.Name)))
+	return a.warehouseReply(ctx, c, wh, c.Sees(ctx, authz.ActionManageWarehouse, route.OnWarehouseNamed(wh.Name)))
 }
 
 // warehouseReply returns a reply that describes a warehouse, including how its clients get access to the store.
-func (a *API) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*route.Reply[management.Warehouse], error) {
+func (a *API) warehouseReply(ctx context.Context, c *serve.Call, wh *warehouse.Info, manages bool) (*route.Reply[management.Warehouse], error) {
 	out := warehouseOf(wh, manages)
 	access, note := a.Warehouses.ClientAccess(ctx, wh)
 	out.ClientAccess, out.ClientAccessNote = management.ClientAccess(access), note
+	out.UndoWindow = a.undoWindow(ctx, c, wh.Name)
 	if manages {
 		out.StoreWarning = a.Warehouses.StoreWarning(ctx, wh.Name)
 	}
@@ -109,7 +110,7 @@ func (a *API) createWarehouse(ctx context.Context, c *serve.Call, payload route.
 	if err != nil {
 		return nil, err
 	}
-	return a.warehouseReply(ctx, made, true)
+	return a.warehouseReply(ctx, c, made, true)
 }
 
 func (a *API) updateWarehouse(ctx context.Context, c *serve.Call, payload route.Body[management.UpdateWarehouse]) (*route.Reply[management.Warehouse], error) {
@@ -145,7 +146,7 @@ func (a *API) updateWarehouse(ctx context.Context, c *serve.Call, payload route.
 	if err != nil {
 		return nil, err
 	}
-	return a.warehouseReply(ctx, changed, true)
+	return a.warehouseReply(ctx, c, changed, true)
 }
 
 func (a *API) deleteWarehouse(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.None], error) {

@@ -62,6 +62,7 @@ func TestWarehouses(t *testing.T) {
 		t.Errorf("without an STS, clients get %s", shown.ClientsGet())
 	}
 	want[0].ClientAccess, want[0].ClientAccessNote = "none", shown.ClientAccessNote
+	want[0].UndoWindow = "drop 7d (history --max-age); purge none (--purge-delay); commit 7d (history --max-age)"
 	if diff := cmp.Diff(want[0], shown); diff != "" {
 		t.Error(diff)
 	}

@@ -57,7 +57,8 @@ func writeWarehouse(w io.Writer, wh *management.Warehouse) error {
 		{"sts endpoint", cli.OrEmpty(wh.STSEndpoint)}, {"sts role", cli.OrEmpty(wh.STSRole)}, {"clients get", wh.ClientsGet()},
 		{"client defaults", settingsText(wh.ClientDefaults)}, {"client overrides", settingsText(wh.ClientOverrides)},
 		{"server planning", cli.YesOrEmpty(wh.ServerPlanning)}, {"read only", cli.YesOrEmpty(wh.ReadOnly)}, {"max format version", maxFormatText(wh.MaxFormatVersion)},
-		{"purge delay", wh.PurgeDelayText()}, {"maintenance", wh.MaintenanceText()}, {"maintenance engine", cli.OrEmpty(wh.MaintenanceEngine)},
+		{"purge delay", wh.PurgeDelayText()}, {"undo window", wh.UndoWindow},
+		{"maintenance", wh.MaintenanceText()}, {"maintenance engine", cli.OrEmpty(wh.MaintenanceEngine)},
 		{"properties", settingsText(wh.Properties)},
 		{"created", cli.TimeOr(wh.CreatedAt, "")}, {"changed", cli.TimeOr(wh.ChangedAt, "")},
 	})
