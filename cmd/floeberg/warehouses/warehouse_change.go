@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
@@ -83,11 +84,17 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME --root URL",
 		Short: "Create a warehouse",
-		Long:  "Create a warehouse, after a test of its store.\n\n" + credentialsHelp,
-		Args:  cli.OneArg("a name for the warehouse"),
+		Long: `Create a warehouse, after a test of its store.
+
+Without a purge delay, a drop with purge is final. At a terminal, the command asks whether to
+set a delay of seven days, unless --purge-delay, --recommended or --credentials - is given.
+
+` + credentialsHelp,
+		Args: cli.OneArg("a name for the warehouse"),
 	}
 	root := cmd.Flags().String("root", "", "storage location of its tables: a directory, s3://, gs:// or abfss://")
 	given := addWarehouseFlags(cmd)
+	wantsPurgeDelay := purgeDelayPrompt(cmd, &given)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		if *root == "" {
 			return cli.Usagef("--root is required: the storage location of the tables, such as s3://lake/%s (see %s --help)", args[0], cmd.CommandPath())
@@ -117,7 +124,29 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 		if body.Credentials, err = ReadCredentials(cmd, *given.credentials); err != nil {
 			return err
 		}
-		return cli.SendAndPrint(cmd, r, management.OpCreateWarehouse, body, writeWarehouse)
+		delayIsGiven := maintenance.PurgeDelaySeconds != nil
+		if !delayIsGiven {
+			wanted, err := wantsPurgeDelay()
+			if err != nil {
+				return err
+			}
+			if wanted {
+				body.PurgeDelaySeconds = jsonbody.Integer(management.RecommendedPurgeDelay / time.Second)
+			}
+		}
+		wh, err := client.Send(cmd.Context(), r.Client, management.OpCreateWarehouse, body)
+		if err != nil {
+			return err
+		}
+		if err := r.Print(wh, func(w io.Writer) error { return writeWarehouse(w, wh) }); err != nil {
+			return err
+		}
+		if !delayIsGiven && wh.PurgeDelaySeconds == 0 {
+			fmt.Fprintf(r.Err, "purges in this warehouse are final; for soft delete, run: floeberg warehouse update %s --purge-delay %s\n",
+				cli.Printable(wh.Name), timetext.FormatDuration(management.RecommendedPurgeDelay))
+		}
+		warnOfFailedCommits(r, body.Properties, wh)
+		return nil
 	})
 	return cmd
 }
@@ -201,6 +230,7 @@ be dropped afterwards.
 			return err
 		}
 		r.Warn(warnings)
+		warnOfFailedCommits(r, body.Properties, wh)
 		if err = r.Print(wh, func(w io.Writer) error { return writeWarehouse(w, wh) }); err == nil && body.Maintenance != nil {
 			announceMaintenance(cmd.Context(), r, wh)
 		}

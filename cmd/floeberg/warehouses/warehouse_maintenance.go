@@ -3,11 +3,13 @@ package warehouses
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/floeberg/floeberg/api/client"
@@ -37,6 +39,33 @@ func (f *warehouseFlags) setMaintenance(flags *pflag.FlagSet, body *management.U
 		}
 	}
 	return err
+}
+
+// purgeDelayPrompt adds --yes. The returned function reports whether a new warehouse gets the recommended purge delay. It asks only at a
+// terminal, and only if the credentials are not read from there.
+func purgeDelayPrompt(cmd *cobra.Command, given *warehouseFlags) func() (bool, error) {
+	delay := timetext.FormatDuration(management.RecommendedPurgeDelay)
+	ask := cli.AskAtTerminal(cmd)
+	yes := cmd.Flag("yes")
+	yes.Usage = "don't ask, and set a purge delay of " + delay + " unless --purge-delay is given"
+	return func() (bool, error) {
+		if yes.Value.String() == "true" {
+			return true, nil
+		}
+		if !cli.IsTerminal(cmd.InOrStdin()) || *given.credentials == "-" {
+			return false, nil
+		}
+		err := ask("Without a purge delay, a drop with purge, such as Trino's DROP TABLE, can't be undone.\nSet a purge delay of " + delay + "?")
+		if errors.Is(err, cli.ErrDeclined) {
+			return false, nil
+		}
+		return err == nil, err
+	}
+}
+
+// warnOfFailedCommits prints a warning if a request has set an erasure deadline that the files of a failed commit can outlast.
+func warnOfFailedCommits(r *cli.Remote, set map[string]string, wh *management.Warehouse) {
+	r.Warn(inherit.FailedCommitWarnings(set[inherit.EraseWithin], wh.Maintenance))
 }
 
 // Recommend fills in the recommended values for the settings that a request leaves unset. It never shortens a purge

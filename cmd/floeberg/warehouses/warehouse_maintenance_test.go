@@ -14,6 +14,8 @@ import (
 
 const week = 7 * 24 * 60 * 60
 
+const purgesAreFinal = "purges in this warehouse are final"
+
 func wantMaintenance(t *testing.T, n *clitest.Node, warehouse string, delaySeconds int64, maintenance string) {
 	t.Helper()
 	var got management.Warehouse
@@ -39,8 +41,11 @@ func TestMaintenanceOfANewWarehouse(t *testing.T) {
 	place := t.TempDir()
 	n := clitest.StartNode(t, "warehouse-locations", "file://"+place)
 	create := func(name string) string { return "warehouse create " + name + " --root " + filepath.Join(place, name) }
-	n.Expect(t, clitest.ExitDone, create("plain"), "can't be undone", "off (small files")
+	n.Expect(t, clitest.ExitDone, create("plain"), "can't be undone", "off (small files", purgesAreFinal, "warehouse update plain --purge-delay 7d")
 	wantMaintenance(t, n, "plain", 0, "off")
+	n.Expect(t, clitest.ExitDone, create("agreed")+" --yes")
+	wantMaintenance(t, n, "agreed", week, "off")
+	n.Expect(t, clitest.ExitDone, create("erased")+" --property floeberg.erase-within=30d", "files of a failed commit", "add orphans")
 	n.Expect(t, clitest.ExitDone, create("kept")+" --purge-delay 7d --maintenance all")
 	wantMaintenance(t, n, "kept", week, "all")
 	n.Expect(t, clitest.ExitDone, create("partly")+" --maintenance expire,compact", "compact,expire (off: manifests, orphans)")
