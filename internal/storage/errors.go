@@ -15,6 +15,12 @@ var (
 	// ErrNotFound is returned when there is no object at a location.
 	ErrNotFound = errors.New("object not found")
 
+	// ErrUnconfirmed accompanies ErrNotFound if a 404 lacks the store's error code. A proxy may have sent it, so the object may exist.
+	ErrUnconfirmed = errors.New("404 without an error code of the store")
+
+	// ErrNoBucket accompanies ErrDenied if the store says that the bucket or container does not exist.
+	ErrNoBucket = errors.New("the bucket does not exist")
+
 	// ErrExists is returned when Put or Upload finds an object of that name.
 	ErrExists = errors.New("object already exists")
 
@@ -54,6 +60,14 @@ var (
 	// ErrConfig is returned when a store is opened with an invalid configuration.
 	ErrConfig = errors.New("invalid storage configuration")
 )
+
+// IsMissing reports whether the store itself has said that an object or its bucket does not exist.
+func IsMissing(err error) bool {
+	if errors.Is(err, ErrUnconfirmed) {
+		return false
+	}
+	return errors.Is(err, ErrNotFound) || errors.Is(err, ErrNoBucket)
+}
 
 // UnfitLocationError reports that one location in a grant prevents the issuer from limiting credentials to that grant. The same
 // grant without that location may succeed.

@@ -67,7 +67,7 @@ type ErrorResponse struct {
 func (r ErrorResponse) Classify() error {
 	switch {
 	case r.Status == http.StatusNotFound:
-		return ErrNotFound
+		return &Failure{Kind: ErrNotFound, Cause: ErrUnconfirmed}
 	case r.Status == http.StatusPreconditionFailed:
 		return &Failure{Kind: ErrExists, Cause: ErrTaken}
 	case r.Status == http.StatusUnauthorized:

@@ -74,7 +74,9 @@ func classifyAzure(method string, response *http.Response) error {
 		// Azure returns this code if the signature allows creating a blob, but not overwriting one.
 		"UnauthorizedBlobOverwrite":
 		return &storage.Failure{Kind: storage.ErrExists, Cause: storage.ErrTaken}
-	case "ContainerNotFound", "ContainerBeingDeleted", "ContainerDisabled", "FilesystemNotFound":
+	case "ContainerNotFound", "ContainerBeingDeleted", "FilesystemNotFound":
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: storage.ErrNoBucket}
+	case "ContainerDisabled":
 		return storage.MissingBucket(storage.ErrNotFound)
 	case "BlobNotFound", "PathNotFound", "ResourceNotFound", "DirectoryIsNotEmpty":
 		return storage.ErrNotFound

@@ -194,9 +194,12 @@ func classify(response *http.Response) error {
 			r.Code = said.Error.Errors[0].Reason
 		}
 	}
+	isFromStore := r.Message != "" || response.Header.Get("X-Guploader-Uploadid") != "" // The error of a download is plain text, with this header.
 	switch {
 	case r.Status == http.StatusNotFound && strings.Contains(r.Message, "bucket does not exist"):
-		return storage.MissingBucket(storage.ErrNotFound)
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: storage.ErrNoBucket}
+	case r.Status == http.StatusNotFound && isFromStore:
+		return storage.ErrNotFound
 	case r.Code == "rateLimitExceeded", r.Code == "userRateLimitExceeded":
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: r.Cause(), Retry: true}
 	}

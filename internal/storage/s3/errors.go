@@ -25,11 +25,20 @@ func classify(err error) error {
 	}
 	reply := storage.ErrorResponse{Status: response.StatusCode, Code: response.Code, Message: response.Message}
 	cause := reply.Cause()
+	// For a 404 without the store's XML, the library makes up one of the first codes below.
+	isConfirmed := response.XMLName.Local != ""
 	switch response.Code {
 	case "NoSuchKey", "NoSuchVersion":
+		if !isConfirmed {
+			return &storage.Failure{Kind: storage.ErrNotFound, Cause: storage.ErrUnconfirmed}
+		}
 		return storage.ErrNotFound
 	case "NoSuchBucket":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: errors.New("the bucket does not exist"), Fix: "create it, or correct its name"}}
+		missing := storage.ErrNoBucket
+		if !isConfirmed {
+			missing = fmt.Errorf("%w (%w)", missing, storage.ErrUnconfirmed)
+		}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: missing, Fix: "create it, or correct its name"}}
 	case "SignatureDoesNotMatch":
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: cause, Fix: "correct the secret access key (s3-secret-access-key, or the warehouse's credentials)"}}
 	case "InvalidAccessKeyId":
