@@ -57,8 +57,20 @@ func ClaimSearchKey(warehouse string) []byte { return KeyIn(SpaceRange(SpaceClai
 func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKey(warehouse)) }
 
 // UnsearchedKey returns the key that marks a table as not yet searched for claims. The search for claims finds files that a table uses outside
-// its own directories. It must read all snapshots of a marked table. A nonempty value under the key means that reading the snapshots has
-// failed.
+// its own directories. It must read all snapshots of a marked table. If reading the snapshots has failed, the value is a SearchFailure.
+// Otherwise it is empty.
 func UnsearchedKey(warehouse string, tableID []byte) []byte {
 	return append(ClaimSearchKey(warehouse), tableID...)
+}
+
+// DecodeSearchFailure decodes the value of an UnsearchedKey. It returns nil if the search has not failed.
+func DecodeSearchFailure(value Value) (*SearchFailure, error) {
+	if len(value.Data) == 0 {
+		return nil, nil
+	}
+	failure := &SearchFailure{}
+	if isOlderRelease := len(value.Data) == 1; isOlderRelease {
+		return failure, nil
+	}
+	return failure, Decode(value, failure)
 }

@@ -364,6 +364,70 @@ func (x *ClaimSearch) GetRevision() uint64 {
 	return 0
 }
 
+// SearchFailure is the value of an UnsearchedKey after the search has failed to read the table. Releases up to 0.7 store the
+// single byte 1 instead, and take each value that is not empty for an unreadable table.
+type SearchFailure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The table's name at that time.
+	Path []string `protobuf:"bytes,1,rep,name=path,proto3" json:"path,omitempty"`
+	// The store has only said that files are missing. Such a table holds no deletion.
+	Missing       bool   `protobuf:"varint,2,opt,name=missing,proto3" json:"missing,omitempty"`
+	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchFailure) Reset() {
+	*x = SearchFailure{}
+	mi := &file_fsm_state_claim_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchFailure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchFailure) ProtoMessage() {}
+
+func (x *SearchFailure) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_claim_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchFailure.ProtoReflect.Descriptor instead.
+func (*SearchFailure) Descriptor() ([]byte, []int) {
+	return file_fsm_state_claim_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SearchFailure) GetPath() []string {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *SearchFailure) GetMissing() bool {
+	if x != nil {
+		return x.Missing
+	}
+	return false
+}
+
+func (x *SearchFailure) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 var File_fsm_state_claim_proto protoreflect.FileDescriptor
 
 const file_fsm_state_claim_proto_rawDesc = "" +
@@ -384,7 +448,11 @@ const file_fsm_state_claim_proto_rawDesc = "" +
 	"\atask_id\x18\x05 \x01(\fR\x06taskId\x12!\n" +
 	"\foutside_file\x18\x06 \x01(\tR\voutsideFile\")\n" +
 	"\vClaimSearch\x12\x1a\n" +
-	"\brevision\x18\x01 \x01(\x04R\brevision*P\n" +
+	"\brevision\x18\x01 \x01(\x04R\brevision\"S\n" +
+	"\rSearchFailure\x12\x12\n" +
+	"\x04path\x18\x01 \x03(\tR\x04path\x12\x18\n" +
+	"\amissing\x18\x02 \x01(\bR\amissing\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause*P\n" +
 	"\tClaimKind\x12\x13\n" +
 	"\x0fCLAIM_KIND_LEFT\x10\x00\x12\x13\n" +
 	"\x0fCLAIM_KIND_USES\x10\x01\x12\x19\n" +
@@ -410,20 +478,21 @@ func file_fsm_state_claim_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_state_claim_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fsm_state_claim_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_fsm_state_claim_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_fsm_state_claim_proto_goTypes = []any{
-	(ClaimKind)(0),      // 0: floeberg.state.v1.ClaimKind
-	(Sharing)(0),        // 1: floeberg.state.v1.Sharing
-	(*Claim)(nil),       // 2: floeberg.state.v1.Claim
-	(*Tombstone)(nil),   // 3: floeberg.state.v1.Tombstone
-	(*ClaimSearch)(nil), // 4: floeberg.state.v1.ClaimSearch
-	(*Labels)(nil),      // 5: floeberg.state.v1.Labels
-	(*Dropped)(nil),     // 6: floeberg.state.v1.Dropped
+	(ClaimKind)(0),        // 0: floeberg.state.v1.ClaimKind
+	(Sharing)(0),          // 1: floeberg.state.v1.Sharing
+	(*Claim)(nil),         // 2: floeberg.state.v1.Claim
+	(*Tombstone)(nil),     // 3: floeberg.state.v1.Tombstone
+	(*ClaimSearch)(nil),   // 4: floeberg.state.v1.ClaimSearch
+	(*SearchFailure)(nil), // 5: floeberg.state.v1.SearchFailure
+	(*Labels)(nil),        // 6: floeberg.state.v1.Labels
+	(*Dropped)(nil),       // 7: floeberg.state.v1.Dropped
 }
 var file_fsm_state_claim_proto_depIdxs = []int32{
-	5, // 0: floeberg.state.v1.Claim.labels:type_name -> floeberg.state.v1.Labels
+	6, // 0: floeberg.state.v1.Claim.labels:type_name -> floeberg.state.v1.Labels
 	0, // 1: floeberg.state.v1.Claim.kind:type_name -> floeberg.state.v1.ClaimKind
-	6, // 2: floeberg.state.v1.Tombstone.dropped:type_name -> floeberg.state.v1.Dropped
+	7, // 2: floeberg.state.v1.Tombstone.dropped:type_name -> floeberg.state.v1.Dropped
 	1, // 3: floeberg.state.v1.Tombstone.sharing:type_name -> floeberg.state.v1.Sharing
 	4, // [4:4] is the sub-list for method output_type
 	4, // [4:4] is the sub-list for method input_type
@@ -445,7 +514,7 @@ func file_fsm_state_claim_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_claim_proto_rawDesc), len(file_fsm_state_claim_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

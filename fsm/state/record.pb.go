@@ -2487,7 +2487,9 @@ type Purge struct {
 	// The table has a Tombstone, which names this task. From command version 7 on.
 	HasTombstone bool `protobuf:"varint,80,opt,name=has_tombstone,json=hasTombstone,proto3" json:"has_tombstone,omitempty"`
 	// An operator has confirmed that no other catalog uses the table.
-	Forced        bool `protobuf:"varint,81,opt,name=forced,proto3" json:"forced,omitempty"`
+	Forced bool `protobuf:"varint,81,opt,name=forced,proto3" json:"forced,omitempty"`
+	// The previous task has ended because an unreadable table holds deletion. The leader starts this one when that hold ends.
+	Held          bool `protobuf:"varint,82,opt,name=held,proto3" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2581,6 +2583,13 @@ func (x *Purge) GetHasTombstone() bool {
 func (x *Purge) GetForced() bool {
 	if x != nil {
 		return x.Forced
+	}
+	return false
+}
+
+func (x *Purge) GetHeld() bool {
+	if x != nil {
+		return x.Held
 	}
 	return false
 }
@@ -2975,7 +2984,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
 	"bytesAfter\x12\x12\n" +
-	"\x04code\x18Z \x01(\tR\x04code\"\x8f\x02\n" +
+	"\x04code\x18Z \x01(\tR\x04code\"\xa3\x02\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2986,7 +2995,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"keeps_data\x18\x1e \x01(\bR\tkeepsData\x12\x18\n" +
 	"\aimplied\x18F \x01(\bR\aimplied\x12#\n" +
 	"\rhas_tombstone\x18P \x01(\bR\fhasTombstone\x12\x16\n" +
-	"\x06forced\x18Q \x01(\bR\x06forced\"\xb6\x03\n" +
+	"\x06forced\x18Q \x01(\bR\x06forced\x12\x12\n" +
+	"\x04held\x18R \x01(\bR\x04held\"\xb6\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +

@@ -54,7 +54,9 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == TableObject {
 		parts := state.PartsOf(id)
 		p.Write(command.DeleteKey(state.HeadKey(id)), command.DeleteKeys(parts.Start, parts.End))
-		p.Write(command.DeleteKey(state.UnsearchedKey(cmp.Or(o.dropped.GetWarehouse(), p.wh.Name), id)))
+		if o.dropped == nil { // The key of a dropped table lasts as long as its tombstone, which no search would read again.
+			p.Write(command.DeleteKey(state.UnsearchedKey(p.wh.Name, id)))
+		}
 		if err := p.forgetMaintenance(id, keepsUnused); err != nil {
 			return err
 		}

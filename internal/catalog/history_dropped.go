@@ -33,6 +33,8 @@ type Dropped struct {
 	HoldCode deletion.Code
 	// WaitsForBackups is true if the purge also waits until all backups from before the drop have expired.
 	WaitsForBackups bool
+	// Purging is true if the table's purge has begun, so that it can't be undropped. Only ListHeldPurges returns such tables.
+	Purging bool
 	// Bytes, Age, Undroppable and Exempt are set only by ListReclaimable. Exempt, if not empty, is the reason why a
 	// bulk purge skips this table.
 	Bytes       int64

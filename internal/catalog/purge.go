@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
@@ -191,6 +193,8 @@ type PurgeResult struct {
 	RetryMs uint64
 	// Waits describes the condition for which the next task waits. Problem is set instead if an operator must act.
 	Waits, Problem string
+	// Held is true if the problem is an unreadable table that holds deletion.
+	Held bool
 	// Emptied are the directories that have no file of the table any more.
 	Emptied []string
 }
@@ -213,8 +217,10 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 		tx.ForgetTombstone(work.TableId)
 		return nil
 	}
+	work = proto.CloneOf(work)
+	work.Held = result.Held
 	next := &state.Task{
-		Kind: task.Kind, Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Work: task.Work,
+		Kind: task.Kind, Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Work: &state.Task_Purge{Purge: work},
 		RetryMs: result.RetryMs, LastError: result.Problem, Scheduled: true,
 	}
 	if result.Waits != "" {

@@ -209,12 +209,23 @@ func (h *History) whyOverdue(v *state.View, rec *state.Dropped, late time.Durati
 	return "the leader has not begun it; if that lasts, see the leader's log"
 }
 
-// failingPurges returns a warning for each purge task that keeps failing, or that has inherited a problem from an earlier task.
+// inheritedProblem returns the problem that has ended the previous task of a purge, or "".
+func inheritedProblem(task *state.Task) string {
+	if task.GetFailures() > 0 {
+		return ""
+	}
+	return task.GetLastError()
+}
+
+// failingPurges returns a warning for each purge task that keeps failing, or that has inherited a problem from an earlier task. It omits the
+// purges that an unreadable table holds, because the status names that table.
 func failingPurges(v *state.View) (warnings []string, _ error) {
 	read := 0
 	err := v.Scan(state.TasksDue(state.TaskKindPurge), func(key []byte, _ state.Value) bool {
 		_, _, id, _ := state.TaskDue(key)
-		if task, _, _, _ := v.Task(id); task.GetFailures() >= failingAfter || (task.GetFailures() == 0 && task.GetLastError() != "") {
+		task, _, _, _ := v.Task(id)
+		hasProblem := inheritedProblem(task) != "" && !task.GetPurge().GetHeld()
+		if task.GetFailures() >= failingAfter || hasProblem {
 			warnings = append(warnings, fmt.Sprintf("the purge of table %q in warehouse %s keeps failing (task %s): %s",
 				Identifier{Namespace: task.Namespace, Name: task.Name}.Path(), task.Warehouse, idText(id), task.LastError))
 		}

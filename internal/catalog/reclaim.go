@@ -24,22 +24,51 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 		return nil, "", err
 	}
 	defer v.Close()
-	caller, now := newViewer(may, wh.Name), state.Time(h.ledger.NowIn(v))
-	created, failed := createdAt(v, wh.Name) // failed is separate, because ScanPage would report it as unreadable state.
-	next, err = ledger.ScanPage(v, state.TombstonesOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
+	now := state.Time(h.ledger.NowIn(v))
+	list, next, err = listTombstones(ctx, v, wh.Name, below, page, may, func(tombstone *state.Tombstone) (bool, error) {
+		if isNamedLikeNamespace := len(tombstone.Dropped.Path) == len(below); isNamedLikeNamespace {
+			return false, nil
+		}
+		if IsTrinoDrop(tombstone) {
+			return true, nil
+		}
+		return IsReclaimable(v, tombstone)
+	})
+	for _, d := range list {
+		d.Age = max(0, now.Sub(d.At))
+	}
+	return list, next, err
+}
+
+// listTombstones returns one page of the visible tables at or below a path whose tombstones the function wanted selects.
+func listTombstones(
+	ctx context.Context, v *state.View, warehouse string, below Path, page ledger.Page, may Permissions, wanted func(*state.Tombstone) (bool, error),
+) (list []*Dropped, next string, err error) {
+	caller := newViewer(may, warehouse)
+	describe := func(key []byte, tombstone *state.Tombstone) (*Dropped, error) {
+		path := Path(tombstone.Dropped.Path)
+		if !path.Within(below) {
+			return nil, nil
+		}
+		if possible, err := caller.mightSee(TableObject, path, tombstone.Dropped.Principal); err != nil || !possible {
+			return nil, err
+		}
+		if isWanted, err := wanted(tombstone); err != nil || !isWanted {
+			return nil, err
+		}
+		return visibleTombstone(v, key, tombstone, caller)
+	}
+	created, failed := createdAt(v, warehouse) // failed is separate, because ScanPage would report it as unreadable state.
+	next, err = ledger.ScanPage(v, state.TombstonesOf(warehouse), page, func(key []byte, value state.Value) (func(), error) {
 		tombstone := &state.Tombstone{}
 		if err := state.Decode(value, tombstone); err != nil || value.Revision < created {
 			return nil, err
 		}
-		var d *Dropped
-		wanted, err := isReclaimableBelow(v, tombstone, below, caller.mightSee)
-		if failed = cmp.Or(failed, err, ctx.Err()); failed == nil && wanted {
-			d, failed = visibleTombstone(v, key, tombstone, caller)
-		}
+		d, err := describe(key, tombstone)
+		failed = cmp.Or(failed, err, ctx.Err())
 		if d == nil || failed != nil {
 			return nil, failed
 		}
-		d.Age = max(0, now.Sub(d.At))
 		return func() { list = append(list, d) }, nil
 	})
 	return list, next, cmp.Or(failed, err)
@@ -78,20 +107,6 @@ func (tx *Tx) AsReclaimable(tombstone *state.Tombstone) (*Dropped, error) {
 		return nil, err
 	}
 	return describeTombstone(tombstone), nil
-}
-
-func isReclaimableBelow(v *state.View, tombstone *state.Tombstone, below Path, wanted Prefilter) (bool, error) {
-	path := Path(tombstone.Dropped.Path)
-	if len(path) == len(below) || !path.Within(below) { // Exclude a table whose path equals the namespace's path.
-		return false, nil
-	}
-	if ok, err := wanted(TableObject, path, tombstone.Dropped.Principal); err != nil || !ok {
-		return false, err
-	}
-	if IsTrinoDrop(tombstone) {
-		return true, nil
-	}
-	return IsReclaimable(v, tombstone)
 }
 
 // IsTrinoDrop reports whether a dropped table is treated as unregistered because Trino may have dropped it. Any principal with "trino" in its
@@ -197,10 +212,21 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 // hold. If another catalog has committed to the table, PurgeDropped also marks the table as not reclaimable.
 func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped, force bool) (uint64, error) {
 	var hold *deletion.Hold
+	var forgotten bool
 	index, err := h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) (err error) {
+		if force {
+			forgotten, err = p.forgetUnreachable(o)
+		}
+		if forgotten || err != nil {
+			return err
+		}
 		hold, err = p.purgeDropped(ctx, ch.Principal, o, force)
 		return cmp.Or(err, refuseHeld(o, hold))
 	})
+	if forgotten && err == nil {
+		return index, ledger.Refuse(ledger.KindUnprocessable, "Table %s no longer holds deletion, and can't be undropped. Its files were not deleted, "+
+			"because the warehouse's locations no longer include %q", path, d.Location)
+	}
 	if hold != nil && hold.Code == deletion.OtherCatalog {
 		// Ignore an error. If this change fails, the table merely remains listed as reclaimable.
 		_, _ = h.changeDropped(ctx, ledger.Change{}, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error {

@@ -66,6 +66,12 @@ const (
 	NotOwnFile   Code = "not-own-file"
 )
 
+// These codes are for a purge that has begun, and waits because of another table. Check does not return them; see package claims.
+const (
+	UnreadableTable Code = "unreadable-table"
+	OtherTable      Code = "other-table"
+)
+
 // Scope returns the extent of the holds with this code. An unknown code has TableScope, which only an operator releases.
 func (c Code) Scope() Scope {
 	switch c {

@@ -116,7 +116,8 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 	if err == nil {
 		err = t.walkOthers(ctx, walked.known, keep)
 	}
-	if _, damaged := errors.AsType[*reach.Damage](err); damaged || errors.Is(err, storage.ErrNotFound) || errors.Is(err, formaterr.ErrCorrupt) {
+	_, damaged := errors.AsType[*reach.Damage](err)
+	if damaged || storage.IsMissing(err) || errors.Is(err, errNotAllowed) || errors.Is(err, formaterr.ErrCorrupt) {
 		walked.incomplete, err = true, nil
 	}
 	if err == nil {
@@ -143,6 +144,22 @@ type otherTable struct {
 	walker           reach.Walker
 }
 
+var errNotAllowed = errors.New("the warehouse does not allow this location")
+
+// confirmedStore returns storage.ErrNotFound only if the store itself says that a file or its bucket is missing.
+type confirmedStore struct{ reach.Store }
+
+func (s confirmedStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
+	body, err := s.Store.Get(ctx, location, maxBytes)
+	if storage.IsMissing(err) {
+		return nil, fmt.Errorf("%s: %w", location, storage.ErrNotFound)
+	}
+	if errors.Is(err, storage.ErrUnconfirmed) {
+		return nil, fmt.Errorf("%s: %w: %w, perhaps from a proxy", location, storage.ErrUnavailable, storage.ErrUnconfirmed)
+	}
+	return body, err
+}
+
 // openTable reads a table, with the snapshots that were added after the given revision. If the replicated state no longer has the table,
 // openTable reads the table's whole metadata file instead. openTable bypasses the metadata cache, because that cache is meant for the tables
 // that clients use.
@@ -157,7 +174,7 @@ func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, wareho
 		wh := tx.Warehouse
 		t.walker.Follow = func(file string) bool { _, err := wh.ConfineFile(file); return err == nil }
 		if !t.walker.Follow(rec.MetadataLocation) {
-			return storage.ErrNotFound // The warehouse no longer includes the table.
+			return fmt.Errorf("%s: %w", rec.MetadataLocation, errNotAllowed)
 		}
 		_, stored, err := tx.View.Get(state.HeadKey(rec.Id))
 		if err == nil && stored {
@@ -166,9 +183,11 @@ func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, wareho
 		if err == nil && since == 0 {
 			t.expired, err = tx.View.ExpiredFiles(rec.Id)
 		}
-		if err == nil {
-			t.walker.Store, err = tx.Store(ctx)
+		if err != nil {
+			return err
 		}
+		store, err := tx.Store(ctx)
+		t.walker.Store = confirmedStore{store}
 		return err
 	})
 	if err != nil || t.meta != nil {

@@ -61,6 +61,12 @@ func (l *lake) inWarehouse(warehouse, root, location, file string) {
 	ctx := l.t.Context()
 	l.log.Put(l.t, state.WarehouseKey(warehouse), &state.Warehouse{Name: warehouse, Root: root})
 	l.try(l.cat.CreateNamespace(ctx, ledger.Change{}, warehouse, []string{"ns"}, nil))
+	l.addBorrower(warehouse, location, file)
+}
+
+// addBorrower creates the table b with a name mapping. Its only snapshot refers to the given data file.
+func (l *lake) addBorrower(warehouse, location, file string) {
+	ctx := l.t.Context()
 	l.try(l.cat.CreateTable(ctx, ledger.Change{}, warehouse, catalog.CreateTable{Identifier: ident("b"), Location: location, Schema: json.RawMessage(schema)}))
 	body := manifesttest.Manifest(1, []manifesttest.Entry{{Path: file}})
 	list := l.write(location+"/metadata/b-snap.avro", manifesttest.List(1, []manifesttest.File{{Path: l.write(location+"/metadata/b-m0.avro", body), Length: int64(len(body))}}))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -111,8 +110,11 @@ func TestFailuresStayInTheirWarehouseAndTable(t *testing.T) {
 		l.set(catalog.PropMaintenance, "all")
 		l.passIntervals(2)
 		l.wantSnapshots(l.head("main"))
-		if l.dataFileCount() != 1 || l.exists(small) || l.exists(healthy+"/ns/t0/metadata/snap-1.avro") {
+		if l.dataFileCount() != 1 || l.exists(healthy+"/ns/t0/metadata/snap-1.avro") {
 			t.Errorf("the healthy tables were not maintained: %+v", l.status())
+		}
+		if !l.exists(small) {
+			t.Error("a file was deleted in the warehouse of an unreadable table")
 		}
 		if s := l.status(); s.Backlog+s.Running > 0 {
 			t.Errorf("failed runs keep their places: %+v", s)
@@ -123,6 +125,9 @@ func TestFailuresStayInTheirWarehouseAndTable(t *testing.T) {
 		store.unavailable.Clear()
 		l.passIntervals(1)
 		l.wantHealthy()
+		if l.exists(small) {
+			t.Error("the file has stayed after the end of the hold")
+		}
 	})
 }
 
@@ -138,72 +143,6 @@ func TestFullBucketFreesItsExpiredFiles(t *testing.T) {
 		l.contains(l.maintain(only(worker.Expire, worker.Orphans)), "expire failed", "orphans done")
 		l.wantData(second.files(), third.files())
 	})
-}
-
-func TestUnreadableTableHoldsDeletionOnlyIfItMayHaveForeignFiles(t *testing.T) {
-	t.Parallel()
-	reasons := map[string]func(*lake){
-		"":             func(*lake) {},
-		"registered":   func(l *lake) { l.reregister(false) },
-		"name mapping": func(l *lake) { l.set(iceberg.PropNameMapping, "[]") },
-		"other directories": func(l *lake) {
-			l.overwrite("", l.write(l.root+"/landing/x.parquet", nil))
-			l.measure()
-		},
-	}
-	faults := map[string]func(*lake, *faultyStore, string){
-		"missing":     func(l *lake, _ *faultyStore, file string) { l.check(os.Remove(path(file))) },
-		"damaged":     func(l *lake, _ *faultyStore, file string) { l.write(file, []byte("damaged")) },
-		"unavailable": func(_ *lake, store *faultyStore, file string) { store.unavailable.Store(file, true) },
-	}
-	for reason, prepare := range reasons {
-		for name, fault := range faults {
-			t.Run(name+" "+reason, func(t *testing.T) {
-				t.Parallel()
-				inLake(t, func(t *testing.T, l *lake) {
-					store := l.withFaultyStore()
-					l.withoutDelay()
-					old, current := l.twoOldSnapshots()
-					var list string
-					l.withOther()(func() {
-						prepare(l)
-						if reason == "" {
-							list = l.overwrite("").list
-						} else {
-							list = l.overwrite("", old.data).list
-						}
-					})
-					body, err := os.ReadFile(path(list))
-					l.check(err)
-					fault(l, store, list)
-
-					l.expect(worker.Expire, "expired 1 snapshot")
-					l.wantSnapshots(current.id)
-					l.drop("t")
-					settle()
-					holds := reason != ""
-					if l.exists(old.data) != holds || l.exists(current.data) != holds {
-						t.Fatalf("the store has %v", l.files())
-					}
-					if !holds {
-						l.wantHealthy()
-						return
-					}
-					l.wantProblem("deletion-held", "ns.other", reason)
-
-					l.write(list, body)
-					store.unavailable.Clear()
-					l.keepReviewing()
-					settle()
-					l.wantHealthy()
-					l.passIntervals(1)
-					if !l.exists(old.data) || l.exists(current.data) {
-						t.Errorf("after the repair, the store has %v", l.files())
-					}
-				})
-			})
-		}
-	}
 }
 
 func TestHoldStopsNeitherCompactionNorTheSchedule(t *testing.T) {
@@ -286,25 +225,4 @@ func TestHoldOutlastsTheEntryOfTheTable(t *testing.T) {
 			})
 		})
 	}
-}
-
-// A node of release 0.6 reads the tables that have changed since the stored revision, and ignores the hold.
-func TestOlderNodesStillSearchAHolder(t *testing.T) {
-	t.Parallel()
-	inLake(t, func(t *testing.T, l *lake) {
-		store := l.withFaultyStore()
-		l.set(iceberg.PropNameMapping, "[]")
-		old, current := l.twoOldSnapshots()
-		store.unavailable.Store(old.list, true)
-		l.expect(worker.Expire, "expire failed")
-		l.wantSnapshots(old.id, current.id)
-		v, err := l.schedule.Ledger.Local()
-		l.check(err)
-		defer v.Close()
-		tx, err := l.cat.Begin(&ledger.Plan{View: v}, "default")
-		l.check(err)
-		if since, tables, err := tx.UnsearchedTables(false); since != 0 || len(tables) != 1 {
-			t.Errorf("%d tables since revision %d: %v", len(tables), since, err)
-		}
-	})
 }

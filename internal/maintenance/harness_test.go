@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -40,6 +41,36 @@ import (
 type sharedLog struct {
 	ledgertest.Log
 	aheadMs atomic.Uint64 // how far replicated time is ahead of this machine's
+	rows    atomic.Int64  // how many rows of the state were read
+}
+
+func (l *sharedLog) State() (*state.View, error) {
+	v, err := l.Log.State()
+	if err == nil {
+		v.Reader = countingReader{v.Reader, &l.rows}
+	}
+	return v, err
+}
+
+func (l *sharedLog) View(context.Context, cluster.Consistency, time.Duration) (*state.View, error) {
+	return l.State()
+}
+
+type countingReader struct {
+	state.Reader
+	rows *atomic.Int64
+}
+
+func (r countingReader) Get(key []byte) (state.Value, bool, error) {
+	r.rows.Add(1)
+	return r.Reader.Get(key)
+}
+
+func (r countingReader) Scan(keys state.KeyRange, visit func([]byte, state.Value) bool) error {
+	return r.Reader.Scan(keys, func(key []byte, value state.Value) bool {
+		r.rows.Add(1)
+		return visit(key, value)
+	})
 }
 
 func (l *sharedLog) now() uint64 { return uint64(time.Now().UnixMilli()) + l.aheadMs.Load() }

@@ -23,17 +23,16 @@ const reviewPauseFactor = 4
 // KeepReviewing deletes the record of each table problem that has ended. It works while this node leads, until the context ends. Any commit
 // could repair a damaged table, so the leader checks such a table again after each change.
 func (s *Schedule) KeepReviewing(ctx context.Context, leads func() bool, logger *slog.Logger) {
-	r := &reviewer{Schedule: s, search: newSearch(s.Catalog, s.Ledger), logger: logger}
+	r := &reviewer{Schedule: s, logger: logger}
 	poll := func(ctx context.Context) error { return errors.Join(r.poll(ctx), r.retryHolders(ctx)) }
 	background.WhileLeading(ctx, leads, logger, poll, "failed to check whether damaged tables are repaired; retrying")
 }
 
 type reviewer struct {
 	*Schedule
-	search *search
 	logger *slog.Logger
-	// holdersRetried is when retryHolders last finished rereading the unreadable tables that block deletions.
-	holdersRetried time.Time
+	// nextHolders is the earliest time at which the unreadable tables are read again.
+	nextHolders time.Time
 	// index is the log index at the last complete review. The field "next" is the earliest time for another review.
 	index uint64
 	next  time.Time

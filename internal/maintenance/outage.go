@@ -16,7 +16,9 @@ import (
 // outageLasts is how long a store counts as down after a failed probe. During that time, scheduled runs fail immediately.
 const outageLasts = 30 * time.Second
 
-// probeStore returns an error if a warehouse's store is down. The probe requests an object that does not exist. A request for an existing
+var errStoreDown = errors.New("the warehouse's store is down")
+
+// probeStore returns errStoreDown if a warehouse's store is down. The probe requests an object that does not exist. A request for an existing
 // object could mislead, because a working store can respond with 503 if the object is damaged.
 func probeStore(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string) error {
 	var store metadata.Store
@@ -30,7 +32,7 @@ func probeStore(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, wareh
 		_, err = store.Get(ctx, root+"/.floeberg-missing", 1)
 	}
 	if errors.Is(err, storage.ErrUnavailable) {
-		return fmt.Errorf("the warehouse's store is down: %w", err)
+		return fmt.Errorf("%w: %w", errStoreDown, err)
 	}
 	return nil
 }

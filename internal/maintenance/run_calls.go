@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -157,7 +158,19 @@ func (r *run) expire(ctx context.Context) (expired int, err error) {
 		expired, err = m.expire(ctx, t)
 		return err
 	})
-	return expired, err
+	if err != nil || expired == 0 {
+		return expired, err
+	}
+	// If the search has failed on this table, the expiry may have removed the cause.
+	var failed *catalog.Unsearched
+	err = r.read(ctx, func(m *maintained) (err error) {
+		failed, err = m.tx.FailedSearch(m.Name)
+		return err
+	})
+	if err != nil || failed == nil {
+		return expired, err
+	}
+	return expired, r.search.again(ctx, r.attempt.Logger, r.attempt.Task.Warehouse, failed)
 }
 
 // refreshClaimants finds the files that other tables need now. A dry run does not search for new claims, and uses the result of the last search.

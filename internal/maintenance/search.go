@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -22,7 +23,7 @@ const (
 	// revision. If a search finds no changes, it normally stores nothing. If the lag has reached this limit, the search stores the current
 	// revision anyway, so that later searches decode fewer records.
 	maxSearchLag = 200
-	// After an attempt to read the unreadable tables, the search pauses before the next attempt. The pause is the attempt's duration multiplied
+	// After an attempt to read the tables on which it has failed, the search pauses before the next attempt. The pause is the attempt's duration multiplied
 	// by retryPauseFactor, but at least minRetryPause and at most maxRetryPause.
 	retryPauseFactor, minRetryPause, maxRetryPause = 50, time.Minute, time.Hour
 	// searchWriteTimeout limits each transaction of a search.
@@ -44,9 +45,16 @@ func newSearch(c *catalog.Catalog, l *ledger.Ledger) *search {
 	return &search{catalog: c, ledger: l, warehouses: map[string]*warehouseSearch{}}
 }
 
-// beforeDeletion brings the claims of all warehouses up to date with all commits so far; see package claims. If a table is unreadable and may
-// use the files of other tables, beforeDeletion returns errDeletionHeld.
+// beforeDeletion brings the claims of all warehouses up to date with all commits so far; see package claims. It returns errDeletionHeld if an
+// unreadable table holds deletion in the task's warehouse.
 func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) error {
+	own, err := s.ownWarehouse(ctx, attempt)
+	if err != nil {
+		return err
+	}
+	if len(own) > 0 {
+		return errDeletionHeld
+	}
 	v, err := attempt.View()
 	if err != nil {
 		return err
@@ -56,26 +64,33 @@ func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) err
 	if err != nil {
 		return err
 	}
-	holders, err := s.ownWarehouse(ctx, attempt)
-	if err != nil {
-		return err
-	}
-	held := len(holders) > 0
 	for _, name := range names {
 		if name == attempt.Task.Warehouse {
 			continue
 		}
-		holders, err := s.in(name).run(ctx, attempt.Logger, false)
-		if tasks.IsInterruption(err) {
+		if err := s.otherWarehouse(ctx, attempt, name); err != nil {
 			return err
 		}
-		if err != nil && ledger.KindOf(err) != ledger.KindNoSuchWarehouse {
-			attempt.Logger.Warn("failed to search another warehouse for tables that use these files", "other_warehouse", name, "error", err)
-			return errors.New("another warehouse can't be searched for tables that use these files; the node's log has the cause")
-		}
-		held = held || len(holders) > 0
 	}
-	if held {
+	return nil
+}
+
+// otherWarehouse is the part of beforeDeletion for one warehouse other than the task's.
+func (s *search) otherWarehouse(ctx context.Context, attempt *tasks.Attempt, name string) error {
+	unreadable, err := s.in(name).run(ctx, attempt.Logger, false)
+	if tasks.IsInterruption(err) {
+		return err
+	}
+	if err != nil && ledger.KindOf(err) != ledger.KindNoSuchWarehouse {
+		attempt.Logger.Warn("failed to search another warehouse for tables that use these files", "other_warehouse", name, "error", err)
+		return errors.New("another warehouse can't be searched for tables that use these files; the node's log has the cause")
+	}
+	v, err := attempt.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if slices.ContainsFunc(unreadable, func(t *catalog.Unsearched) bool { return catalog.HoldsAllWarehouses(v, name, t.Record.Id) }) {
 		return errDeletionHeld
 	}
 	return nil
@@ -89,11 +104,11 @@ func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, table
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(holders, func(h holder) bool { return bytes.Equal(h.Record.Id, tableID) })
+	i := slices.IndexFunc(holders, func(h *catalog.Unsearched) bool { return bytes.Equal(h.Record.Id, tableID) })
 	if i < 0 {
 		return nil
 	}
-	found := newUsedFiles(holders[i].Unsearched, attempt.Task.Warehouse, 0)
+	found := newUsedFiles(holders[i], attempt.Task.Warehouse, 0)
 	if err := s.read(ctx, found); err != nil {
 		return err
 	}
@@ -105,12 +120,20 @@ func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, table
 
 // ownWarehouse brings the claims of the task's warehouse up to date with all commits so far. It returns that
 // warehouse's unreadable tables that block deletions.
-func (s *search) ownWarehouse(ctx context.Context, attempt *tasks.Attempt) ([]holder, error) {
+func (s *search) ownWarehouse(ctx context.Context, attempt *tasks.Attempt) ([]*catalog.Unsearched, error) {
 	holders, err := s.in(attempt.Task.Warehouse).run(ctx, attempt.Logger, true)
 	if err != nil {
 		return nil, fmt.Errorf("searching for tables that use these files: %w", err)
 	}
 	return holders, nil
+}
+
+// again reads all snapshots of tables on which the search has failed. It does not wait for a running search, and returns errStoreDown if the
+// store is down.
+func (s *search) again(ctx context.Context, logger *slog.Logger, warehouse string, tables ...*catalog.Unsearched) error {
+	separate := &warehouseSearch{search: s, name: warehouse, done: map[string]uint64{}}
+	_, err := separate.searchTables(ctx, logger, tables, 0, true)
+	return err
 }
 
 func (s *search) in(warehouse string) *warehouseSearch {
@@ -143,17 +166,17 @@ type warehouseSearch struct {
 	// revision stored for the warehouse. A restore invalidates the map.
 	done    map[string]uint64
 	restore uint64
-	// nextRetry is the time from which unreadable tables are read again.
+	// nextRetry is the time from which the tables on which the search has failed are read again.
 	nextRetry time.Time
 	// The field covered is the start time of the last complete search, and the field holders lists the blocking tables that this search found.
 	// If a task was already waiting when the search began, the task reuses this result.
 	covered time.Time
-	holders []holder
+	holders []*catalog.Unsearched
 }
 
 // run searches the warehouse's changed tables, and returns the tables that block deletions. The parameter needsStore is true if the caller
 // can't work without this warehouse's store. In that case, run returns an error if the store is down.
-func (w *warehouseSearch) run(ctx context.Context, logger *slog.Logger, needsStore bool) ([]holder, error) {
+func (w *warehouseSearch) run(ctx context.Context, logger *slog.Logger, needsStore bool) ([]*catalog.Unsearched, error) {
 	asked := time.Now()
 	select {
 	case w.busy <- struct{}{}:
@@ -178,36 +201,38 @@ func (w *warehouseSearch) run(ctx context.Context, logger *slog.Logger, needsSto
 	return holders, nil
 }
 
-func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger, retry, needsStore bool) (holders []holder, _ error) {
-	var since, now uint64
-	var changed, unreadable []*catalog.Unsearched
+func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger, retry, needsStore bool) (holders []*catalog.Unsearched, _ error) {
+	var now uint64
+	var backlog *catalog.SearchBacklog
+	var unreadable []*catalog.Unsearched
 	err := readIn(ctx, w.ledger, w.catalog, ledger.Read{}, w.name, func(tx *catalog.Tx) (err error) {
 		if w.restore != tx.View.History.Continued {
 			w.restore = tx.View.History.Continued
 			clear(w.done)
 		}
 		now = tx.View.Revision
-		since, changed, err = tx.UnsearchedTables(retry)
+		backlog, err = tx.UnsearchedTables(retry)
 		if err != nil {
 			return err
 		}
-		unreadable, err = tx.UnreadableTables()
+		unreadable, err = catalog.UnreadableTables(tx.View, w.name)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	failed, err := w.searchTables(ctx, logger, changed, since, needsStore)
+	failed, err := w.searchTables(ctx, logger, backlog.Tables, backlog.Since, needsStore)
 	if err != nil {
 		return nil, err
 	}
-	var replaced bool
+	var replaced, waitsForOlderNodes bool
 	err = readIn(ctx, w.ledger, w.catalog, ledger.Read{}, w.name, func(tx *catalog.Tx) (err error) {
 		replaced, err = anyHasEnded(tx, slices.Concat(unreadable, failed))
 		if err != nil {
 			return err
 		}
-		holders, err = findHolders(tx)
+		holders, err = catalog.UnreadableTables(tx.View, w.name)
+		waitsForOlderNodes = len(holders) > 0 && mayIgnoreHolds(tx.View)
 		return err
 	})
 	if err != nil {
@@ -216,21 +241,24 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	if replaced { // The table's tombstone or its successor may need the same files.
 		return w.searchChanged(ctx, logger, false, needsStore)
 	}
-	// Don't advance the stored revision while a table blocks deletions. This is for nodes of release 0.6, which don't know that an
-	// unreadable table blocks deletions. The old revision makes those nodes read the table themselves, and stop if the store fails.
-	if len(holders) > 0 {
+	isIdle := len(backlog.Tables)+len(backlog.Obsolete) == 0 && now-backlog.Since < maxSearchLag
+	if isIdle || waitsForOlderNodes {
 		return holders, nil
 	}
-	if len(changed) == 0 && now-since < maxSearchLag {
-		return nil, nil
-	}
 	clear(w.done)
-	return nil, w.change(ctx, func(tx *catalog.Tx) error {
+	return holders, w.change(ctx, func(tx *catalog.Tx) error {
+		for _, id := range backlog.Obsolete {
+			tx.Write(command.DeleteKey(state.UnsearchedKey(w.name, []byte(id))))
+		}
 		// Another node's search may have stored a newer revision meanwhile. Overwriting it is harmless: some snapshots
 		// are just read again.
 		return tx.Put(state.ClaimSearchKey(w.name), &state.ClaimSearch{Revision: now})
 	})
 }
+
+// mayIgnoreHolds reports whether a node may run release 0.6, which does not know that an unreadable table holds deletion. In such a cluster, a
+// warehouse with a hold has no stored revision. So that node reads the table itself, and stops if the store fails.
+func mayIgnoreHolds(v *state.View) bool { return v.CommandVersion < command.NameLabelsVersion }
 
 // anyHasEnded reports whether any of the given tables has left the catalog for good, for example because it was unregistered or overwritten.
 // It ignores tables that had already left the catalog when UnsearchedTables returned them.
@@ -253,8 +281,7 @@ func (w *warehouseSearch) searchTables(ctx context.Context, logger *slog.Logger,
 	var outage error
 	for _, t := range tables {
 		id := string(t.Record.Id)
-		isKnown := w.done[id] == t.Revision || (t.Left != nil && t.Unreadable)
-		if isKnown && !t.Whole {
+		if w.done[id] == t.Revision && !t.Whole {
 			continue
 		}
 		found := newUsedFiles(t, w.name, max(since, w.done[id]))
@@ -269,7 +296,7 @@ func (w *warehouseSearch) searchTables(ctx context.Context, logger *slog.Logger,
 		if outage != nil && needsStore {
 			return nil, outage
 		}
-		if found.failure != nil && !t.Unreadable {
+		if found.failure != nil && t.Failure == nil {
 			logger.Warn("failed to search a table for files from other directories", "other_warehouse", w.name, "other_table", t.Name.String(), "error", found.failure)
 		}
 		if found.isNews() {
@@ -280,9 +307,7 @@ func (w *warehouseSearch) searchTables(ctx context.Context, logger *slog.Logger,
 		if found.failure != nil {
 			failed = append(failed, t)
 		}
-		if found.failure == nil || t.Left == nil { // The final removal of a dropped table deletes the record of the failure.
-			w.done[id] = t.Revision
-		}
+		w.done[id] = t.Revision
 	}
 	return failed, nil
 }

@@ -4,166 +4,225 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/health"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/claims"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// errDeletionHeld is returned if an unreadable table blocks a deletion. The error omits the table's name, because some users can
-// see the task but may not see the table.
-var errDeletionHeld = errors.New("the manifests of a table can't be read, and it may use these files after add_files; floeberg cluster status names the table")
+// This file reports and ends the holds of unreadable tables. Package catalog has the rule, in unreadable.go.
 
-// holder is an unreadable table that may refer to files of other tables. It blocks all deletions.
-type holder struct {
-	*catalog.Unsearched
-	warehouse string
-	// reason says why the table may refer to files that it did not write.
-	reason string
-	// tombstone is nil for a table in the catalog.
-	tombstone *state.Tombstone
-}
+// holdPauseFactor limits the time that the leader spends on reading unreadable tables again. It pauses for that many times as long.
+const holdPauseFactor = 10
 
-// advice returns the steps by which an operator can stop the table from blocking deletions.
-func (h holder) advice() string {
-	switch {
-	case h.tombstone == nil:
-		return "floeberg table verify shows the cause"
-	case h.tombstone.External:
-		return "it may belong to another catalog now, so make its manifests readable; only if no other catalog uses it, delete its data with " + catalog.PurgeCommand(h.tombstone)
-	}
-	return "it has left the catalog, so restore its files, or if nobody needs it, run " + catalog.PurgeCommand(h.tombstone)
-}
+// errDeletionHeld is returned if an unreadable table blocks a deletion.
+var errDeletionHeld = errors.New(catalog.UnreadableHold)
 
-func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
-	unreadable, err := tx.UnreadableTables()
-	if err != nil || len(unreadable) == 0 {
-		return nil, err
-	}
-	users, err := usersOfOtherDirectories(tx.View)
+func (s *Schedule) checkHolders(v *state.View) (problems []health.Problem, _ error) {
+	names, err := warehouseNames(v)
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range unreadable {
-		tombstone, _, err := tx.View.Tombstone(tx.Warehouse.Name, t.Record.Id)
+	count := 0
+	for _, name := range names {
+		tables, err := catalog.UnreadableTables(v, name)
 		if err != nil {
-			return nil, ledger.Unreadable(err)
+			return nil, err
 		}
-		if registeredAgain := t.Left.GetHasTombstone() && tombstone == nil; registeredAgain {
-			continue
+		count += len(tables)
+		for _, t := range tables[:min(len(tables), maxNamed-len(problems))] {
+			problem, err := s.describeHolder(v, name, t)
+			if err != nil {
+				return nil, err
+			}
+			problems = append(problems, problem)
 		}
-		reason := whyForeignFiles(tx.View, t.Record, tombstone)
-		if users[string(t.Record.Id)] {
-			reason = "it has used files from other directories"
+	}
+	if count > maxNamed {
+		problems = append(problems, kindDeletionHeld.Problemf("%d unreadable tables hold the deletion of files", count))
+	}
+	return problems, nil
+}
+
+func (s *Schedule) describeHolder(v *state.View, warehouse string, t *catalog.Unsearched) (health.Problem, error) {
+	tx, err := s.Catalog.Begin(&ledger.Plan{View: v}, warehouse)
+	if err != nil {
+		return health.Problem{}, err
+	}
+	advice, err := adviseOnHolder(tx, t)
+	return kindDeletionHeld.Problemf("table %s in warehouse %s %s; %s", t.Name.Path(), warehouse, explainHolder(v, warehouse, t), advice), err
+}
+
+// explainHolder says which files an unreadable table holds, and why.
+func explainHolder(v *state.View, warehouse string, t *catalog.Unsearched) string {
+	scope := "in its warehouse"
+	if catalog.HoldsAllWarehouses(v, warehouse, t.Record.Id) {
+		scope = "in all warehouses, because it may have a name mapping"
+	}
+	return fmt.Sprintf("can't be read (%s), so it holds the deletion of files %s", cmp.Or(t.Failure.Cause, "the cause is not recorded"), scope)
+}
+
+// adviseOnHolder returns the commands that end the hold of a table.
+func adviseOnHolder(tx *catalog.Tx, t *catalog.Unsearched) (string, error) {
+	wh := tx.Warehouse
+	tombstone, _, err := tx.View.Tombstone(wh.Name, t.Record.Id)
+	if err != nil {
+		return "", ledger.Unreadable(err)
+	}
+	if t.Left != nil && tombstone == nil { // The upgrade from 0.5 is not final.
+		tombstone = &state.Tombstone{Dropped: t.Left}
+	}
+	if isOutside := wh.CheckInside(t.Name, t.Record.Location) != nil; isOutside {
+		parent := t.Record.Location[:strings.LastIndexByte(t.Record.Location, '/')]
+		allowed := usertext.ShellWord(strings.Join(append(slices.Clone(wh.AllowedRoots), parent), ","))
+		advice := fmt.Sprintf("allow its location with floeberg warehouse update %s --allow-locations %s", wh.Name, allowed)
+		if tombstone != nil {
+			forget := catalog.PurgeCommand(&state.Tombstone{Dropped: t.Left, External: true})
+			advice += "; or have the catalog forget the table, which keeps its files, with " + forget
 		}
-		if reason != "" {
-			holders = append(holders, holder{t, tx.Warehouse.Name, reason, tombstone})
+		return advice, nil
+	}
+	if tombstone != nil {
+		return "it has left the catalog, so make its files readable; " + advisePurge(catalog.PurgeCommand(tombstone), tombstone.External), nil
+	}
+	isImported, err := deletion.NeedsAdoption(tx.View, t.Record, false)
+	args := fmt.Sprintf("%s --warehouse %s", usertext.ShellWord(usertext.Dotted(t.Name.Path())), wh.Name)
+	purge := "floeberg table drop " + args + " --purge --now"
+	if isImported {
+		purge += " --force"
+	}
+	return "make the file readable or expire its snapshot, and run floeberg table verify " + args + "; " + advisePurge(purge, isImported), err
+}
+
+func advisePurge(command string, isExternal bool) string {
+	if isExternal {
+		return "or, only if no other catalog uses it, delete its data with " + command
+	}
+	return "or, if nobody needs it, delete its data with " + command
+}
+
+// CheckHold says whether a table holds deletion, and why. It returns "" if the table does not. If the last search has failed to read the table,
+// CheckHold reads the table again, so that a repair counts at once.
+func (s *Schedule) CheckHold(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (hold string, _ error) {
+	var failed *catalog.Unsearched
+	find := func(tx *catalog.Tx) (err error) {
+		warehouse, hold = tx.Warehouse.Name, ""
+		failed, err = tx.FailedSearch(id)
+		if failed != nil && !failed.Failure.Missing {
+			hold = "the table " + explainHolder(tx.View, warehouse, failed)
+		}
+		return err
+	}
+	if err := readIn(ctx, s.Ledger, s.Catalog, read, warehouse, find); err != nil || failed == nil {
+		return "", err
+	}
+	limited, cancel := context.WithTimeout(ctx, pastSearchTime)
+	defer cancel()
+	err := newSearch(s.Catalog, s.Ledger).again(limited, slog.New(slog.DiscardHandler), warehouse, failed)
+	if err != nil {
+		return hold, nil //nolint:nilerr // without the store or a leader, the known result still applies
+	}
+	_ = s.resumePurges(limited) // The leader repeats this.
+	err = readIn(ctx, s.Ledger, s.Catalog, ledger.Read{}, warehouse, find)
+	return hold, err
+}
+
+// retryHolders reads the unreadable tables again, so that a repair is noticed even if no task tries to delete files.
+func (r *reviewer) retryHolders(ctx context.Context) error {
+	began := time.Now()
+	if began.Before(r.nextHolders) {
+		return nil
+	}
+	defer func() { r.nextHolders = time.Now().Add(max(holdPauseFactor*time.Since(began), minRetryPause)) }()
+	holders, err := r.holdersByWarehouse()
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, backgroundCheckTime)
+	defer cancel()
+	var failed error
+	for warehouse, tables := range holders {
+		err := newSearch(r.Catalog, r.Ledger).again(limited, r.logger, warehouse, tables...)
+		if errors.Is(err, errStoreDown) {
+			began = time.Now() // The store's timeouts must not make the pause outlast the outage.
+		} else if failed == nil {
+			failed = err
+		}
+	}
+	return errors.Join(failed, r.resumePurges(ctx))
+}
+
+func (s *Schedule) holdersByWarehouse() (map[string][]*catalog.Unsearched, error) {
+	v, err := s.Ledger.Local()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	names, err := warehouseNames(v)
+	if err != nil {
+		return nil, err
+	}
+	holders := map[string][]*catalog.Unsearched{}
+	for _, name := range names {
+		holders[name], err = catalog.UnreadableTables(v, name)
+		if err != nil {
+			return nil, err
 		}
 	}
 	return holders, nil
 }
 
-// usersOfOtherDirectories returns the ids of the tables that use files in directories that they don't own. Such tables have a USES or USES_BELOW claim.
-func usersOfOtherDirectories(v *state.View) (map[string]bool, error) {
-	return state.Derive(v, "users of other directories", func(v *state.View) (map[string]bool, error) {
-		all, err := claims.In(v, state.SpaceRange(state.SpaceClaim))
-		users := map[string]bool{}
-		for _, c := range all {
-			if c.Kind != state.ClaimKind_CLAIM_KIND_LEFT {
-				users[string(c.TableID)] = true
-			}
-		}
-		return users, err
+// resumePurges starts the purges that wait for a hold that has ended.
+func (s *Schedule) resumePurges(ctx context.Context) error {
+	v, err := s.Ledger.Local()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	var waiting [][]byte
+	later := state.TasksDue(state.TaskKindPurge)
+	later.Start = state.TaskDueKey(state.TaskKindPurge, s.Ledger.NowIn(v)+1, nil)
+	err = v.Scan(later, func(key []byte, _ state.Value) bool {
+		_, _, id, _ := state.TaskDue(key)
+		waiting = append(waiting, id)
+		return true
 	})
-}
-
-// whyForeignFiles returns the reason why a table may refer to files that it has not written, or "" if there is none. A name mapping
-// is such a reason, because engines set one when they run add_files.
-func whyForeignFiles(v *state.View, rec *state.Table, tombstone *state.Tombstone) string {
-	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED {
-		return "it was registered, or its origin is unknown"
-	}
-	if tombstone != nil {
-		if tombstone.Sharing == state.Sharing_SHARING_NONE {
-			return ""
-		}
-		return "it may have a name mapping"
-	}
-	outline, err := metadata.ReadOutline(v, rec.Id, nil)
-	if err != nil {
-		return "its metadata is damaged"
-	}
-	if _, mapped := outline.Property(iceberg.PropNameMapping); mapped {
-		return "it has a name mapping"
-	}
-	return ""
-}
-
-func (s *Schedule) allHolders(v *state.View) (all []holder, _ error) {
-	names, err := warehouseNames(v)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		tx, err := s.Catalog.Begin(&ledger.Plan{View: v}, name)
-		if err != nil {
-			return nil, err
-		}
-		holders, err := findHolders(tx)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, holders...)
-	}
-	return all, nil
-}
-
-func (s *Schedule) checkHolders(v *state.View) (problems []health.Problem, _ error) {
-	holders, err := s.allHolders(v)
-	if err != nil {
-		return nil, err
-	}
-	for _, h := range holders[:min(len(holders), maxNamed)] {
-		problems = append(problems, kindDeletionHeld.Problemf("purges and maintenance delete no files: the manifests of table %s in warehouse %s can't be read, "+
-			"and it may need files of other tables because %s; %s", h.Name.Path(), h.warehouse, h.reason, h.advice()))
-	}
-	if len(holders) > maxNamed {
-		problems = append(problems, kindDeletionHeld.Problemf("%d unreadable tables hold the deletion of files", len(holders)))
-	}
-	return problems, nil
-}
-
-// retryHolders reads the unreadable tables again, so that a repair is noticed even if no task tries to delete files.
-func (r *reviewer) retryHolders(ctx context.Context) (failed error) {
-	if time.Since(r.holdersRetried) < minRetryPause {
-		return nil
-	}
-	defer func() { r.holdersRetried = time.Now() }()
-	v, err := r.Ledger.Local()
 	if err != nil {
 		return err
 	}
-	holders, err := r.allHolders(v)
-	v.Close()
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, backgroundCheckTime)
-	defer cancel()
-	for _, h := range slices.CompactFunc(holders, func(a, b holder) bool { return a.warehouse == b.warehouse }) {
-		// Skip a store that is down. Its timeouts would make the search slow. The retry pause grows with the duration of the
-		// search, so the pause would last longer than the outage.
-		if isDown := probeStore(ctx, r.Ledger, r.Catalog, h.warehouse) != nil; isDown {
+	isHeld := map[string]bool{} // by warehouse
+	for _, id := range waiting {
+		task, revision, _, err := v.Task(id)
+		if err != nil {
+			return err
+		}
+		if !task.GetPurge().GetHeld() || task.Failures > 0 {
 			continue
 		}
-		_, err := r.search.in(h.warehouse).run(ctx, r.logger, false)
-		failed = cmp.Or(failed, err)
+		if _, isKnown := isHeld[task.Warehouse]; !isKnown {
+			isHeld[task.Warehouse], err = catalog.DeletionIsHeld(v, task.Warehouse)
+			if err != nil {
+				return err
+			}
+		}
+		if isHeld[task.Warehouse] {
+			continue
+		}
+		p := &ledger.Plan{View: v}
+		if err := s.Tasks.Expedite(p, task, revision); err != nil {
+			return err
+		}
+		if err := applyProblems(ctx, s.Ledger, p); err != nil {
+			return err
+		}
 	}
-	return failed
+	return nil
 }

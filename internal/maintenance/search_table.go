@@ -3,7 +3,6 @@ package maintenance
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/claims"
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -59,10 +57,11 @@ func (s *search) read(ctx context.Context, found *usedFiles) error {
 	return ctx.Err()
 }
 
-// fail stores err in u.failure. If the table has left the catalog, fail ignores an error about a missing file, because Spark and other
-// catalogs delete such files themselves.
+// fail records an error in u.failure. A missing file does not replace another failure. If the table has left the catalog, a missing file is no
+// failure at all, because Spark and other catalogs delete such files themselves.
 func (u *usedFiles) fail(err error) {
-	if u.Left == nil || !errors.Is(err, storage.ErrNotFound) {
+	isIgnored := storage.IsMissing(err) && (u.Left != nil || u.failure != nil)
+	if !isIgnored {
 		u.failure = err
 	}
 }
@@ -74,6 +73,8 @@ func (u *usedFiles) visitor(own []string) func(reach.File) {
 			u.fail(f.Damage)
 		case f.Missing:
 			u.fail(fmt.Errorf("%s: %w", f.Location, storage.ErrNotFound))
+		case f.Outside && f.Height != reach.HeightLeaf:
+			u.fail(fmt.Errorf("%s: %w", f.Location, errNotAllowed))
 		}
 		if file, err := canonicalUse(f.Location); err == nil && !reach.Inside(own, file) {
 			u.example = cmp.Or(u.example, file)
@@ -132,11 +133,11 @@ func (u *usedFiles) store(tx *catalog.Tx) error {
 			return err
 		}
 	}
-	table, err := catalog.LocateTable(tx.View, u.warehouse, id, u.Name.Path())
-	if err != nil {
+	if err := u.storeOutcome(tx); err != nil {
 		return err
 	}
-	if err := u.storeOutcome(tx, table != nil); err != nil {
+	table, err := catalog.LocateTable(tx.View, u.warehouse, id, u.Name.Path())
+	if err != nil {
 		return err
 	}
 	s, err := readScheduled(tx.View, id)
@@ -148,48 +149,38 @@ func (u *usedFiles) store(tx *catalog.Tx) error {
 	return s.save(tx.Plan, s.schedule.DueMs)
 }
 
-// storeOutcome records under state.UnsearchedKey whether the table is unreadable. If the search fails on new snapshots, storeOutcome writes
-// the key again, which gives the key a new revision. A concurrent search of an older table version then can't delete the key.
-func (u *usedFiles) storeOutcome(tx *catalog.Tx, hasMetadata bool) error {
+// storeOutcome records under state.UnsearchedKey whether the search has failed. Only a search of all snapshots can delete or weaken a recorded
+// failure, and only if the key is still as that search saw it. So a failure on a version that is newer than the key writes the key again.
+func (u *usedFiles) storeOutcome(tx *catalog.Tx) error {
 	key := state.UnsearchedKey(u.warehouse, u.Record.Id)
 	value, exists, err := tx.View.Get(key)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
+	stored, err := state.DecodeSearchFailure(value)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	supersedes := u.Whole && exists && value.Revision == u.KeyRevision
 	if u.failure == nil {
-		if u.Whole && exists && value.Revision == u.KeyRevision {
+		if supersedes {
 			tx.Require(command.KeyUnchanged(key, value.Revision))
 			tx.Write(command.DeleteKey(key))
 		}
 		return nil
 	}
-	isRecorded := u.Unreadable && (u.Revision <= u.since || u.Left != nil)
-	hasJustEnded := u.Left == nil && !hasMetadata
-	if isRecorded || hasJustEnded {
+	next := &state.SearchFailure{Path: u.Name.Path(), Missing: storage.IsMissing(u.failure), Cause: tasks.Shorten(u.failure.Error(), maxMessageBytes)}
+	if next.Missing && exists && !supersedes && !stored.GetMissing() {
+		next.Missing, next.Cause = false, stored.GetCause()
+	}
+	// The cause is not compared, because a store's messages may differ with each request.
+	isRecorded := stored.GetCause() != "" && stored.Missing == next.Missing && value.Revision > u.Revision
+	if isRecorded {
 		return nil
 	}
-	tx.Write(command.PutValue(key, []byte{1}))
-	if isFirstRead := u.Whole && !u.Unreadable; isFirstRead && hasMetadata {
-		return u.rewindForOlderNodes(tx)
-	}
-	return nil
-}
-
-// rewindForOlderNodes handles a newly registered table that the search could not read. If the table is large, some of its snapshots may have
-// been stored before the warehouse's last search. A node of release 0.6 would wrongly assume that the last search has covered those snapshots.
-// So if the table has such snapshots, rewindForOlderNodes makes the warehouse's search start over.
-func (u *usedFiles) rewindForOlderNodes(tx *catalog.Tx) error {
-	id, kind := u.Record.Id, uint8(iceberg.Snapshots)
-	hasOlder := false
-	err := tx.View.Scan(state.KeyRange{Start: state.PartKey(id, kind, 0), End: state.PartKey(id, kind+1, 0)}, func(_ []byte, value state.Value) bool {
-		hasOlder = value.Revision <= u.since
-		return !hasOlder
-	})
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	if hasOlder {
+	if stored == nil && mayIgnoreHolds(tx.View) {
 		tx.Write(command.DeleteKey(state.ClaimSearchKey(u.warehouse)))
 	}
-	return nil
+	tx.Require(command.KeyUnchanged(key, value.Revision))
+	return tx.Put(key, next)
 }

@@ -103,6 +103,19 @@ func newID(nowMs uint64) []byte {
 	return id[:]
 }
 
+// Expedite plans that a waiting task becomes due now. The task and its revision must come from p.View.
+func (q *Queue) Expedite(p *ledger.Plan, task *state.Task, revision uint64) error {
+	entry := dueKey(task)
+	task.RetryMs = 0
+	writes, err := q.save(entry, task)
+	if err != nil {
+		return err
+	}
+	p.Require(command.KeyUnchanged(state.TaskKey(task.Id), revision))
+	p.Write(writes...)
+	return nil
+}
+
 // Cancel ends a task early. It undoes nothing. A finished task stays as it is.
 func (q *Queue) Cancel(ctx context.Context, ch ledger.Change, id string) (*Info, error) {
 	parsed, err := parseID(id)
