@@ -25,9 +25,10 @@ type Dropped struct {
 	Until     time.Time         `json:"until" doc:"It can come back until then."`
 	Purge     string            `json:"purge" schema:"enum: [none, waiting, held]" doc:"Whether its files are deleted then."`
 	Hold      string            `json:"hold,omitempty" doc:"Why its purge is held, and how to release it."`
-	HoldCode  string            `json:"hold_code,omitempty" doc:"The cause of the hold, such as restored, paused, read-only, not-adopted or other-catalog."`
+	HoldCode  string            `json:"hold_code,omitempty" doc:"The cause of the hold, such as restored, paused, read-only, not-adopted, other-catalog or unreadable-table."`
 
 	WaitsForBackups bool `json:"waits_for_backups,omitempty" doc:"Its purge also waits until no backup from before the drop is left."`
+	Purging         bool `json:"purging,omitempty" doc:"Its purge has begun, so it can't come back. Only the parameter purging lists such tables."`
 }
 
 // NewestDropped returns the most recently dropped object with the given name, or nil if list has none.

@@ -13,6 +13,7 @@ var (
 		Query: []Parameter{
 			{Name: "kind", AllowEmpty: true, Schema: "enum: [namespace, table, view]", Description: "Default table."},
 			{Name: "path", Description: "Only at and below this name. Its levels are separated by `%1F`."},
+			{Name: "purging", AllowEmpty: true, Schema: "type: boolean", Description: "List instead the tables whose purge has begun, and waits because of another table."},
 			pageToken, pageSize,
 		},
 		Returns: "One page.",

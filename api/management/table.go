@@ -9,6 +9,7 @@ type Verification struct {
 	More             bool         `json:"more" doc:"There are further differences."`
 	AsRegistered     bool         `json:"as_registered,omitempty" doc:"The table was registered, and has certainly had no commit in this catalog."`
 	Files            *FileCheck   `json:"files,omitempty" doc:"The check of the files, if it was requested and the metadata allows it."`
+	Hold             string       `json:"hold,omitempty" doc:"Why the table holds the deletion of other tables' files, if it does."`
 	// OutsideFiles is empty if the catalog differs from the file, and after a rebuild.
 	OutsideFiles
 }

@@ -44,7 +44,18 @@ func (a *API) listDropped(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	if err != nil {
 		return nil, err
 	}
-	list, next, err := a.History.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, serve.SplitNamespace(c.Query.Get("path")), p, c.Permissions())
+	purging, err := route.BoolParam(c, "purging")
+	if err != nil {
+		return nil, err
+	}
+	var list []*catalog.Dropped
+	var next string
+	below := serve.SplitNamespace(c.Query.Get("path"))
+	if !purging {
+		list, next, err = a.History.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, below, p, c.Permissions())
+	} else if kind == catalog.TableObject {
+		list, next, err = a.History.ListHeldPurges(ctx, c.Read, c.Param("warehouse"), below, p, c.Permissions())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -52,10 +63,12 @@ func (a *API) listDropped(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	for _, d := range list {
 		one := management.Dropped{
 			Kind: string(kind), Path: d.Names[0].Path, ID: d.ID, UUID: route.OptionalText(d.UUID), Location: d.Location, Labels: map[string]string{},
-			DroppedAt: d.At, By: management.Author{ID: d.Principal, Name: d.PrincipalName}, Until: d.Until, Purge: "none",
+			DroppedAt: d.At, By: management.Author{ID: d.Principal, Name: d.PrincipalName}, Until: d.Until, Purge: "none", Purging: d.Purging,
 		}
 		maps.Copy(one.Labels, d.Names[0].Labels.GetObject())
-		if d.Hold != "" {
+		if d.Purging { // The reason names no table and no file.
+			one.Purge, one.HoldCode, one.Hold = "held", string(d.HoldCode), d.Hold
+		} else if d.Hold != "" {
 			one.Purge, one.HoldCode = "held", string(d.HoldCode)
 			one.Hold = c.Diagnostic(ctx, serve.Resource(kind, d.Warehouse, d.Names[0]), d, d.Visibility, d.Hold)
 		} else if d.Purge {

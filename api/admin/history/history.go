@@ -22,6 +22,8 @@ type Histories interface {
 	FindEnded(ctx context.Context, warehouse string, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
 	// ListReclaimable lists the tables below a namespace that were dropped without a purge, and still have files.
 	ListReclaimable(ctx context.Context, read ledger.Read, warehouse string, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
+	// ListHeldPurges lists the tables whose purge has begun, and waits because of another table.
+	ListHeldPurges(ctx context.Context, read ledger.Read, warehouse string, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
 	// Undrop brings a dropped object back.
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
 	// PurgeDropped starts the deletion of a dropped table's files now.

@@ -7,6 +7,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 func (a *API) verifyTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Verification], error) {
@@ -17,11 +18,25 @@ func (a *API) verifyTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	if err != nil {
 		return nil, err
 	}
+	hold, err := a.Maintenance.CheckHold(ctx, c.Read, c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	reply, err := a.compareTable(ctx, c, files, hold)
+	if err != nil && hold != "" {
+		return nil, ledger.RefuseBecause(ledger.KindOf(err), err, "%s. Also, %s", ledger.MessageOf(err), hold)
+	}
+	return reply, err
+}
+
+// compareTable compares a table with its metadata file and, if files is set, checks its other files. It adds hold to the result.
+func (a *API) compareTable(ctx context.Context, c *serve.Call, files bool, hold string) (*route.Reply[management.Verification], error) {
 	found, err := a.Catalog.VerifyTable(ctx, c.Read, c.Param("warehouse"), c.Identifier())
 	if err != nil {
 		return nil, err
 	}
 	out := verification(found)
+	out.Hold = hold
 	if found.Matches {
 		outside, err := a.Catalog.FindOutsideFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Permissions(), walkOutside)
 		if err != nil {

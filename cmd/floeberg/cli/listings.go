@@ -5,6 +5,7 @@ import (
 	"io"
 	"iter"
 	"net/url"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -51,4 +52,11 @@ func AllNames(listing iter.Seq2[client.Name, error]) ([]client.Name, error) {
 func (r *Remote) Dropped(ctx context.Context, kind client.Kind, below client.Name) ([]management.Dropped, error) {
 	return AllItems(ctx, r.Client, management.OpListDropped.With(url.Values{"kind": {string(kind)}, "path": {PathParam(below)}}),
 		func(page *management.DroppedList) []management.Dropped { return page.Dropped })
+}
+
+// HeldPurges returns the tables whose names begin with a name, and whose purge has begun but waits because of another table.
+func (r *Remote) HeldPurges(ctx context.Context, below client.Name) ([]management.Dropped, error) {
+	list, err := AllItems(ctx, r.Client, management.OpListDropped.With(url.Values{"purging": {"true"}, "path": {PathParam(below)}}),
+		func(page *management.DroppedList) []management.Dropped { return page.Dropped })
+	return slices.DeleteFunc(list, func(d management.Dropped) bool { return !d.Purging }), err // An older node ignores the parameter.
 }

@@ -19,13 +19,21 @@ import (
 
 // droppedFlag adds --dropped to a command that lists objects.
 func droppedFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("dropped", false, "list the dropped ones that can be undropped, at any depth")
+	return cmd.Flags().Bool("dropped", false, "list the dropped ones that can be undropped, at any depth; for tables, also purges on hold")
 }
 
 func listDropped(ctx context.Context, r *cli.Remote, kind client.Kind, below client.Name) error {
 	list, err := r.Dropped(ctx, kind, below)
 	if err != nil {
 		return err
+	}
+	if kind == client.KindTable {
+		held, err := r.HeldPurges(ctx, below)
+		if err != nil {
+			return err
+		}
+		list = append(list, held...)
+		defer explainHeldPurges(r, held)
 	}
 	slices.SortStableFunc(list, func(a, b management.Dropped) int {
 		return cmp.Or(slices.Compare(a.Path, b.Path), b.DroppedAt.Compare(a.DroppedAt))
@@ -35,11 +43,25 @@ func listDropped(ctx context.Context, r *cli.Remote, kind client.Kind, below cli
 		if d.WaitsForBackups {
 			until += " once no backup needs it"
 		}
+		if d.Purging {
+			until = "no undrop, purge on hold"
+		}
 		return []string{client.Name(d.Path).String(), cli.TimeText(d.DroppedAt), d.By.String(), until, d.ID}
 	})
 	return r.Print(list, func(w io.Writer) error {
 		return cli.WriteTable(w, []string{strings.ToUpper(string(kind)), "DROPPED", "BY", "KEPT UNTIL", "ID"}, rows)
 	})
+}
+
+// explainHeldPurges prints each reason for a hold once.
+func explainHeldPurges(r *cli.Remote, held []management.Dropped) {
+	printed := map[string]bool{}
+	for _, d := range held {
+		if !printed[d.Hold] {
+			fmt.Fprintf(r.Err, "the purge of %s is on hold: %s\n", client.Name(d.Path), cli.Printable(d.Hold))
+		}
+		printed[d.Hold] = true
+	}
 }
 
 // objectArg parses the name of a namespace, a table or a view.
@@ -139,6 +161,17 @@ func newlyDropped(ctx context.Context, r *cli.Remote, kind client.Kind, name cli
 		if slices.Equal(d.Path, name) && !slices.ContainsFunc(before, func(old management.Dropped) bool { return old.ID == d.ID }) {
 			return d
 		}
+	}
+	return management.Dropped{}
+}
+
+// newlyHeld returns the table whose purge a command has just begun, if a hold on that purge is known. Otherwise it returns the zero value.
+func newlyHeld(ctx context.Context, r *cli.Remote, name client.Name) management.Dropped {
+	held, _ := r.HeldPurges(ctx, name) // ignore the error, because the drop itself has succeeded
+	// Only the hold of an unreadable table is known at once. Any other one belongs to an earlier table with this name.
+	held = slices.DeleteFunc(held, func(d management.Dropped) bool { return d.HoldCode != "unreadable-table" })
+	if d := management.NewestDropped(held, name); d != nil {
+		return *d
 	}
 	return management.Dropped{}
 }

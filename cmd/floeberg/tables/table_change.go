@@ -132,6 +132,9 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 		if hasDeadline && kept.ID != "" {
 			fmt.Fprintf(r.Err, "only a purge can meet the erasure deadline; to delete the files now: %s --purge --now --id %s\n", cli.CommandOn(cmd, "table drop", name), kept.ID)
 		}
+		if purge && kept.ID == "" && errBefore == nil {
+			kept = newlyHeld(ctx, r, name)
+		}
 		return r.Print(struct {
 			Dropped client.Name `json:"dropped"`
 			Hold    string      `json:"hold,omitempty"`

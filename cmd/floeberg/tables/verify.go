@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -56,7 +57,7 @@ func (v *Verification) note() string {
 	if v.Files != nil {
 		files = strings.Join(v.Files.Warnings, "; ")
 	}
-	return strings.Trim(files+"; "+v.Warning, "; ")
+	return strings.Join(slices.DeleteFunc([]string{files, v.Warning, v.Hold}, func(text string) bool { return text == "" }), "; ")
 }
 
 // verifier verifies tables. If the field files is set, it also checks the tables' files in the object store.
@@ -77,7 +78,8 @@ func tableVerifyCommand(connect cli.Connect) *cobra.Command {
 
 For a damaged table, the output has the undo command for the newest intact state. Damage in
 older snapshots is only a warning. "cluster status" reports a damaged table until it is repaired.
-Rows in the wrong partition are a warning too, with the statement that moves them.`,
+Rows in the wrong partition are a warning too, with the statement that moves them. So is
+an unreadable table that holds the deletion of files; after its repair, this command ends the hold.`,
 		Args: cli.AtMostOneArg,
 	}
 	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")

@@ -240,6 +240,9 @@ func (c *reclaim) purge(ctx context.Context, r *cli.Remote) error {
 	}
 	err := requests.Wait()
 	bar.End()
+	if c.Purged.Tables > 0 {
+		warnOfHeldPurges(ctx, r)
+	}
 	switch left := len(c.Tables) - c.Purged.Tables; {
 	case err != nil:
 		return fmt.Errorf("stopped with %d of %s left; repeat the command to continue: %w", left, cli.Counted(len(c.Tables), "table"), err)
@@ -247,6 +250,13 @@ func (c *reclaim) purge(ctx context.Context, r *cli.Remote) error {
 		return fmt.Errorf("%d of %s could not be purged; see the reasons above", left, cli.Counted(len(c.Tables), "table"))
 	}
 	return nil
+}
+
+func warnOfHeldPurges(ctx context.Context, r *cli.Remote) {
+	held, _ := r.HeldPurges(ctx, nil) // ignore the error, because the purges have begun
+	if len(held) > 0 {
+		fmt.Fprintf(r.Err, "the purge of %s is on hold; floeberg table list --dropped shows why\n", cli.Counted(len(held), "table"))
+	}
 }
 
 func concernsOneTable(err error) bool {
