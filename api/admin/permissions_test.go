@@ -19,7 +19,7 @@ const permitAll = `permit (principal, action, resource);`
 func actionOfChange(r serve.Route) string {
 	for action, operations := range map[string]string{
 		"CommitTable":     "AddFolders",
-		"DropTable":       "ReleaseFolder",
+		"DropTable":       "ReleaseFolder ReleaseHold",
 		"LoadDropped":     "Undrop",
 		"ManageCluster":   "SetHistory ForgetHistory SetMaintenance",
 		"ManageGrants":    "CreateRestriction DropRestriction Grant RevokeGrant",

@@ -72,6 +72,7 @@ var recordedChanges = []struct {
 	{"DELETE /v1/{prefix}/namespaces/{namespace}/tables/{table}", "?purgeRequested=True", "", 404, "DropTable (purge) table a.t"},
 	{"POST /management/v1/warehouses/{warehouse}/undrop", "", `{"kind":"table","path":["a","t"],"as":["a","b"]}`, 204, "Undrop table a.t to table a.b"},
 	{"POST /management/v1/warehouses/{warehouse}/purge", "", `{"path":["a","b"]}`, 204, "DropTable (purge) table a.b"},
+	{"POST /management/v1/warehouses/{warehouse}/release-hold", "", `{"path":["a","b"],"id":"none"}`, 404, "ReleaseHold table a.b"},
 
 	{"POST /v1/{prefix}/namespaces/{namespace}/views", "", `{"name":"w",` + admintest.OneColumn + `,` + admintest.OneQuery + `}`, 200, "CreateView view a.w"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/register-view", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterView view a.r"},

@@ -67,3 +67,9 @@ type PurgeNow struct {
 	ID    string   `json:"id,omitempty" doc:"The id or UUID of a dropped table."`
 	Force bool     `json:"force,omitempty" doc:"Also if the table was imported, or another catalog has committed to it."`
 }
+
+// ReleaseHold is a request to end the hold of an unreadable table that was dropped or unregistered.
+type ReleaseHold struct {
+	Path []string `json:"path" schema:"minItems: 2"`
+	ID   string   `json:"id" doc:"The id or UUID of the table."`
+}

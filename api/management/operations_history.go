@@ -44,6 +44,13 @@ var (
 		Returns:     "A task deletes the files, or the table is dropped and its purge is on hold.",
 	})
 
+	OpReleaseHold = declare[ReleaseHold, None](Declaration{
+		ID: "releaseHold", Tag: "history", Method: http.MethodPost, Path: pathWarehouse + "/release-hold", Permission: "DropTable", Change: "ReleaseHold",
+		Summary:     "End the hold of an unreadable table that has left the catalog",
+		Description: "This needs the permissions to purge the table, because it may lose files that it has taken from other tables. Its own files stay.",
+		Returns:     "The table no longer holds the deletion of files.",
+	})
+
 	OpPreviewUndo = declare[None, UndoPreview](Declaration{
 		ID: "previewUndo", Tag: "history", Method: http.MethodGet, Path: pathWarehouse + "/undo", Permission: "GetConfig",
 		Summary: "Show what an undo would do",

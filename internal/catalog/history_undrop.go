@@ -102,6 +102,7 @@ func (p *plan) undrop(o *object, as Identifier) (*object, error) {
 		if err == nil {
 			err = p.takeBack(rec.Id, rec)
 		}
+		p.searchWhole(rec.Id) // The search has ignored the files that were missing while the table was dropped.
 		if t, failed := metadata.ReadOutline(p.View, rec.Id, nil); failed == nil {
 			p.requestTimeRepair(t)
 		}

@@ -212,21 +212,10 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 // hold. If another catalog has committed to the table, PurgeDropped also marks the table as not reclaimable.
 func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped, force bool) (uint64, error) {
 	var hold *deletion.Hold
-	var forgotten bool
 	index, err := h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) (err error) {
-		if force {
-			forgotten, err = p.forgetUnreachable(o)
-		}
-		if forgotten || err != nil {
-			return err
-		}
 		hold, err = p.purgeDropped(ctx, ch.Principal, o, force)
 		return cmp.Or(err, refuseHeld(o, hold))
 	})
-	if forgotten && err == nil {
-		return index, ledger.Refuse(ledger.KindUnprocessable, "Table %s no longer holds deletion, and can't be undropped. Its files were not deleted, "+
-			"because the warehouse's locations no longer include %q", path, d.Location)
-	}
 	if hold != nil && hold.Code == deletion.OtherCatalog {
 		// Ignore an error. If this change fails, the table merely remains listed as reclaimable.
 		_, _ = h.changeDropped(ctx, ledger.Change{}, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -70,10 +69,8 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 		}
 		maintained.OutsideFile = cmp.Or(maintained.OutsideFile, earlier.OutsideFile)
 	}
-	// A background search finds the claims of each table, that is, the directories in which the table has files without owning them. Make the
-	// search read this whole table. The search normally skips parts that are older than its last run. It could thus miss the parts of a large
-	// table, because these parts are stored before the table's record.
-	p.Write(command.PutValue(state.UnsearchedKey(p.wh.Name, rec.Id), nil))
+	// The search skips parts that are older than its last run. It could thus miss the parts of a large table, which are stored before its record.
+	p.searchWhole(rec.Id)
 	if maintained.OutsideFile == "" {
 		return nil
 	}

@@ -77,6 +77,11 @@ func (tx *Tx) FailedSearch(name Identifier) (*Unsearched, error) {
 	return &Unsearched{Name: name, Record: t.Record, Revision: t.Revision, Whole: true, KeyRevision: value.Revision, Failure: failure}, nil
 }
 
+// searchWhole makes the next search for claims read all snapshots of a table.
+func (p *plan) searchWhole(tableID []byte) {
+	p.Write(command.PutValue(state.UnsearchedKey(p.wh.Name, tableID), nil))
+}
+
 // tableFinder finds tables by their ids, whether they are in the catalog, are dropped, or only have a tombstone. The maps' keys are these ids.
 type tableFinder struct {
 	view      *state.View

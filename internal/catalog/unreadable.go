@@ -1,10 +1,12 @@
 package catalog
 
 import (
+	"bytes"
 	"context"
 	"math"
 	"slices"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/deletion"
@@ -117,26 +119,29 @@ func (h *History) ListHeldPurges(
 	return list, next, err
 }
 
-// forgetUnreachable ends the hold of a table that has left the catalog, if the warehouse no longer includes the table's location. Nothing can
-// read or purge such a table. Its files and its claims stay. forgetUnreachable reports whether the table is of that kind.
-func (p *plan) forgetUnreachable(o *object) (bool, error) {
-	if isInside := p.wh.CheckInside(o.path, o.record.GetLocation()) == nil; isInside {
-		return false, nil
-	}
-	unreadable, err := UnreadableTables(p.View, p.wh.Name)
-	if err != nil {
-		return false, err
-	}
-	if !slices.ContainsFunc(unreadable, func(t *Unsearched) bool { return slices.Equal(t.Record.Id, o.dropped.Id) }) {
-		return false, nil
-	}
-	if _, err := p.requireTombstone(p.wh.Name, o.dropped.Id); err != nil {
-		return false, err
-	}
-	p.tx().ForgetTombstone(o.dropped.Id)
-	if o.hasEnded() {
-		return true, nil
-	}
-	p.deleteDropped(o)
-	return true, p.erase(o, false)
+// ReleaseHold ends the hold of an unreadable table that FindDropped or FindEnded has returned. The search gives up on the snapshots that it could not
+// read. The table's files, its recorded claims and its undrop stay.
+func (h *History) ReleaseHold(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
+	return h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error {
+		if err := ledger.RequireRelease(p.View, command.NameLabelsVersion, "The release of a hold"); err != nil { // Below it, the search would find the table again.
+			return err
+		}
+		unreadable, err := UnreadableTables(p.View, p.wh.Name)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(unreadable, func(t *Unsearched) bool { return bytes.Equal(t.Record.Id, o.dropped.Id) })
+		if i < 0 {
+			return ledger.Refuse(ledger.KindUnprocessable, "Table %s holds no deletion; floeberg cluster status names the tables that do", path)
+		}
+		key := state.UnsearchedKey(p.wh.Name, o.dropped.Id)
+		p.Require(command.KeyUnchanged(o.key, o.revision), command.KeyUnchanged(key, unreadable[i].KeyRevision))
+		p.Write(command.DeleteKey(key))
+		return nil
+	})
+}
+
+// ReleaseHoldCommand returns the command that ends the hold of a table that has left the catalog.
+func ReleaseHoldCommand(left *state.Dropped) string {
+	return "floeberg table release-hold " + droppedArgs(left)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -15,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
@@ -100,7 +98,7 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 		return walked, nil
 	}
 	keep := func(f reach.File) {
-		if file, err := canonicalUse(f.Location); err == nil && reach.Inside(directories, file) {
+		if file, err := reach.CanonicalUse(f.Location); err == nil && reach.Inside(directories, file) {
 			c.files[reach.DigestOf(file)] = struct{}{}
 		}
 	}
@@ -126,14 +124,6 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 	return walked, err
 }
 
-// canonicalUse returns the file that a client reads for a path in a manifest. add_files accepts local paths without a scheme.
-func canonicalUse(location string) (string, error) {
-	if strings.HasPrefix(location, "/") {
-		location = "file://" + location
-	}
-	return storepath.CanonicalObject(location)
-}
-
 // otherTable is a table that a task reads in addition to the task's own table.
 type otherTable struct {
 	record *state.Table
@@ -145,6 +135,13 @@ type otherTable struct {
 }
 
 var errNotAllowed = errors.New("the warehouse does not allow this location")
+
+// refusingStore is the store of a table that its warehouse no longer includes. A table without new snapshots needs no read, so it does not fail.
+type refusingStore struct{}
+
+func (refusingStore) Get(_ context.Context, location string, _ int64) ([]byte, error) {
+	return nil, fmt.Errorf("%s: %w", location, errNotAllowed)
+}
 
 // confirmedStore returns storage.ErrNotFound only if the store itself says that a file or its bucket is missing.
 type confirmedStore struct{ reach.Store }
@@ -164,7 +161,7 @@ func (s confirmedStore) Get(ctx context.Context, location string, maxBytes int64
 // openTable reads the table's whole metadata file instead. openTable bypasses the metadata cache, because that cache is meant for the tables
 // that clients use.
 func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string, rec *state.Table, since uint64) (*otherTable, error) {
-	t := &otherTable{record: rec, walker: reach.Walker{Folders: []string{rec.Location}}}
+	t := &otherTable{record: rec, walker: reach.Walker{Folders: []string{rec.Location}, AcceptsPaths: true}}
 	for _, f := range rec.Folders {
 		if !f.Added && !f.Common {
 			t.walker.Folders = append(t.walker.Folders, f.Location)
@@ -173,9 +170,6 @@ func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, wareho
 	err := readIn(ctx, l, c, ledger.Read{}, warehouse, func(tx *catalog.Tx) error {
 		wh := tx.Warehouse
 		t.walker.Follow = func(file string) bool { _, err := wh.ConfineFile(file); return err == nil }
-		if !t.walker.Follow(rec.MetadataLocation) {
-			return fmt.Errorf("%s: %w", rec.MetadataLocation, errNotAllowed)
-		}
 		_, stored, err := tx.View.Get(state.HeadKey(rec.Id))
 		if err == nil && stored {
 			t.meta, t.snapshots, t.older, err = metadata.ReadSnapshotsAfter(tx.View, rec.Id, since)
@@ -185,6 +179,10 @@ func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, wareho
 		}
 		if err != nil {
 			return err
+		}
+		if !t.walker.Follow(rec.MetadataLocation) {
+			t.walker.Store = refusingStore{}
+			return nil
 		}
 		store, err := tx.Store(ctx)
 		t.walker.Store = confirmedStore{store}

@@ -218,10 +218,7 @@ func TestHoldOutlastsTheEntryOfTheTable(t *testing.T) {
 						t.Fatal("the unreadable table has lost a file")
 					}
 				}
-				l.wantProblem("deletion-held", "floeberg table drop ns.copy")
-				if name == "unregistered" {
-					l.wantProblem("deletion-held", "only if no other catalog uses it")
-				}
+				l.wantProblem("deletion-held", "floeberg table release-hold ns.copy")
 			})
 		})
 	}

@@ -158,19 +158,25 @@ func (r *run) expire(ctx context.Context) (expired int, err error) {
 		expired, err = m.expire(ctx, t)
 		return err
 	})
-	if err != nil || expired == 0 {
-		return expired, err
+	if err == nil && expired > 0 {
+		r.repeatFailedSearch(ctx)
 	}
-	// If the search has failed on this table, the expiry may have removed the cause.
+	return expired, err
+}
+
+// repeatFailedSearch reads the table again if the search has failed on it, because an expiry may have removed the cause.
+func (r *run) repeatFailedSearch(ctx context.Context) {
 	var failed *catalog.Unsearched
-	err = r.read(ctx, func(m *maintained) (err error) {
+	err := r.read(ctx, func(m *maintained) (err error) {
 		failed, err = m.tx.FailedSearch(m.Name)
 		return err
 	})
-	if err != nil || failed == nil {
-		return expired, err
+	if err == nil && failed != nil {
+		err = r.search.again(ctx, r.attempt.Logger, r.attempt.Task.Warehouse, failed)
 	}
-	return expired, r.search.again(ctx, r.attempt.Logger, r.attempt.Task.Warehouse, failed)
+	if err != nil {
+		r.attempt.Logger.Warn("failed to search the table again after its expiry; a later search repeats it", "error", err)
+	}
 }
 
 // refreshClaimants finds the files that other tables need now. A dry run does not search for new claims, and uses the result of the last search.

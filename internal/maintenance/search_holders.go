@@ -14,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -57,8 +56,8 @@ func (s *Schedule) describeHolder(v *state.View, warehouse string, t *catalog.Un
 	if err != nil {
 		return health.Problem{}, err
 	}
-	advice, err := adviseOnHolder(tx, t)
-	return kindDeletionHeld.Problemf("table %s in warehouse %s %s; %s", t.Name.Path(), warehouse, explainHolder(v, warehouse, t), advice), err
+	advice := adviseOnHolder(tx.Warehouse, t)
+	return kindDeletionHeld.Problemf("table %s in warehouse %s %s; %s", t.Name.Path(), warehouse, explainHolder(v, warehouse, t), advice), nil
 }
 
 // explainHolder says which files an unreadable table holds, and why.
@@ -70,43 +69,22 @@ func explainHolder(v *state.View, warehouse string, t *catalog.Unsearched) strin
 	return fmt.Sprintf("can't be read (%s), so it holds the deletion of files %s", cmp.Or(t.Failure.Cause, "the cause is not recorded"), scope)
 }
 
-// adviseOnHolder returns the commands that end the hold of a table.
-func adviseOnHolder(tx *catalog.Tx, t *catalog.Unsearched) (string, error) {
-	wh := tx.Warehouse
-	tombstone, _, err := tx.View.Tombstone(wh.Name, t.Record.Id)
-	if err != nil {
-		return "", ledger.Unreadable(err)
-	}
-	if t.Left != nil && tombstone == nil { // The upgrade from 0.5 is not final.
-		tombstone = &state.Tombstone{Dropped: t.Left}
+// adviseOnHolder returns the commands that end the hold of a table. None of them deletes the table's files.
+func adviseOnHolder(wh *catalog.WarehouseInfo, t *catalog.Unsearched) string {
+	repair := "make the file readable"
+	if t.Left == nil {
+		repair += " or expire its snapshot"
 	}
 	if isOutside := wh.CheckInside(t.Name, t.Record.Location) != nil; isOutside {
 		parent := t.Record.Location[:strings.LastIndexByte(t.Record.Location, '/')]
 		allowed := usertext.ShellWord(strings.Join(append(slices.Clone(wh.AllowedRoots), parent), ","))
-		advice := fmt.Sprintf("allow its location with floeberg warehouse update %s --allow-locations %s", wh.Name, allowed)
-		if tombstone != nil {
-			forget := catalog.PurgeCommand(&state.Tombstone{Dropped: t.Left, External: true})
-			advice += "; or have the catalog forget the table, which keeps its files, with " + forget
-		}
-		return advice, nil
+		repair = fmt.Sprintf("allow its location with floeberg warehouse update %s --allow-locations %s", wh.Name, allowed)
 	}
-	if tombstone != nil {
-		return "it has left the catalog, so make its files readable; " + advisePurge(catalog.PurgeCommand(tombstone), tombstone.External), nil
+	if t.Left != nil {
+		return repair + "; or, because it has left the catalog, give up on the files that it may have taken from other tables with " + catalog.ReleaseHoldCommand(t.Left)
 	}
-	isImported, err := deletion.NeedsAdoption(tx.View, t.Record, false)
 	args := fmt.Sprintf("%s --warehouse %s", usertext.ShellWord(usertext.Dotted(t.Name.Path())), wh.Name)
-	purge := "floeberg table drop " + args + " --purge --now"
-	if isImported {
-		purge += " --force"
-	}
-	return "make the file readable or expire its snapshot, and run floeberg table verify " + args + "; " + advisePurge(purge, isImported), err
-}
-
-func advisePurge(command string, isExternal bool) string {
-	if isExternal {
-		return "or, only if no other catalog uses it, delete its data with " + command
-	}
-	return "or, if nobody needs it, delete its data with " + command
+	return fmt.Sprintf("%s, and run floeberg table verify %s; or, if nobody needs the table, run floeberg table drop %[2]s and check the status again", repair, args)
 }
 
 // CheckHold says whether a table holds deletion, and why. It returns "" if the table does not. If the last search has failed to read the table,

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/test/helpers/healthtest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // borrower is the table ns.b of a warehouse. Its only snapshot uses a data file of the table t, which has the two snapshots lent and current.
@@ -128,6 +129,19 @@ func TestRestoredFileGuardsAgain(t *testing.T) {
 	for name, notice := range map[string]func(*borrower){
 		"after a minute": func(*borrower) { settle() },
 		"after a verify": func(b *borrower) { b.try(b.schedule.CheckHold(b.t.Context(), ledger.Read{}, "", ident("b"))) },
+		"after a drop and an undrop": func(b *borrower) {
+			b.check(os.Remove(path(b.list)))
+			b.try(b.cat.DropTable(b.t.Context(), ledger.Change{}, "", ident("b"), false))
+			settle()
+			b.create("second", nil)
+			b.drop("second")
+			b.awaitDone()
+			b.repair()
+			name := ident("b").Path()
+			d, err := b.cat.History.FindDropped(b.t.Context(), "", catalog.TableObject, name, "", seesAll{})
+			b.check(err)
+			b.try(b.cat.History.Undrop(b.t.Context(), ledger.Change{}, "", catalog.Undrop{Kind: catalog.TableObject, Path: name, As: name, Dropped: d, Force: true}))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -183,7 +197,7 @@ func TestPurgeOfTheUnreadableTableEndsItsHold(t *testing.T) {
 		l.drop("t")
 		l.keepReviewing()
 		settle()
-		l.wantProblem("deletion-held", "floeberg table drop ns.b --warehouse default --purge --now")
+		l.wantProblem("deletion-held", "floeberg table drop ns.b --warehouse default")
 		l.try(l.cat.PurgeTable(t.Context(), ledger.Change{}, "", ident("b"), false))
 		settle()
 		l.wantHealthy()
@@ -193,35 +207,70 @@ func TestPurgeOfTheUnreadableTableEndsItsHold(t *testing.T) {
 	})
 }
 
-func TestTableOutsideOfItsWarehouseHoldsUntilItIsForgotten(t *testing.T) {
+func TestReleaseEndsTheHoldOfATableThatHasLeft(t *testing.T) {
+	t.Parallel()
+	for _, isRecorded := range []bool{false, true} {
+		inLake(t, func(t *testing.T, l *lake) {
+			outside := l.root + "/elsewhere"
+			l.changeWarehouse(func(w *state.Warehouse) { w.Root, w.AllowedRoots = l.root+"/ns", []string{outside} })
+			lent := l.overwrite("")
+			l.addBorrower("default", outside+"/b", lent.data)
+			if isRecorded {
+				l.create("first", nil)
+				l.drop("first")
+				l.awaitDone()
+			}
+			left, err := l.cat.UnregisterTable(t.Context(), ledger.Change{}, "", ident("b"))
+			l.check(err)
+			l.changeWarehouse(func(w *state.Warehouse) { w.AllowedRoots = nil })
+			l.drop("t")
+			l.keepReviewing()
+			if l.trimAfter(30 * day); !l.exists(lent.data) {
+				t.Fatal("the unreadable table has lost a file")
+			}
+			l.wantProblem("deletion-held", "--allow-locations "+outside+";", "floeberg table release-hold ns.b --warehouse default --id ")
+
+			_, id, _ := strings.Cut(l.problems()[0], "--id ")
+			d, err := l.cat.History.FindEnded(t.Context(), "", ident("b").Path(), id, seesAll{})
+			l.check(err)
+			l.try(l.cat.History.ReleaseHold(t.Context(), ledger.Change{}, "", ident("b").Path(), d))
+			settle()
+			l.wantHealthy()
+			if l.exists(lent.data) != isRecorded || !l.exists(left.MetadataLocation) {
+				t.Errorf("the claim is recorded: %t, and the store has %v", isRecorded, l.files())
+			}
+			_, err = l.cat.History.ReleaseHold(t.Context(), ledger.Change{}, "", ident("b").Path(), d)
+			l.contains(fmt.Sprint(err), "holds no deletion")
+		})
+	}
+}
+
+func TestSearchedTableHoldsNothingWhenItsLocationIsRetired(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		outside := l.root + "/elsewhere"
 		l.changeWarehouse(func(w *state.Warehouse) { w.Root, w.AllowedRoots = l.root+"/ns", []string{outside} })
-		lent := l.overwrite("")
-		l.addBorrower("default", outside+"/b", lent.data)
+		l.addBorrower("default", outside+"/b", outside+"/b/data/own.parquet")
+		l.create("first", nil)
+		l.drop("first")
+		l.awaitDone()
 		l.try(l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("b"), false))
 		l.changeWarehouse(func(w *state.Warehouse) { w.AllowedRoots = nil })
+		own := l.overwrite("")
 		l.drop("t")
-		l.keepReviewing()
-		if l.trimAfter(30 * day); !l.exists(lent.data) {
-			t.Fatal("the unreadable table has lost a file")
+		if settle(); l.exists(own.data) {
+			t.Errorf("the purge waits: %v", l.problems())
 		}
-		l.wantProblem("deletion-held", "--allow-locations "+outside+";", "--purge --now --force")
+	})
+}
 
-		d, err := l.cat.History.FindEnded(t.Context(), "", ident("b").Path(), "", seesAll{})
-		l.check(err)
-		if _, err := l.cat.History.PurgeDropped(t.Context(), ledger.Change{}, "", ident("b").Path(), d, false); err == nil {
-			t.Error("the purge of a table outside of the warehouse has succeeded")
-		}
-		l.wantProblem("deletion-held")
-		_, err = l.cat.History.PurgeDropped(t.Context(), ledger.Change{}, "", ident("b").Path(), d, true)
-		l.contains(fmt.Sprint(err), "no longer holds deletion", "files were not deleted")
-		settle()
-		l.wantHealthy()
-		if l.exists(lent.data) || !l.exists(outside+"/b/metadata/b-snap.avro") {
-			t.Errorf("the store has %v", l.files())
-		}
+func TestManifestWithoutASchemeIsSearched(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		b := l.newBorrower("default", false)
+		manifest := strings.Replace(b.list, "b-snap", "b-m0", 1)
+		l.write(b.list, manifesttest.List(1, []manifesttest.File{{Path: path(manifest)}}))
+		l.purgeLender(b.lent)
 	})
 }
 

@@ -76,7 +76,7 @@ func (u *usedFiles) visitor(own []string) func(reach.File) {
 		case f.Outside && f.Height != reach.HeightLeaf:
 			u.fail(fmt.Errorf("%s: %w", f.Location, errNotAllowed))
 		}
-		if file, err := canonicalUse(f.Location); err == nil && !reach.Inside(own, file) {
+		if file, err := reach.CanonicalUse(f.Location); err == nil && !reach.Inside(own, file) {
 			u.example = cmp.Or(u.example, file)
 			u.add(claims.DirectoryOf(file))
 		}

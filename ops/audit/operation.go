@@ -33,7 +33,7 @@ func Operations() []string {
 		CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable AddFolders ReleaseFolder
 		CreateView RegisterView ReplaceView RenameView DropView
 		ChangeLabels RemoveLabels CreateRestriction DropRestriction
-		Undrop Undo SetHistory ForgetHistory
+		Undrop Undo ReleaseHold SetHistory ForgetHistory
 		MaintainTable SetMaintenance MeasureUsage
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
 		CreateKey UpdateKey RotateKey RevokeKey

@@ -137,6 +137,23 @@ func (a *API) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undr
 	return route.NoContent(index, err)
 }
 
+// findPurgeable returns a dropped table, or nil, and requires the permissions to purge it. If orEnded is set, it also finds a table that can't be
+// undropped.
+func (a *API) findPurgeable(ctx context.Context, c *serve.Call, path catalog.Path, id string, orEnded bool) (*catalog.Dropped, error) {
+	warehouse := c.Param("warehouse")
+	d, on, err := a.findDropped(ctx, c, catalog.TableObject, path, id)
+	if err == nil && d == nil && orEnded {
+		d, err = a.History.FindEnded(ctx, warehouse, path, id, c.Permissions())
+		if d != nil {
+			on = serve.Resource(catalog.TableObject, warehouse, d.Names[0])
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return d, c.RequireOfDropped(ctx, authz.OpPurge.On(on), d)
+}
+
 func (a *API) purgeNow(ctx context.Context, c *serve.Call, payload route.Body[management.PurgeNow]) (*route.Reply[management.None], error) {
 	var body management.PurgeNow
 	if err := payload.Decode(&body); err != nil {
@@ -154,15 +171,7 @@ func (a *API) purgeNow(ctx context.Context, c *serve.Call, payload route.Body[ma
 		_, err := a.Catalog.TableExists(ctx, ledger.Read{}, warehouse, path.Identifier())
 		exists = ledger.KindOf(err) != ledger.KindNoSuchTable
 	}
-	d, on, err := a.findDropped(ctx, c, catalog.TableObject, path, body.ID)
-	if err == nil && d == nil && !exists {
-		if d, err = a.History.FindEnded(ctx, warehouse, path, body.ID, c.Permissions()); d != nil {
-			on = serve.Resource(catalog.TableObject, warehouse, d.Names[0])
-		}
-	}
-	if err == nil {
-		err = c.RequireOfDropped(ctx, authz.OpPurge.On(on), d)
-	}
+	d, err := a.findPurgeable(ctx, c, path, body.ID, !exists)
 	switch {
 	case err != nil:
 		return nil, err

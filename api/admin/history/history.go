@@ -30,6 +30,8 @@ type Histories interface {
 	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped, force bool) (uint64, error)
 	// Changes returns the changes at and below a name, the newest first.
 	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, uint64, error)
+	// ReleaseHold ends the hold of an unreadable table that has left the catalog.
+	ReleaseHold(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped) (uint64, error)
 	// PlanUndo returns the plan of an undo, and Undo applies that plan.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)

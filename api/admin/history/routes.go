@@ -30,6 +30,9 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpPurgeNow, a.purgeNow, serve.Route{
 			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpPurge), Targets: purged,
 		}),
+		route.Bind(management.OpReleaseHold, a.releaseHold, serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpPurge), Targets: released,
+		}),
 		route.Bind(management.OpPreviewUndo, a.previewUndo, serve.Route{
 			Resource: route.OnWarehouse, Store: true, Checks: serve.ChecksHistory, Timeout: undoTimeout,
 		}),

@@ -2,6 +2,7 @@ package tables_test
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -48,4 +49,26 @@ func TestOwnerLearnsThatAPurgeIsHeld(t *testing.T) {
 		t.Errorf("after the repair, table verify prints:\n%s", stdout)
 	}
 	await.True(t, "the purges to continue", func() bool { return len(held(owner)) == 0 })
+}
+
+func TestStatusNamesTheCommandThatEndsTheHoldOfADroppedTable(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	list := n.CreateAgedTable(t)
+	clitest.EditFile(t, list, func(string) string { return "damaged" })
+	n.CreateTable(t, "a", "gone")
+	n.RunAll(t, "grant write a --to group:jobs", "table drop a.t --yes", "table drop a.gone --purge --now --yes")
+	var line string
+	await.True(t, "the hold", func() bool {
+		stdout, _ := n.RunLine(t, clitest.ExitDone, "cluster status")
+		line = regexp.MustCompile(`table release-hold a\.t --warehouse default --id \S+`).FindString(stdout)
+		return line != ""
+	})
+	n.WithNewKey(t, "job", "jobs").Expect(t, clitest.ExitFailed, line+" --yes")
+	n.Expect(t, clitest.ExitDone, line+" --yes", "no longer holds")
+	n.Expect(t, clitest.ExitFailed, line+" --yes", "holds no deletion")
+	n.Expect(t, clitest.ExitDone, "table list --dropped", "a.t")
+	if _, err := os.Stat(list); err != nil {
+		t.Errorf("the table has lost a file: %v", err)
+	}
 }

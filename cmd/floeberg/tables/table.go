@@ -26,6 +26,7 @@ func TableCommand() *cobra.Command {
 		tableRegisterCommand(connect), tableUnregisterCommand(connect), renameCommand(connect, client.KindTable), labelCommand(connect, client.KindTable), dropCommand(connect, client.KindTable, "drop NAMESPACE.TABLE", "Drop a table; --purge or floeberg.purge-on-drop deletes its files"),
 		undropCommand(connect, client.KindTable, "undrop NAMESPACE.TABLE"), tableHistoryCommand(connect), tableWaitCommand(connect),
 		tableMaintainCommand(connect), tableVerifyCommand(connect), tableRebuildCommand(connect), tableReportsCommand(connect), tableFoldersCommand(connect),
+		tableReleaseHoldCommand(connect),
 	)
 	return cmd
 }

@@ -67,6 +67,14 @@ func Inside(folders []string, canonical string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(canonical, folder+"/") })
 }
 
+// CanonicalUse returns the file that a client reads for a path in a manifest. Clients accept local paths without a scheme.
+func CanonicalUse(location string) (string, error) {
+	if strings.HasPrefix(location, "/") {
+		location = "file://" + location
+	}
+	return storepath.CanonicalObject(location)
+}
+
 // Walker walks through the files of one table.
 type Walker struct {
 	Store Store
@@ -75,6 +83,8 @@ type Walker struct {
 	// Follow reports whether to read a manifest list or manifest even though it is outside of Folders. The location is in canonical
 	// form. Follow may be nil.
 	Follow func(location string) bool
+	// AcceptsPaths makes the walk read a local path without a scheme, as clients do. Otherwise such a file is Outside.
+	AcceptsPaths bool
 	// SkipData leaves out data and delete files. Manifests are not read then.
 	SkipData bool
 	// Known lets several walks share their work. It may be nil.
@@ -87,7 +97,11 @@ type Known map[Digest]int64
 
 // fileAt returns the File for a location. The parameter location has the spelling of the table's metadata, which need not be canonical.
 func (w Walker) fileAt(location string, height int) File {
-	canonical, err := storepath.CanonicalObject(location)
+	canonicalize := storepath.CanonicalObject
+	if w.AcceptsPaths {
+		canonicalize = CanonicalUse
+	}
+	canonical, err := canonicalize(location)
 	// A location that ends in a slash is not a file.
 	if err != nil || strings.HasSuffix(location, "/") || !Inside(w.Folders, canonical) && (w.Follow == nil || height == HeightLeaf || !w.Follow(canonical)) {
 		return File{Location: location, Height: height, Outside: true}
