@@ -181,7 +181,7 @@ const (
 var bodies = map[string][]string{
 	"PATCH /management/v1/warehouses/{warehouse}":                     {`{"allowed_roots":[]}`, `{"node_credentials":true}`},
 	"POST /management/v1/warehouses/{warehouse}/undrop":               {`{"kind":"table","path":["NS","t"]}`, `{"kind":"namespace","path":["NS"]}`},
-	"POST /management/v1/warehouses/{warehouse}/release-hold":         {`{"path":["NS","t"],"id":"none"}`},
+	"POST /management/v1/warehouses/{warehouse}/release-hold":         {`{"path":["NS","t"]}`, `{"path":["NS","t"],"id":"none"}`},
 	"POST /management/v1/warehouses/{warehouse}/purge":                {`{"path":["NS","t"]}`},
 	"POST /management/v1/warehouses/{warehouse}/undo":                 {`{"path":["ME"],"to":"1m","unchanged_since":1}`},
 	"POST /v1/{prefix}/namespaces":                                    {`{"namespace":["NS","new"]}`, `{"namespace":["NS"]}`, `{"namespace":["NS","in"]}`},

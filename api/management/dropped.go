@@ -68,8 +68,8 @@ type PurgeNow struct {
 	Force bool     `json:"force,omitempty" doc:"Also if the table was imported, or another catalog has committed to it."`
 }
 
-// ReleaseHold is a request to end the hold of an unreadable table that was dropped or unregistered.
+// ReleaseHold is a request to end the hold of an unreadable table.
 type ReleaseHold struct {
 	Path []string `json:"path" schema:"minItems: 2"`
-	ID   string   `json:"id" doc:"The id or UUID of the table."`
+	ID   string   `json:"id,omitempty" doc:"The id or UUID of a dropped or unregistered table."`
 }

@@ -13,7 +13,7 @@ var (
 		Query: []Parameter{
 			{Name: "kind", AllowEmpty: true, Schema: "enum: [namespace, table, view]", Description: "Default table."},
 			{Name: "path", Description: "Only at and below this name. Its levels are separated by `%1F`."},
-			{Name: "purging", AllowEmpty: true, Schema: "type: boolean", Description: "List instead the tables whose purge has begun, and waits because of another table."},
+			{Name: "purging", AllowEmpty: true, Schema: "type: boolean", Description: "List instead the tables whose purge has begun, but is held or fails."},
 			pageToken, pageSize,
 		},
 		Returns: "One page.",
@@ -46,7 +46,7 @@ var (
 
 	OpReleaseHold = declare[ReleaseHold, None](Declaration{
 		ID: "releaseHold", Tag: "history", Method: http.MethodPost, Path: pathWarehouse + "/release-hold", Permission: "DropTable", Change: "ReleaseHold",
-		Summary:     "End the hold of an unreadable table that has left the catalog",
+		Summary:     "End the hold of an unreadable table",
 		Description: "This needs the permissions to purge the table, because it may lose files that it has taken from other tables. Its own files stay.",
 		Returns:     "The table no longer holds the deletion of files.",
 	})

@@ -2488,8 +2488,8 @@ type Purge struct {
 	HasTombstone bool `protobuf:"varint,80,opt,name=has_tombstone,json=hasTombstone,proto3" json:"has_tombstone,omitempty"`
 	// An operator has confirmed that no other catalog uses the table.
 	Forced bool `protobuf:"varint,81,opt,name=forced,proto3" json:"forced,omitempty"`
-	// The previous task has ended because an unreadable table holds deletion. The leader starts this one when that hold ends.
-	Held          bool `protobuf:"varint,82,opt,name=held,proto3" json:"held,omitempty"`
+	// The deletion.Code of the reason why the previous task has left the table's files, if that was another table.
+	HoldCode      string `protobuf:"bytes,82,opt,name=hold_code,json=holdCode,proto3" json:"hold_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2587,11 +2587,11 @@ func (x *Purge) GetForced() bool {
 	return false
 }
 
-func (x *Purge) GetHeld() bool {
+func (x *Purge) GetHoldCode() string {
 	if x != nil {
-		return x.Held
+		return x.HoldCode
 	}
-	return false
+	return ""
 }
 
 // Event describes a change in the timeline.
@@ -2984,7 +2984,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
 	"bytesAfter\x12\x12\n" +
-	"\x04code\x18Z \x01(\tR\x04code\"\xa3\x02\n" +
+	"\x04code\x18Z \x01(\tR\x04code\"\xac\x02\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2995,8 +2995,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"keeps_data\x18\x1e \x01(\bR\tkeepsData\x12\x18\n" +
 	"\aimplied\x18F \x01(\bR\aimplied\x12#\n" +
 	"\rhas_tombstone\x18P \x01(\bR\fhasTombstone\x12\x16\n" +
-	"\x06forced\x18Q \x01(\bR\x06forced\x12\x12\n" +
-	"\x04held\x18R \x01(\bR\x04held\"\xb6\x03\n" +
+	"\x06forced\x18Q \x01(\bR\x06forced\x12\x1b\n" +
+	"\thold_code\x18R \x01(\tR\bholdCode\"\xb6\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +

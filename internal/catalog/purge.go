@@ -193,8 +193,8 @@ type PurgeResult struct {
 	RetryMs uint64
 	// Waits describes the condition for which the next task waits. Problem is set instead if an operator must act.
 	Waits, Problem string
-	// Held is true if the problem is an unreadable table that holds deletion.
-	Held bool
+	// Hold is set if files stay because of another table.
+	Hold deletion.Code
 	// Emptied are the directories that have no file of the table any more.
 	Emptied []string
 }
@@ -218,7 +218,7 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 		return nil
 	}
 	work = proto.CloneOf(work)
-	work.Held = result.Held
+	work.HoldCode = string(result.Hold)
 	next := &state.Task{
 		Kind: task.Kind, Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Work: &state.Task_Purge{Purge: work},
 		RetryMs: result.RetryMs, LastError: result.Problem, Scheduled: true,

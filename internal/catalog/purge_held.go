@@ -224,7 +224,7 @@ func failingPurges(v *state.View) (warnings []string, _ error) {
 	err := v.Scan(state.TasksDue(state.TaskKindPurge), func(key []byte, _ state.Value) bool {
 		_, _, id, _ := state.TaskDue(key)
 		task, _, _, _ := v.Task(id)
-		hasProblem := inheritedProblem(task) != "" && !task.GetPurge().GetHeld()
+		hasProblem := inheritedProblem(task) != "" && !WaitsForUnreadableTable(task)
 		if task.GetFailures() >= failingAfter || hasProblem {
 			warnings = append(warnings, fmt.Sprintf("the purge of table %q in warehouse %s keeps failing (task %s): %s",
 				Identifier{Namespace: task.Namespace, Name: task.Name}.Path(), task.Warehouse, idText(id), task.LastError))

@@ -47,8 +47,8 @@ func listTombstones(
 	caller := newViewer(may, warehouse)
 	describe := func(key []byte, tombstone *state.Tombstone) (*Dropped, error) {
 		path := Path(tombstone.Dropped.Path)
-		if !path.Within(below) {
-			return nil, nil
+		if err := ctx.Err(); err != nil || !path.Within(below) {
+			return nil, err
 		}
 		if possible, err := caller.mightSee(TableObject, path, tombstone.Dropped.Principal); err != nil || !possible {
 			return nil, err
@@ -64,8 +64,10 @@ func listTombstones(
 		if err := state.Decode(value, tombstone); err != nil || value.Revision < created {
 			return nil, err
 		}
-		d, err := describe(key, tombstone)
-		failed = cmp.Or(failed, err, ctx.Err())
+		var d *Dropped
+		if failed == nil {
+			d, failed = describe(key, tombstone)
+		}
 		if d == nil || failed != nil {
 			return nil, failed
 		}

@@ -3,13 +3,14 @@ package catalog
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"math"
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -77,71 +78,48 @@ func DeletionIsHeld(v *state.View, warehouse string) (bool, error) {
 	return false, nil
 }
 
-// ListHeldPurges returns one page of the tables at or below a path whose purge has begun, and waits because of another table.
-func (h *History) ListHeldPurges(
-	ctx context.Context, read ledger.Read, warehouse string, below Path, page ledger.Page, may Permissions,
-) (list []*Dropped, next string, err error) {
-	v, wh, err := h.viewOf(ctx, read, warehouse)
-	if err != nil {
-		return nil, "", err
-	}
-	defer v.Close()
-	if isIdle, err := v.Empty(state.TasksDue(state.TaskKindPurge)); isIdle && err == nil {
-		return nil, "", nil
-	}
-	isHeld, err := DeletionIsHeld(v, wh.Name)
-	if err != nil {
-		return nil, "", err
-	}
-	holds := map[string]deletion.Hold{} // by the table's id
-	list, next, err = listTombstones(ctx, v, wh.Name, below, page, may, func(tombstone *state.Tombstone) (bool, error) {
-		if len(tombstone.TaskId) == 0 {
-			return false, nil
-		}
-		task, _, exists, err := v.Task(tombstone.TaskId)
-		if err != nil {
-			return false, ledger.Unreadable(err)
-		}
-		if !exists || task.FinishedMs != 0 {
-			return false, nil
-		}
-		hold := deletion.Hold{Code: deletion.OtherTable, Reason: inheritedProblem(task)}
-		if isHeld || task.GetPurge().GetHeld() {
-			hold = deletion.Hold{Code: deletion.UnreadableTable, Reason: UnreadableHold}
-		}
-		holds[idText(tombstone.Dropped.Id)] = hold
-		return hold.Reason != "", nil
-	})
-	for _, d := range list {
-		d.Purge, d.Purging, d.Until = true, true, d.At
-		d.Hold, d.HoldCode = holds[d.ID].Reason, holds[d.ID].Code
-	}
-	return list, next, err
-}
-
-// ReleaseHold ends the hold of an unreadable table that FindDropped or FindEnded has returned. The search gives up on the snapshots that it could not
-// read. The table's files, its recorded claims and its undrop stay.
-func (h *History) ReleaseHold(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
-	return h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error {
-		if err := ledger.RequireRelease(p.View, command.NameLabelsVersion, "The release of a hold"); err != nil { // Below it, the search would find the table again.
-			return err
-		}
-		unreadable, err := UnreadableTables(p.View, p.wh.Name)
+// ReleaseHold ends the hold of an unreadable table in the catalog. The search gives up on the snapshots that it could not read. The table's files
+// and its recorded claims stay.
+func (h *History) ReleaseHold(ctx context.Context, ch ledger.Change, warehouse string, path Path) (uint64, error) {
+	res, err := h.transact(ctx, ch, warehouse, func(_ context.Context, p *plan) error {
+		e, err := tables.find(p.View, p.wh.Name, path.Identifier())
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(unreadable, func(t *Unsearched) bool { return bytes.Equal(t.Record.Id, o.dropped.Id) })
-		if i < 0 {
-			return ledger.Refuse(ledger.KindUnprocessable, "Table %s holds no deletion; floeberg cluster status names the tables that do", path)
-		}
-		key := state.UnsearchedKey(p.wh.Name, o.dropped.Id)
-		p.Require(command.KeyUnchanged(o.key, o.revision), command.KeyUnchanged(key, unreadable[i].KeyRevision))
-		p.Write(command.DeleteKey(key))
-		return nil
+		return p.releaseHold(e.asObject(path.Identifier()))
 	})
+	return res.Index, err
 }
 
-// ReleaseHoldCommand returns the command that ends the hold of a table that has left the catalog.
-func ReleaseHoldCommand(left *state.Dropped) string {
-	return "floeberg table release-hold " + droppedArgs(left)
+// ReleaseHoldOfDropped is like ReleaseHold, for a table that FindDropped or FindEnded has returned.
+func (h *History) ReleaseHoldOfDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
+	return h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error { return p.releaseHold(o) })
+}
+
+func (p *plan) releaseHold(o *object) error {
+	// Below this version, a hold keeps the search's revision back, so the search would find the table again.
+	if err := ledger.RequireRelease(p.View, command.NameLabelsVersion, "The release of a hold"); err != nil {
+		return err
+	}
+	unreadable, err := UnreadableTables(p.View, p.wh.Name)
+	if err != nil {
+		return err
+	}
+	id := o.record.GetId()
+	i := slices.IndexFunc(unreadable, func(t *Unsearched) bool { return bytes.Equal(t.Record.Id, id) })
+	if i < 0 {
+		return ledger.Refuse(ledger.KindUnprocessable, "Table %s holds no deletion; floeberg cluster status names the tables that do", o.path)
+	}
+	key := state.UnsearchedKey(p.wh.Name, id)
+	p.Require(command.KeyUnchanged(o.key, o.revision), command.KeyUnchanged(key, unreadable[i].KeyRevision))
+	p.Write(command.DeleteKey(key))
+	return nil
+}
+
+// ReleaseHoldCommand returns the command that ends the hold of a table.
+func ReleaseHoldCommand(warehouse string, t *Unsearched) string {
+	if t.Left != nil {
+		return "floeberg table release-hold " + droppedArgs(t.Left)
+	}
+	return fmt.Sprintf("floeberg table release-hold %s --warehouse %s", usertext.ShellWord(usertext.Dotted(t.Name.Path())), warehouse)
 }

@@ -66,10 +66,11 @@ const (
 	NotOwnFile   Code = "not-own-file"
 )
 
-// These codes are for a purge that has begun, and waits because of another table. Check does not return them; see package claims.
+// These codes are for a purge that has begun, and can't finish. Check does not return them; see package claims.
 const (
 	UnreadableTable Code = "unreadable-table"
 	OtherTable      Code = "other-table"
+	PurgeFails      Code = "purge-fails"
 )
 
 // Scope returns the extent of the holds with this code. An unknown code has TableScope, which only an operator releases.

@@ -121,7 +121,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 		err = g.finish(ctx)
 	}
 	if errors.Is(err, errDeletionHeld) && g.work.HasTombstone { // End the task, because a failing task would block registers and undrops in its directories.
-		return g.end(ctx, catalog.PurgeResult{Problem: catalog.UnreadableHold, Held: true}, (*clusterSettings).soonMs)
+		return g.end(ctx, catalog.PurgeResult{Problem: catalog.UnreadableHold, Hold: deletion.UnreadableTable}, (*clusterSettings).soonMs)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -52,6 +53,9 @@ func (g *purging) finish(ctx context.Context) error {
 		return err
 	}
 	removeEmptyFolders(ctx, g.attempt, g.store)
+	if g.again {
+		result.Hold = deletion.OtherTable
+	}
 	switch {
 	case g.again && g.others.unknown:
 		result.Problem = "all files stay, because a table that is unregistered or damaged may need them; the node's log names it; " +

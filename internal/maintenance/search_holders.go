@@ -69,22 +69,15 @@ func explainHolder(v *state.View, warehouse string, t *catalog.Unsearched) strin
 	return fmt.Sprintf("can't be read (%s), so it holds the deletion of files %s", cmp.Or(t.Failure.Cause, "the cause is not recorded"), scope)
 }
 
-// adviseOnHolder returns the commands that end the hold of a table. None of them deletes the table's files.
+// adviseOnHolder returns the ways to end the hold of a table. None of them deletes the table's files.
 func adviseOnHolder(wh *catalog.WarehouseInfo, t *catalog.Unsearched) string {
 	repair := "make the file readable"
-	if t.Left == nil {
-		repair += " or expire its snapshot"
-	}
 	if isOutside := wh.CheckInside(t.Name, t.Record.Location) != nil; isOutside {
 		parent := t.Record.Location[:strings.LastIndexByte(t.Record.Location, '/')]
 		allowed := usertext.ShellWord(strings.Join(append(slices.Clone(wh.AllowedRoots), parent), ","))
 		repair = fmt.Sprintf("allow its location with floeberg warehouse update %s --allow-locations %s", wh.Name, allowed)
 	}
-	if t.Left != nil {
-		return repair + "; or, because it has left the catalog, give up on the files that it may have taken from other tables with " + catalog.ReleaseHoldCommand(t.Left)
-	}
-	args := fmt.Sprintf("%s --warehouse %s", usertext.ShellWord(usertext.Dotted(t.Name.Path())), wh.Name)
-	return fmt.Sprintf("%s, and run floeberg table verify %s; or, if nobody needs the table, run floeberg table drop %[2]s and check the status again", repair, args)
+	return repair + "; if you can't, and the table needs no files of other tables, run " + catalog.ReleaseHoldCommand(wh.Name, t)
 }
 
 // CheckHold says whether a table holds deletion, and why. It returns "" if the table does not. If the last search has failed to read the table,
@@ -95,7 +88,7 @@ func (s *Schedule) CheckHold(ctx context.Context, read ledger.Read, warehouse st
 		warehouse, hold = tx.Warehouse.Name, ""
 		failed, err = tx.FailedSearch(id)
 		if failed != nil && !failed.Failure.Missing {
-			hold = "the table " + explainHolder(tx.View, warehouse, failed)
+			hold = "the table " + explainHolder(tx.View, warehouse, failed) + "; " + adviseOnHolder(tx.Warehouse, failed)
 		}
 		return err
 	}
@@ -105,8 +98,8 @@ func (s *Schedule) CheckHold(ctx context.Context, read ledger.Read, warehouse st
 	limited, cancel := context.WithTimeout(ctx, pastSearchTime)
 	defer cancel()
 	err := newSearch(s.Catalog, s.Ledger).again(limited, slog.New(slog.DiscardHandler), warehouse, failed)
-	if err != nil {
-		return hold, nil //nolint:nilerr // without the store or a leader, the known result still applies
+	if err != nil { // Without the store or a leader, the known result still applies.
+		return hold, nil
 	}
 	_ = s.resumePurges(limited) // The leader repeats this.
 	err = readIn(ctx, s.Ledger, s.Catalog, ledger.Read{}, warehouse, find)
@@ -182,7 +175,7 @@ func (s *Schedule) resumePurges(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !task.GetPurge().GetHeld() || task.Failures > 0 {
+		if !catalog.WaitsForUnreadableTable(task) {
 			continue
 		}
 		if _, isKnown := isHeld[task.Warehouse]; !isKnown {

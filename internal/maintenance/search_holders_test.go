@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -106,7 +107,7 @@ func TestWhichUnreadableTablesHoldDeletion(t *testing.T) {
 						l.wantHealthy()
 						return
 					}
-					l.wantProblem("deletion-held", "floeberg table verify ns.b --warehouse "+c.warehouse)
+					l.wantProblem("deletion-held", "floeberg table release-hold ns.b --warehouse "+c.warehouse)
 					if problems := healthtest.Lines(t, l.cat.History.HeldPurges); len(problems) > 0 {
 						t.Errorf("the status reports the same failure again: %v", problems)
 					}
@@ -115,8 +116,11 @@ func TestWhichUnreadableTablesHoldDeletion(t *testing.T) {
 					l.keepReviewing()
 					settle()
 					l.wantHealthy()
-					if l.exists(b.lent.data) != holds || l.exists(b.current.data) || len(l.heldPurges()) > 0 {
+					if l.exists(b.lent.data) != holds || l.exists(b.current.data) {
 						t.Errorf("a minute after the repair, the store has %v", l.files())
+					}
+					if held := l.heldPurges(); holds && (len(held) != 1 || held[0].HoldCode != deletion.OtherTable) {
+						t.Errorf("the purge keeps the borrowed file, but the held purges are %v", held)
 					}
 				})
 			})
@@ -181,7 +185,8 @@ func TestMissingFileDoesNotHideAnUnreadableOne(t *testing.T) {
 				}
 				own := l.overwrite("")
 				l.drop("t")
-				if settle(); !l.exists(own.data) {
+				settle()
+				if !l.exists(own.data) {
 					t.Errorf("snapshot %d is damaged, but the purge has run", damaged)
 				}
 			})
@@ -197,13 +202,50 @@ func TestPurgeOfTheUnreadableTableEndsItsHold(t *testing.T) {
 		l.drop("t")
 		l.keepReviewing()
 		settle()
-		l.wantProblem("deletion-held", "floeberg table drop ns.b --warehouse default")
+		l.wantProblem("deletion-held")
 		l.try(l.cat.PurgeTable(t.Context(), ledger.Change{}, "", ident("b"), false))
 		settle()
 		l.wantHealthy()
 		if l.exists(b.current.data) {
 			t.Errorf("the store still has %v", l.files())
 		}
+		if held := l.heldPurges(); len(held) != 1 || held[0].HoldCode != deletion.PurgeFails {
+			t.Errorf("the purge of the damaged table fails, but the held purges are %v", held)
+		}
+	})
+}
+
+func TestReleaseEndsTheHoldOfATableThatStillGetsCommits(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		asOther := l.withOther()
+		asOther(func() { l.write(l.overwrite("").list, []byte("damaged")) })
+		l.create("first", nil)
+		l.drop("first")
+		settle()
+		l.wantProblem("deletion-held", "floeberg table release-hold ns.other --warehouse default")
+		l.try(l.cat.History.ReleaseHold(t.Context(), ledger.Change{}, "", ident("other").Path()))
+		own := l.overwrite("")
+		asOther(func() { l.overwrite("") })
+		l.drop("t")
+		settle()
+		if l.exists(own.data) {
+			t.Errorf("the purge waits: %v", l.problems())
+		}
+	})
+}
+
+func TestCheckOfAHoldDoesNotNeedTheStore(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		b := l.newBorrower("default", false)
+		b.damage()
+		l.drop("t")
+		settle()
+		l.withFaultyStore().unavailable.Store(l.root, true)
+		hold, err := l.schedule.CheckHold(t.Context(), ledger.Read{}, "", ident("b"))
+		l.check(err)
+		l.contains(hold, "holds the deletion of files in its warehouse")
 	})
 }
 
@@ -225,7 +267,8 @@ func TestReleaseEndsTheHoldOfATableThatHasLeft(t *testing.T) {
 			l.changeWarehouse(func(w *state.Warehouse) { w.AllowedRoots = nil })
 			l.drop("t")
 			l.keepReviewing()
-			if l.trimAfter(30 * day); !l.exists(lent.data) {
+			l.trimAfter(30 * day)
+			if !l.exists(lent.data) {
 				t.Fatal("the unreadable table has lost a file")
 			}
 			l.wantProblem("deletion-held", "--allow-locations "+outside+";", "floeberg table release-hold ns.b --warehouse default --id ")
@@ -233,13 +276,13 @@ func TestReleaseEndsTheHoldOfATableThatHasLeft(t *testing.T) {
 			_, id, _ := strings.Cut(l.problems()[0], "--id ")
 			d, err := l.cat.History.FindEnded(t.Context(), "", ident("b").Path(), id, seesAll{})
 			l.check(err)
-			l.try(l.cat.History.ReleaseHold(t.Context(), ledger.Change{}, "", ident("b").Path(), d))
+			l.try(l.cat.History.ReleaseHoldOfDropped(t.Context(), ledger.Change{}, "", ident("b").Path(), d))
 			settle()
 			l.wantHealthy()
 			if l.exists(lent.data) != isRecorded || !l.exists(left.MetadataLocation) {
 				t.Errorf("the claim is recorded: %t, and the store has %v", isRecorded, l.files())
 			}
-			_, err = l.cat.History.ReleaseHold(t.Context(), ledger.Change{}, "", ident("b").Path(), d)
+			_, err = l.cat.History.ReleaseHoldOfDropped(t.Context(), ledger.Change{}, "", ident("b").Path(), d)
 			l.contains(fmt.Sprint(err), "holds no deletion")
 		})
 	}
@@ -258,7 +301,8 @@ func TestSearchedTableHoldsNothingWhenItsLocationIsRetired(t *testing.T) {
 		l.changeWarehouse(func(w *state.Warehouse) { w.AllowedRoots = nil })
 		own := l.overwrite("")
 		l.drop("t")
-		if settle(); l.exists(own.data) {
+		settle()
+		if l.exists(own.data) {
 			t.Errorf("the purge waits: %v", l.problems())
 		}
 	})
@@ -279,7 +323,8 @@ func TestFailureThatAnOlderReleaseHasRecordedIsSearchedAgain(t *testing.T) {
 	for _, isMissing := range []bool{false, true} {
 		inLake(t, func(t *testing.T, l *lake) {
 			b := l.newBorrower("default", false)
-			if b.damage(); isMissing {
+			b.damage()
+			if isMissing {
 				l.check(os.Remove(path(b.list)))
 			}
 			var id []byte
@@ -293,7 +338,8 @@ func TestFailureThatAnOlderReleaseHasRecordedIsSearchedAgain(t *testing.T) {
 			l.log.PutBytes(t, state.UnsearchedKey("default", []byte("a table that is gone")), []byte{1})
 			l.wantProblem("deletion-held", "ns.b")
 			l.drop("t")
-			if settle(); l.exists(b.current.data) == isMissing {
+			settle()
+			if l.exists(b.current.data) == isMissing {
 				t.Errorf("missing is %t, and the store has %v", isMissing, l.files())
 			}
 			l.inTx(func(tx *catalog.Tx) {
@@ -369,7 +415,8 @@ func TestPurgeAndStatusDoNotReadUnchangedTables(t *testing.T) {
 	rowsBeside := func(tables int, isHeld bool) (rows int64) {
 		inLake(t, func(t *testing.T, l *lake) {
 			b := l.newBorrower("default", false)
-			if b.damage(); !isHeld {
+			b.damage()
+			if !isHeld {
 				l.check(os.Remove(path(b.list)))
 			}
 			for i := range tables {
@@ -390,7 +437,8 @@ func TestPurgeAndStatusDoNotReadUnchangedTables(t *testing.T) {
 	}
 	for _, isHeld := range []bool{false, true} {
 		few, many := rowsBeside(3, isHeld), rowsBeside(200, isHeld)
-		if t.Logf("held %t: %d and %d rows", isHeld, few, many); many > few+few/10 {
+		t.Logf("held %t: %d and %d rows", isHeld, few, many)
+		if many > few+few/10 {
 			t.Errorf("a purge and a status read %d rows beside 3 tables, and %d beside 200", few, many)
 		}
 	}

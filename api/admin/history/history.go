@@ -22,16 +22,19 @@ type Histories interface {
 	FindEnded(ctx context.Context, warehouse string, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
 	// ListReclaimable lists the tables below a namespace that were dropped without a purge, and still have files.
 	ListReclaimable(ctx context.Context, read ledger.Read, warehouse string, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
-	// ListHeldPurges lists the tables whose purge has begun, and waits because of another table.
-	ListHeldPurges(ctx context.Context, read ledger.Read, warehouse string, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
+	// ListHeldPurges lists the tables whose purge has begun, but waits for another table or fails.
+	ListHeldPurges(
+		ctx context.Context, read ledger.Read, warehouse string, below catalog.Path, page ledger.Page, may catalog.Permissions,
+	) ([]*catalog.Dropped, string, error)
 	// Undrop brings a dropped object back.
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
 	// PurgeDropped starts the deletion of a dropped table's files now.
 	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped, force bool) (uint64, error)
 	// Changes returns the changes at and below a name, the newest first.
 	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, uint64, error)
-	// ReleaseHold ends the hold of an unreadable table that has left the catalog.
-	ReleaseHold(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped) (uint64, error)
+	// ReleaseHold ends the hold of an unreadable table, and ReleaseHoldOfDropped that of one that has left the catalog.
+	ReleaseHold(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path) (uint64, error)
+	ReleaseHoldOfDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped) (uint64, error)
 	// PlanUndo returns the plan of an undo, and Undo applies that plan.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)

@@ -6,6 +6,7 @@ import (
 	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
@@ -26,11 +27,14 @@ func (a *API) releaseHold(ctx context.Context, c *serve.Call, payload route.Body
 		return nil, err
 	}
 	if body.ID == "" {
-		return nil, serve.BadRequest("The id of the table is missing; floeberg cluster status shows it")
+		if err := c.Require(ctx, authz.OpPurge.On(route.OnNamed(c, catalog.TableObject, body.Path))); err != nil {
+			return nil, err
+		}
+		return route.NoContent(a.History.ReleaseHold(ctx, c.Change(), c.Param("warehouse"), body.Path))
 	}
 	d, err := a.findPurgeable(ctx, c, body.Path, body.ID, true)
 	if err != nil {
 		return nil, err
 	}
-	return route.NoContent(a.History.ReleaseHold(ctx, c.Change(), c.Param("warehouse"), body.Path, d))
+	return route.NoContent(a.History.ReleaseHoldOfDropped(ctx, c.Change(), c.Param("warehouse"), body.Path, d))
 }

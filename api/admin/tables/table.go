@@ -23,8 +23,8 @@ func (a *API) verifyTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 		return nil, err
 	}
 	reply, err := a.compareTable(ctx, c, files, hold)
-	if err != nil && hold != "" {
-		return nil, ledger.RefuseBecause(ledger.KindOf(err), err, "%s. Also, %s", ledger.MessageOf(err), hold)
+	if err != nil && hold != "" { // An error would make the client retry, and hide the hold.
+		return route.JSON(0, management.Verification{Problem: new(ledger.MessageOf(err)), Differences: []management.Difference{}, Hold: hold})
 	}
 	return reply, err
 }

@@ -54,7 +54,7 @@ func (r *Remote) Dropped(ctx context.Context, kind client.Kind, below client.Nam
 		func(page *management.DroppedList) []management.Dropped { return page.Dropped })
 }
 
-// HeldPurges returns the tables whose names begin with a name, and whose purge has begun but waits because of another table.
+// HeldPurges returns the tables whose names begin with a name, and whose purge has begun but waits for another table or fails.
 func (r *Remote) HeldPurges(ctx context.Context, below client.Name) ([]management.Dropped, error) {
 	list, err := AllItems(ctx, r.Client, management.OpListDropped.With(url.Values{"purging": {"true"}, "path": {PathParam(below)}}),
 		func(page *management.DroppedList) []management.Dropped { return page.Dropped })

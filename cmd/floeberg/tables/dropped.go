@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -53,14 +54,14 @@ func listDropped(ctx context.Context, r *cli.Remote, kind client.Kind, below cli
 	})
 }
 
-// explainHeldPurges prints each reason for a hold once.
+// explainHeldPurges prints each reason for a hold once, with its tables.
 func explainHeldPurges(r *cli.Remote, held []management.Dropped) {
-	printed := map[string]bool{}
+	names := map[string][]string{} // by reason
 	for _, d := range held {
-		if !printed[d.Hold] {
-			fmt.Fprintf(r.Err, "the purge of %s is on hold: %s\n", client.Name(d.Path), cli.Printable(d.Hold))
-		}
-		printed[d.Hold] = true
+		names[d.Hold] = append(names[d.Hold], client.Name(d.Path).String())
+	}
+	for _, reason := range slices.Sorted(maps.Keys(names)) {
+		fmt.Fprintln(r.Err, cli.Printable(fmt.Sprintf("the purge of %s is on hold: %s", strings.Join(names[reason], ", "), reason)))
 	}
 }
 

@@ -41,7 +41,8 @@ func TestOwnerLearnsThatAPurgeIsHeld(t *testing.T) {
 	if list := held(stranger); len(list) > 0 {
 		t.Errorf("another team sees %+v", list)
 	}
-	n.Expect(t, clitest.ExitDone, "cluster status", "table a.t in warehouse default can't be read", "floeberg table verify a.t --warehouse default")
+	n.Expect(t, clitest.ExitDone, "cluster status", "table a.t in warehouse default can't be read", "floeberg table release-hold a.t --warehouse default")
+	owner.Expect(t, clitest.ExitFailed, "table release-hold a.t --yes")
 	n.Expect(t, clitest.ExitDone, "table verify a.t", "holds the deletion of files in its warehouse", "snap-1.avro")
 
 	clitest.EditFile(t, list, func(string) string { return string(intact) })

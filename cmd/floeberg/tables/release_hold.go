@@ -13,22 +13,20 @@ import (
 
 func tableReleaseHoldCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "release-hold NAMESPACE.TABLE --id ID",
-		Short: "Let purges go on although a dropped or unregistered table can't be read",
+		Use:   "release-hold NAMESPACE.TABLE",
+		Short: "Let purges go on although a table can't be read",
 		Long: `An unreadable table holds the deletion of files, because it may use files of other tables.
-This command ends the hold of a table that has left the catalog. The table's own files stay.
-A file that it has taken from another table, as with add_files, may then be deleted with that table.`,
+This command gives up on the snapshots that can't be read, and so ends the hold. The table's
+own files stay. A file that it has taken from another table, as with add_files, may be deleted
+with that table.`,
 		Args: cli.OneArg("a table"),
 	}
-	id := cmd.Flags().String("id", "", "the table's id, from cluster status")
+	id := cmd.Flags().String("id", "", "the id of a dropped or unregistered table, from cluster status")
 	confirm := cli.YesFlag(cmd)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		name, err := cli.EntryArg(args[0])
 		if err != nil {
 			return err
-		}
-		if *id == "" {
-			return cli.Usagef("--id is required: floeberg cluster status shows it")
 		}
 		if err := confirm(fmt.Sprintf("End the hold of %s? It may lose the files that it has taken from other tables.", name)); err != nil {
 			return err
