@@ -83,6 +83,9 @@ func adviseOnHolder(wh *catalog.WarehouseInfo, t *catalog.Unsearched) string {
 // CheckHold says whether a table holds deletion, and why. It returns "" if the table does not. If the last search has failed to read the table,
 // CheckHold reads the table again, so that a repair counts at once.
 func (s *Schedule) CheckHold(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (hold string, _ error) {
+	if err := catalog.CheckIdentifier(id); err != nil {
+		return "", err
+	}
 	var failed *catalog.Unsearched
 	find := func(tx *catalog.Tx) (err error) {
 		warehouse, hold = tx.Warehouse.Name, ""
