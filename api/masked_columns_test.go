@@ -31,16 +31,50 @@ func TestColumnStaysMaskedWhileDbtChangesItsType(t *testing.T) {
 	}
 }
 
-func TestRenamedColumnOfAViewStaysMaskedAfterARebuild(t *testing.T) {
+func (f labelFixture) replaceView(name string, columns ...string) {
+	f.t.Helper()
+	f.doAs("writer", 200, "POST", inN+"/views/"+name, commitOf(
+		client.Object{"action": "add-schema", "schema": stringColumns(columns...)},
+		client.Object{"action": "add-view-version", "view-version": selectOf(-1, columns)},
+		client.Object{"action": "set-current-view-version", "view-version-id": -1}))
+}
+
+// A new column in the position of a masked one may be a rename or a replacement. Only the live view treats it as a rename.
+func TestReplacedColumnOfAViewIsNotMaskedAfterARebuild(t *testing.T) {
+	t.Parallel()
+	for name, leave := range map[string]func(labelFixture){
+		"drop": func(f labelFixture) { f.doAs("writer", 204, "DELETE", inN+"/views/v", nil) },
+		"rename": func(f labelFixture) {
+			f.doAs("writer", 204, "POST", "/v1/default/views/rename", renaming("n.v", "n.old"))
+		},
+		"dbt": func(f labelFixture) {
+			f.buildView("v__dbt_tmp", "id")
+			f.doAs("writer", 204, "POST", "/v1/default/views/rename", renaming("n.v", "n.v__dbt_backup"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newLabelFixture(t)
+			f.maskEmail()
+			f.buildView("v", "id", "email")
+			f.replaceView("v", "id", "segment")
+			leave(f)
+			f.build("v", "id", "segment", "email")
+			f.wantRead("v", "masked: 3")
+		})
+	}
+}
+
+// The label of a replaced column is copied to the new column as an ordinary label, which an owner can remove.
+func TestLabelOfAReplacedViewColumnCanBeRemoved(t *testing.T) {
 	t.Parallel()
 	f := newLabelFixture(t)
-	f.maskEmail()
 	f.buildView("v", "id", "email")
-	f.doAs("writer", 200, "POST", inN+"/views/v", commitOf(
-		client.Object{"action": "add-schema", "schema": stringColumns("id", "mail")},
-		client.Object{"action": "add-view-version", "view-version": selectOf(-1, []string{"id", "mail"})},
-		client.Object{"action": "set-current-view-version", "view-version-id": -1}))
+	f.do(204, "PATCH", "/management/v1/labels?namespace=n&view=v", secretField(2, "yes"))
+	f.replaceView("v", "id", "segment")
 	f.doAs("writer", 204, "DELETE", inN+"/views/v", nil)
-	f.build("v", "mail", "id")
-	f.wantRead("v", "masked: 1")
+	f.build("v", "id", "segment", "email")
+	f.wantRead("v", "masked: 2 3")
+	f.do(204, "PATCH", labelsAt("n.v"), secretField(2, nil))
+	f.wantRead("v", "masked: 3")
 }

@@ -13,11 +13,13 @@ import (
 // them.
 const maxRenamedColumns = 500
 
-// recordRenamedColumns finds an object's renamed columns that a mask or filter still refers to by the old name. It stores these renames with
+// recordRenamedColumns finds a table's renamed columns that a mask or filter still refers to by the old name. It stores these renames with
 // the rules, so that the rules also cover the next table or view of the same name.
+//
+// It records nothing for a view. A view's field ids are only positions, so a renamed column can't be told from a replaced one.
 func (p *plan) recordRenamedColumns(o *object) error {
 	id := o.path.Identifier()
-	if state.DbtModel(id.Name) != "" {
+	if o.kind == ViewObject || state.DbtModel(id.Name) != "" {
 		return nil
 	}
 	rules, err := p.rulesOver(id)
