@@ -25,3 +25,16 @@ type ChangeFieldLabels struct {
 	FieldID int32              `json:"field_id" doc:"The id of a column in the current schema."`
 	Labels  map[string]*string `json:"labels" schema:"additionalProperties: {maxLength: 256, type: [string, 'null']}"`
 }
+
+// VacantLabels are the labels of a name that no table or view has now. They apply to the next table or view of that name.
+type VacantLabels struct {
+	Path          []string                     `json:"path" doc:"The levels of the name."`
+	Labels        map[string]string            `json:"labels"`
+	AbsentColumns map[string]map[string]string `json:"absent_columns,omitempty" doc:"The labels of columns, by their full names in lower case."`
+}
+
+// VacantLabelsList is a page of names with their labels.
+type VacantLabelsList struct {
+	Names         []VacantLabels `json:"names"`
+	NextPageToken string         `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
+}

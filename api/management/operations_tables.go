@@ -140,6 +140,17 @@ var (
 		Returns:     "The labels.", Errors: map[int]string{404: "notFound"},
 	})
 
+	OpListVacantLabels = declare[None, VacantLabelsList](Declaration{
+		ID: "listVacantLabels", Tag: "tables", Method: http.MethodGet, Path: pathWarehouse + "/labels/vacant", Permission: "ManageLabels",
+		Summary:     "List the labels of names that no table or view has now",
+		Description: "A name keeps its labels after a drop or a rename. The list has the names whose labels the caller may show and remove.",
+		Query: []Parameter{
+			{Name: "namespace", AllowEmpty: true, Description: "Only in this namespace and below it. Its levels are separated by `%1F`."},
+			pageToken, pageSize,
+		},
+		Returns: "One page.",
+	})
+
 	OpChangeLabels = declare[ChangeLabels, None](Declaration{
 		ID: "changeLabels", Tag: "tables", Method: http.MethodPatch, Path: pathRoot + "/labels", Permission: "ManageLabels", Change: "ChangeLabels",
 		Summary: "Set and remove labels",

@@ -26,6 +26,17 @@ func LabelsIn(warehouse string) KeyRange {
 	return prefixRange(appendName([]byte{byte(SpaceLabels)}, warehouse))
 }
 
+// LabelsBelow returns the key ranges of the labels in a namespace and its descendants, down to namespaces of maxDepth levels.
+func LabelsBelow(warehouse string, namespace []string, maxDepth int) (ranges []KeyRange) {
+	if len(namespace) == 0 {
+		return []KeyRange{LabelsIn(warehouse)}
+	}
+	for depth := len(namespace); depth <= maxDepth; depth++ {
+		ranges = append(ranges, prefixRange(appendPath([]byte{byte(SpaceLabels)}, warehouse, depth+1, namespace)))
+	}
+	return ranges
+}
+
 // Labels returns the labels of a name and their revision, which is 0 if there are none.
 func (v *View) Labels(warehouse string, namespace []string, name string) (*Labels, uint64, error) {
 	rec := &Labels{}

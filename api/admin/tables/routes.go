@@ -47,6 +47,8 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpGetLabels, a.getLabels, serve.Route{Resource: onLabelled, ByBody: true}),
 		route.Bind(management.OpChangeLabels, a.changeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels)}),
 		route.Bind(management.OpRemoveLabels, a.removeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels)}),
+		// Each user of the warehouse may list. The handler authorizes each entry.
+		route.Bind(management.OpListVacantLabels, a.listVacantLabels, serve.Route{Resource: route.OnWarehouse, ByBody: true}),
 		// Each principal may search. The result only has hits that the principal may load.
 		route.Bind(management.OpSearch, a.search, serve.Route{Resource: route.OnCluster, ByBody: true}),
 	}

@@ -18,17 +18,23 @@ import (
 
 func labelCommand(connect cli.Connect, kind client.Kind) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   fmt.Sprintf("label NAMESPACE.%s [KEY=VALUE...] [KEY-...]", strings.ToUpper(string(kind))),
+		Use:   fmt.Sprintf("label [NAMESPACE.%s [KEY=VALUE...] [KEY-...]]", strings.ToUpper(string(kind))),
 		Short: fmt.Sprintf("Show or set labels of a %s or a column; KEY- removes one", kind),
 		Long: fmt.Sprintf("Show or set labels of a %s or a column; KEY- removes one.\n\n"+
-			"Labels stay with the name after a drop or a rename, until this command removes them.", kind),
+			"Labels stay with the name after a drop or a rename, until this command removes them.\n"+
+			"Without a name, or with a top-level namespace, it lists such labels, if you may manage them.", kind),
 		Example: fmt.Sprintf("  floeberg %s label sales.orders pii=yes --column email", kind),
-		Args: func(cmd *cobra.Command, args []string) error {
-			return cli.ExactArgs(max(1, len(args)), fmt.Sprintf("a %s and its new labels", kind))(cmd, args)
-		},
+		Args:    cobra.ArbitraryArgs,
 	}
 	column := cmd.Flags().String("column", "", "label this column; a field within a column has dots, as in user.email")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		namespace, lists := listedNamespace(args)
+		if lists && *column != "" {
+			return cli.Usagef("--column needs the name of a %s", kind)
+		}
+		if lists {
+			return listVacantLabels(cmd.Context(), r, kind, namespace)
+		}
 		name, err := cli.EntryArg(args[0])
 		if err != nil {
 			return err
@@ -138,7 +144,7 @@ func (l *nameLabels) keptOnColumns(change map[string]*string) (warnings []string
 func (t labelTarget) write(w io.Writer, l *nameLabels) error {
 	name := t.name.String()
 	if l.Vacant {
-		name += " (does not exist)"
+		name += vacantSuffix
 	}
 	if err := cli.WriteFields(w, []cli.Field{{string(t.kind), name}}); err != nil {
 		return err
@@ -151,7 +157,11 @@ func (t labelTarget) write(w io.Writer, l *nameLabels) error {
 }
 
 func writeLabels(w io.Writer, l *client.Labels) error {
-	var rows [][]string
+	return cli.WriteSection(w, []string{"LABEL", "VALUE", "COLUMN"}, labelRows(l))
+}
+
+// labelRows returns the key, the value and the column of each label.
+func labelRows(l *client.Labels) (rows [][]string) {
 	add := func(column string, labels map[string]string) {
 		for _, key := range slices.Sorted(maps.Keys(labels)) {
 			rows = append(rows, []string{key, labels[key], column})
@@ -161,5 +171,5 @@ func writeLabels(w io.Writer, l *client.Labels) error {
 	for _, column := range slices.Sorted(maps.Keys(l.ColumnLabels)) {
 		add(column, l.ColumnLabels[column])
 	}
-	return cli.WriteSection(w, []string{"LABEL", "VALUE", "COLUMN"}, rows)
+	return rows
 }

@@ -34,7 +34,10 @@ func TestLabelsAtATerminal(t *testing.T) {
 		{clitest.ExitDone, "view show sales.v", "owner  nansen"},
 		{clitest.ExitDone, "view label sales.v owner-", "view  sales.v"},
 		{clitest.ExitDone, "table label sales.orders", "tier   gold"},
-		{clitest.ExitUsage, "table label", "new labels"},
+		{clitest.ExitDone, "table label", "no labels of dropped or renamed"},
+		{clitest.ExitUsage, "table label sales a=b", "a dot between them"},
+		{clitest.ExitUsage, "table label pii=yes", "a dot between them"},
+		{clitest.ExitUsage, "table label sales --column email", "needs the name of a table"},
 		{clitest.ExitUsage, "table label sales.orders pii", "KEY=VALUE"},
 		{clitest.ExitFailed, "table label sales.orders a=b --column nothing", "no column nothing"},
 		{clitest.ExitFailed, "table label sales.nothing a=b", "does not exist"},
@@ -84,11 +87,16 @@ func TestLabelsOfAVacantNameAtATerminal(t *testing.T) {
 	n.Expect(t, clitest.ExitDone, "table label sales.orders tier=gold", "gold")
 	n.Expect(t, clitest.ExitDone, "table label sales.orders pii=yes --column Email", "Email")
 	n.Run(t, clitest.ExitDone, "table", "rename", "sales.orders", "sales.old")
-	n.Expect(t, clitest.ExitDone, "table label sales.orders", "sales.orders (does not exist)", "email (absent)")
+	n.Expect(t, clitest.ExitDone, "table label sales.orders", "sales.orders (does not exist now)", "email (absent)")
+	for _, line := range []string{"table label", "table label sales", "view label"} {
+		n.Expect(t, clitest.ExitDone, line, "sales.orders (does not exist now)  tier   gold", "pii    yes    email")
+	}
+	n.Expect(t, clitest.ExitDone, "table label hr", "no labels")
 	n.Expect(t, clitest.ExitDone, "table label sales.orders pii-", "column email keeps the label pii")
 	n.Expect(t, clitest.ExitFailed, "table label sales.orders a=b --column Email", "can only be removed")
 	n.Expect(t, clitest.ExitDone, "table label sales.orders pii- --column Email", "gold")
 	n.Expect(t, clitest.ExitDone, "table label sales.orders tier-", "the labels were changed, but the name is vacant")
 	n.Expect(t, clitest.ExitFailed, "table label sales.orders", "does not exist")
+	n.Expect(t, clitest.ExitDone, "table label", "no labels")
 	n.Expect(t, clitest.ExitDone, "table label sales.old", "Email")
 }
