@@ -213,6 +213,8 @@ var bodies = map[string][]string{
 	"POST /management/v1/warehouses/{warehouse}/restrictions/preview": {`{"type":"mask","path":["NS","t"],"column":"id","for":["group:none"]}`},
 	"POST /management/v1/warehouses/{warehouse}/restrictions/drop":    {`{"type":"mask","path":["NS","t"],"column":"id","for":["group:none"]}`},
 
+	"POST /management/v1/warehouses/{warehouse}/restrictions/renames/drop": {`{"path":["NS","t"],"from":"id","to":"key"}`},
+
 	"POST /management/v1/warehouses/{warehouse}/grants":        {`{"level":"own","holder":"key:ME","path":["NS"]}`, `{"level":"read","holder":"group:staff","path":["NS","v"],"kind":"table"}`},
 	"POST /management/v1/warehouses/{warehouse}/grants/revoke": {`{"level":"own","holder":"key:NS","path":["NS","t"]}`},
 }

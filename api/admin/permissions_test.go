@@ -22,7 +22,7 @@ func actionOfChange(r serve.Route) string {
 		"DropTable":       "ReleaseFolder ReleaseHold",
 		"LoadDropped":     "Undrop",
 		"ManageCluster":   "SetHistory ForgetHistory SetMaintenance",
-		"ManageGrants":    "CreateRestriction DropRestriction Grant RevokeGrant",
+		"ManageGrants":    "CreateRestriction DropRestriction DropRecordedRename Grant RevokeGrant",
 		"ManageKeys":      "CreateKey UpdateKey RotateKey RevokeKey",
 		"ManageLabels":    "ChangeLabels RemoveLabels",
 		"ManagePolicies":  "PutPolicies RollbackPolicies",

@@ -56,6 +56,8 @@ var recordedChanges = []struct {
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/adopt", "", "{}", 200, "MaintainTable table a.t"},
 	{"POST /management/v1/warehouses/{warehouse}/restrictions", "", `{"type":"filter","path":["a"],"column":"c","in":["x"]}`, 200, "CreateRestriction (filter) namespace a to column c[ for everyone]"},
 	{"POST /management/v1/warehouses/{warehouse}/restrictions/drop", "", `{"type":"filter","path":["a"],"column":"c","in":["x"]}`, 200, "DropRestriction (filter) namespace a to column c[ for everyone]"},
+	{"POST /management/v1/warehouses/{warehouse}/restrictions/renames/drop", "", `{"path":["a","t"],"from":"c","to":"d"}`,
+		404, "DropRecordedRename table a.t to column d renamed from c"},
 	{"POST /management/v1/warehouses/{warehouse}/measure", "", "{}", 200, "MeasureUsage warehouse default"},
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/register", "", `{"name":"r","metadata_location":"s3://elsewhere/x"}`, 403, "RegisterTable table a.r"},
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders", "", `{"locations":[]}`, 400, "AddFolders table a.t"},

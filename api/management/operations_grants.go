@@ -45,6 +45,23 @@ var (
 		Returns:     "The dropped restriction.",
 	})
 
+	OpListRecordedRenames = declare[None, RecordedRenameList](Declaration{
+		ID: "listRecordedRenames", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/restrictions/renames", Permission: "ShowGrants",
+		Summary: "List the recorded renames of columns on and below a name",
+		Description: "Each needs the permission ShowGrants on its name, and either ManageGrants or the permission to load it. " +
+			"Those on one name count as one entry of a page.",
+		Query:   []Parameter{grantPath, grantKind, pageToken, pageSize},
+		Returns: "One page.",
+	})
+
+	OpDropRecordedRename = declare[DropRecordedRename, DroppedRecordedRename](Declaration{
+		ID: "dropRecordedRename", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions/renames/drop",
+		Permission: "ManageGrants", Change: "DropRecordedRename",
+		Summary:     "Drop a recorded rename of a column",
+		Description: "It needs the permission on the name, and on the name of each mask and row filter that the rename extends.",
+		Returns:     "The dropped rename.",
+	})
+
 	OpListGrants = declare[None, GrantList](Declaration{
 		ID: "listGrants", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants", Permission: "GetConfig",
 		Summary:     "List the grants on, above and below a name",

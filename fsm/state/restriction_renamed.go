@@ -18,6 +18,22 @@ func (v *View) RenamedColumns(table RuleScope) (RenamedColumns, error) {
 	return rec.GetRenamed(), err
 }
 
+// Is reports whether c is the rename of the column from to the column to, in any letter case.
+func (c *RenamedColumn) Is(from, to string) bool {
+	return strings.EqualFold(c.GetFrom(), from) && strings.EqualFold(c.GetTo(), to)
+}
+
+// Extends reports whether the rename of from to to extends a rule. The rule may name that column itself, or cover it through earlier renames.
+func (renamed RenamedColumns) Extends(rule *Rule, from, to string) bool {
+	namesColumn := func(r *Rule) bool { return strings.EqualFold(r.Column, from) }
+	for i, column := range slices.Backward(renamed) {
+		if column.Is(from, to) {
+			return slices.ContainsFunc(renamed[:i].Extend(rule), namesColumn)
+		}
+	}
+	return false
+}
+
 // Extend returns the given rules, plus copies for renamed columns. Each rule is followed by one copy for each new name of its column.
 func (renamed RenamedColumns) Extend(rules ...*Rule) []*Rule {
 	if len(renamed) == 0 {

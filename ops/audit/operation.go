@@ -32,7 +32,7 @@ func Operations() []string {
 		CreateNamespace UpdateNamespace DropNamespace
 		CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable AddFolders ReleaseFolder
 		CreateView RegisterView ReplaceView RenameView DropView
-		ChangeLabels RemoveLabels CreateRestriction DropRestriction
+		ChangeLabels RemoveLabels CreateRestriction DropRestriction DropRecordedRename
 		Undrop Undo ReleaseHold SetHistory ForgetHistory
 		MaintainTable SetMaintenance MeasureUsage
 		CreateWarehouse UpdateWarehouse DeleteWarehouse

@@ -39,6 +39,11 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpDropRestriction, a.changeRestriction(true), serve.Route{
 			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: restrictionTarget,
 		}),
+		// Each user of the warehouse may list. The handler authorizes each entry.
+		route.Bind(management.OpListRecordedRenames, a.listRecordedRenames, serve.Route{Resource: route.OnWarehouse, ByBody: true}),
+		route.Bind(management.OpDropRecordedRename, a.dropRecordedRename, serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: recordedRenameTarget,
+		}),
 		route.Bind(management.OpListGrants, a.listGrants, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants)}),
 		route.Bind(management.OpGrant, a.giveGrant, serve.Route{
 			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: granted,

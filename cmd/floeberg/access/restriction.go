@@ -41,6 +41,7 @@ func FilterCommand() *cobra.Command {
 func restrictionCommand(noun, short, long string) *cobra.Command {
 	cmd, connect := cli.RemoteCommand(noun, short, long)
 	cmd.AddCommand(restrictionCreateCommand(connect, noun, long), restrictionListCommand(connect, noun), restrictionDropCommand(connect, noun))
+	cmd.AddCommand(dropRenameCommand(connect, noun))
 	return cmd
 }
 
@@ -142,6 +143,7 @@ func changeRestriction(cmd *cobra.Command, r *cli.Remote, op management.Operatio
 
 func restrictionListCommand(connect cli.Connect, noun string) *cobra.Command {
 	cmd := &cobra.Command{Use: "list [NAME]", Short: "List the " + noun + "s on, above and below a name, and the objects that they cover", Args: cli.AtMostOneArg}
+	cmd.Long = cmd.Short + ".\n\n" + listedRenamesHelp
 	kind := cmd.Flags().String("kind", "", kindUsage)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		query := url.Values{"type": {noun}, "kind": {*kind}}
@@ -164,13 +166,22 @@ func restrictionListCommand(connect cli.Connect, noun string) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		renames, err := listRecordedRenames(cmd.Context(), r, noun, query)
+		if client.IsNoEndpoint(err) {
+			warnings = append(warnings, "the list lacks the recorded renames of columns, because the node runs an older version: upgrade it")
+		} else if err != nil {
+			return err
+		}
 		defer r.Warn(warnings)
-		return r.Print(all, func(w io.Writer) (err error) {
+		return r.Print(withRenames(all, renames), func(w io.Writer) (err error) {
 			if len(all) == 0 {
 				_, err = fmt.Fprintf(w, "no %ss\n", noun)
 			}
 			for i := 0; i < len(all) && err == nil; i++ {
 				err = writeRestriction(w, "", &all[i])
+			}
+			for i := 0; i < len(renames) && err == nil; i++ {
+				err = writeRecordedRename(w, &renames[i], false)
 			}
 			return err
 		})

@@ -49,6 +49,8 @@ func argumentSources(path string) []Source {
 		return []Source{tables}
 	case "mask create", "mask list", "mask drop", "filter create", "filter list", "filter drop":
 		return []Source{names(client.KindNamespace, client.KindTable, client.KindView)}
+	case "mask drop-rename", "filter drop-rename":
+		return []Source{names(client.KindTable, client.KindView)}
 	case "table rename":
 		return []Source{tables, namespaces}
 	case "view rename":
