@@ -242,7 +242,7 @@ func (ch Change) requireIfNewOwner(c Checker, own Action, granted bool) error {
 		return err
 	}
 	if _, err = c.Require(own, ch.From, false); errors.Is(err, ErrDenied) {
-		return fmt.Errorf("%w: its new name would make you its owner; ask an owner to do this, or for the grant own on its namespace", err)
+		return fmt.Errorf("%w: its new name would make you its owner", err)
 	}
 	return err
 }

@@ -98,7 +98,7 @@ func (a *api) updateProperties(ctx context.Context, c *serve.Call) (*serve.Reply
 	}
 	if slices.ContainsFunc(append(slices.Collect(maps.Keys(req.Updates)), req.Removals...), inherit.IsNew) {
 		if err = c.Require(ctx, authz.OpChangeInherited.On(onNamespace(c))); errors.Is(err, authz.ErrDenied) {
-			err = fmt.Errorf("%w: to change a property that its tables inherit, ask an owner, or for the grant own", err)
+			err = fmt.Errorf("%w, to change a property that its tables inherit", err)
 		}
 		if err != nil {
 			return nil, err

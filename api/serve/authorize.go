@@ -24,6 +24,8 @@ type Authorizer interface {
 	// Authorize decides a request. If the parameter firm is true, a denial must be based on the current state. If Authorize then can't confirm
 	// that the node's state is current, it returns an error instead of the denial.
 	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error)
+	// DecideAssuming decides a request as if the principal also had a grant. The result is only for advice, and must never give access.
+	DecideAssuming(ctx context.Context, r authz.Request, assumed authz.Grant) (authz.Decision, error)
 	// Filter returns a listing filter for resources of the given kind directly below r.Resource. It also returns the filter's read set: the
 	// state records that the filter depends on, with their revisions.
 	Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error)

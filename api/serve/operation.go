@@ -16,7 +16,7 @@ func (c *Call) Require(ctx context.Context, change authz.Change) error {
 // RequireOfDropped is like Require for a change of the dropped object d. If d is nil, the change concerns the current object.
 func (c *Call) RequireOfDropped(ctx context.Context, change authz.Change, d *catalog.Dropped) error {
 	c.noteCheck(Check(change.Operation))
-	return change.Check(checker{ctx: ctx, call: c, audited: true, past: objectVersionOf(d)})
+	return checker{ctx: ctx, call: c, audited: true, past: objectVersionOf(d)}.check(change)
 }
 
 func objectVersionOf(d *catalog.Dropped) *catalog.ObjectVersion {
@@ -31,7 +31,7 @@ func (c *Call) Preview(ctx context.Context, change authz.Change) error {
 	if !c.Route.Change {
 		c.noteCheck(Check(change.Operation))
 	}
-	return change.Check(checker{ctx: ctx, call: c})
+	return checker{ctx: ctx, call: c}.check(change)
 }
 
 // RequireNothing is called instead of Require for a change that has no object. It checks only that the caller may connect to the

@@ -144,7 +144,7 @@ func (p permissions) RequireRetentionChange(warehouse string, path []string) err
 
 func explainRetention(err error) error {
 	if errors.Is(err, authz.ErrDenied) {
-		return fmt.Errorf("%w: to change its row retention, ask an owner, or for the grant own", err)
+		return fmt.Errorf("%w, to change its row retention", err)
 	}
 	return err
 }
@@ -189,19 +189,20 @@ func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 	may, today := checker{ctx: p.c.Request.Context(), call: p.c, past: &s.ObjectVersion}, Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
 	switch {
 	case s.Drops():
-		err = authz.OpDrop.On(today).Check(may)
+		err = may.check(authz.OpDrop.On(today))
 	case s.Undrops() || s.Renames():
-		err = authz.OpRestore.Move(today, Resource(s.Kind, s.Warehouse, catalog.LabelledName{Path: s.Then})).Check(may)
+		err = may.check(authz.OpRestore.Move(today, Resource(s.Kind, s.Warehouse, catalog.LabelledName{Path: s.Then})))
 	}
 	if err == nil && s.Reverts {
-		err = authz.OpRevert.On(today).Check(may)
+		err = may.check(authz.OpRevert.On(today))
 	}
 	if err == nil && s.ChangesInherited {
-		err = authz.OpChangeInherited.On(today).Check(may)
+		err = may.check(authz.OpChangeInherited.On(today))
 	}
 	if err == nil && s.ChangesRetention {
-		err = explainRetention(authz.OpChangeRetention.On(today).Check(may))
+		err = explainRetention(may.check(authz.OpChangeRetention.On(today)))
 	}
+	err = p.c.withGrantAdvice(may.ctx, err)
 	var denial *authz.Denial
 	switch {
 	case errors.As(err, &denial): // err may add advice to the denial

@@ -44,6 +44,7 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 		rep, err := s.respondAndRecord(g, c)
 		c.setAge(g.Writer.Header())
 		if err != nil {
+			err = c.withGrantAdvice(g.Request.Context(), err)
 			middleware.Fail(g, c.protectCommittedFiles(g.Request.Context(), err))
 			return
 		}
