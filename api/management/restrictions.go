@@ -124,6 +124,8 @@ type RestrictionChange struct {
 	Unchanged   bool        `json:"unchanged" doc:"The restriction existed before."`
 	Updated     bool        `json:"updated,omitempty" doc:"The restriction existed before, and only allow_definer_views or nested was set."`
 	Warnings    []string    `json:"warnings"`
+
+	NoSharedTrino bool `json:"no_shared_trino,omitempty" doc:"There is no shared Trino through which restricted users could read."`
 }
 
 // RestrictionList is a page of masks and filters.

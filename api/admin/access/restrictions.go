@@ -78,9 +78,10 @@ func (a *API) restrictionRequest(ctx context.Context, c *serve.Call, payload rou
 	}, err
 }
 
-func restrictionReply(res *rule.Result) (*route.Reply[management.RestrictionChange], error) {
+func (a *API) restrictionReply(res *rule.Result) (*route.Reply[management.RestrictionChange], error) {
 	return route.JSON(res.Index, management.RestrictionChange{
 		Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Updated: res.Updated, Warnings: append([]string{}, res.Warnings...),
+		NoSharedTrino: !a.Grants.SharedTrino,
 	})
 }
 
@@ -106,7 +107,7 @@ func (a *API) changeRestriction(drops bool) route.Handler[management.ChangeRestr
 		// The values of a filter are table data, which must never be written to the audit log.
 		column := res.Rule.Record.Column
 		c.Target().To = &audit.Resource{Kind: audit.KindColumn, Name: column, Rule: strings.TrimPrefix(res.Rule.Summary(false), column+" ")}
-		return restrictionReply(res)
+		return a.restrictionReply(res)
 	}
 }
 
@@ -124,7 +125,7 @@ func (a *API) previewRestriction(
 	if err != nil {
 		return nil, err
 	}
-	return restrictionReply(res)
+	return a.restrictionReply(res)
 }
 
 func (a *API) listRestrictions(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.RestrictionList], error) {

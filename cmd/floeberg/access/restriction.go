@@ -87,12 +87,14 @@ func restrictionCreateCommand(connect cli.Connect, noun, long string) *cobra.Com
 	}
 	cmd := &cobra.Command{
 		Use: use, Short: "Create a " + noun + " on a namespace, table or view", Args: cli.OneArg("a namespace, table or view"),
-		Long: long + "\n\n" + defaults + "\nTo change a " + noun + ", create the new one and then drop the old one.",
+		Long: long + "\n\n" + defaults + "\nTo change a " + noun + ", create the new one and then drop the old one." +
+			"\nWithout a shared Trino, it names the keys that lose access, and asks at a terminal.",
 	}
 	req := restrictionFlags(cmd, noun)
 	cmd.Flags().BoolVar(&req.AllowDefinerViews, "allow-definer-views", false, "let views that Trino runs as their creator read the tables; they can reveal the hidden data")
 	cmd.Flags().StringVar(&req.ID, "id", "", "instead of the other flags: an existing "+noun+" to create again, with the current defaults")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show the affected tables, views and keys")
+	confirm := cli.AskAtTerminal(cmd)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		if req.Column == "" && req.ID == "" {
 			return cli.Usagef("--column is missing")
@@ -102,6 +104,9 @@ func restrictionCreateCommand(connect cli.Connect, noun, long string) *cobra.Com
 		}
 		if *dryRun {
 			return changeRestriction(cmd, r, management.OpPreviewRestriction, args[0], req, "would create ", "would update ")
+		}
+		if err := confirmWithoutTrino(cmd, r, args[0], *req, confirm); err != nil {
+			return err
 		}
 		return changeRestriction(cmd, r, management.OpCreateRestriction, args[0], req, "created ", "updated ")
 	})
