@@ -20,6 +20,9 @@ func parseGroups(field func(*Config) *map[string][]string, example string) func(
 			before = item
 			// Split at the last "=", because a name may contain any character, including "=". For example, Keycloak's group names are paths.
 			at := strings.LastIndexByte(item, '=')
+			if at >= 1 && strings.Contains(item[at+1:], " ") {
+				return fmt.Errorf(`expected NAME=GROUP without spaces around "=" or in GROUP, such as %s`, example)
+			}
 			if at < 1 || at == len(item)-1 || oneWord(item[at+1:]) != nil {
 				return fmt.Errorf("expected NAME=GROUP, such as %s", example)
 			}

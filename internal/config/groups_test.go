@@ -1,6 +1,7 @@
 package config_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -23,6 +24,16 @@ func TestGroupsWithCommas(t *testing.T) {
 		}
 		if diff := cmp.Diff(want, cfg.OIDC.GroupsMap); diff != "" {
 			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
+
+func TestRefusalOfAGroupsMapNamesTheSpace(t *testing.T) {
+	t.Parallel()
+	for _, value := range []string{"a = admin", "a= admin", "a=lake admins"} {
+		_, err := load(t, config.Sources{Flags: map[string]string{"oidc-groups-map": value}})
+		if err == nil || !strings.Contains(err.Error(), "without spaces") {
+			t.Errorf("%q: %v", value, err)
 		}
 	}
 }

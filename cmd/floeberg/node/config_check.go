@@ -48,7 +48,7 @@ also in the ways that clients do.`,
 		if err != nil {
 			return listProblems(cmd.ErrOrStderr(), files, err)
 		}
-		found := check.Certificate(cfg, check.HAProxyFile)
+		found := slices.Concat(check.Certificate(cfg, check.HAProxyFile), check.GroupMaps(cfg))
 		if from.File() == config.InstalledFile {
 			found = append(found, check.Readable(cmd.Context(), config.ServiceUser, append(cfg.Paths(), config.InstalledFile))...)
 		}

@@ -34,6 +34,11 @@ func Change(ctx context.Context, cfg *config.Config, changed []string) (found []
 			found = append(found, Finding{Subject: "proxy-cert", Problem: err.Error()})
 		}
 	}
+	for _, f := range GroupMaps(cfg) {
+		if concerns(f.Subject) {
+			found = append(found, f)
+		}
+	}
 	return found
 }
 
