@@ -115,7 +115,7 @@ func auditList(cmd *cobra.Command, r *cli.Remote, query url.Values, limit int) e
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(missing)) {
-		fmt.Fprintf(r.Err, "node %s did not respond, so its records are missing: %s\n", node, missing[node])
+		fmt.Fprintf(r.Err, "node %s did not respond, so its records are missing: %s\n", node, cli.Printable(missing[node]))
 	}
 	if len(list) == 0 {
 		result := "no record matches"
@@ -125,7 +125,7 @@ func auditList(cmd *cobra.Command, r *cli.Remote, query url.Values, limit int) e
 		fmt.Fprintln(r.Err, result)
 	}
 	for _, warning := range warnings {
-		fmt.Fprintln(r.Err, "note:", warning)
+		fmt.Fprintln(r.Err, "note:", cli.Printable(warning))
 	}
 	return r.Print(list, func(w io.Writer) error {
 		rows := cli.RowsOf(list, func(r *management.AuditRecord) []string { return auditRow(r, defaultWarehouse) })

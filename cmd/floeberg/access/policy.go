@@ -121,7 +121,7 @@ func policyTitle(v *management.PolicyVersion) string {
 	if !v.InForce {
 		title += ", not in force"
 	}
-	return title
+	return cli.Printable(title)
 }
 
 // termsFlags adds the flags that "policy put" and "policy rollback" share.
@@ -300,7 +300,7 @@ func problemLines(file, level string, problems []management.PolicyProblem) strin
 		if p.Policy != nil {
 			policy = "policy " + strconv.Quote(*p.Policy) + ": "
 		}
-		fmt.Fprintf(&lines, "%s: %s%s%s\n", place, level, policy, cli.Printable(p.Message))
+		fmt.Fprintf(&lines, "%s: %s%s%s\n", cli.Printable(place), level, policy, cli.Printable(p.Message))
 	}
 	return lines.String()
 }

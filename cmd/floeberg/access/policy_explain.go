@@ -122,7 +122,7 @@ func policyResource(written, warehouse string) (management.PolicyResource, error
 }
 
 func writeExplanation(w io.Writer, e *management.PolicyExplanation) error {
-	if _, err := fmt.Fprintln(w, e.Reason); err != nil {
+	if _, err := fmt.Fprintln(w, cli.Printable(e.Reason)); err != nil {
 		return err
 	}
 	versions := "cluster " + cli.NumberText(e.ClusterVersion)
@@ -181,10 +181,10 @@ func writeRestrictions(w io.Writer, e *management.PolicyExplanation) error {
 	}
 	switch {
 	case e.RestrictionProblem != nil:
-		_, err := fmt.Fprintf(w, "\nthe table can't be loaded: %s\n", *e.RestrictionProblem)
+		_, err := fmt.Fprintf(w, "\nthe table can't be loaded: %s\n", cli.Printable(*e.RestrictionProblem))
 		return err
 	case e.ReadRestrictions != nil:
-		_, err := fmt.Fprintf(w, "\nreaders of the table must apply: %s\n", *e.ReadRestrictions)
+		_, err := fmt.Fprintf(w, "\nreaders of the table must apply: %s\n", cli.Printable(string(*e.ReadRestrictions)))
 		return err
 	}
 	return nil

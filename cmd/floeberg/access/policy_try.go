@@ -50,7 +50,7 @@ func (p *policySet) try(ctx context.Context, body management.TryPolicies) (*mana
 		fmt.Fprintf(p.Err, "%d decisions were skipped, because the audit log has shortened their names or groups\n", trial.Incomplete)
 	}
 	for _, node := range trial.Missing {
-		fmt.Fprintf(p.Err, "the records of node %s are missing: %s\n", node.Node, node.Reason)
+		fmt.Fprintf(p.Err, "the records of node %s are missing: %s\n", node.Node, cli.Printable(node.Reason))
 	}
 	return trial, nil
 }

@@ -28,7 +28,11 @@ func YesFlag(cmd *cobra.Command) func(prompt string) error {
 		if !IsTerminal(cmd.InOrStdin()) {
 			return AsUsage(errNoTerminal)
 		}
-		fmt.Fprint(cmd.ErrOrStderr(), prompt+" [y/N] ")
+		lines := strings.Split(prompt, "\n")
+		for i, line := range lines {
+			lines[i] = Printable(line)
+		}
+		fmt.Fprint(cmd.ErrOrStderr(), strings.Join(lines, "\n")+" [y/N] ")
 		input, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 		if err != nil {
 			return fmt.Errorf("%w: %w", errNotConfirmed, err)

@@ -28,7 +28,7 @@ func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
 	if warehouse := cmd.Flag("warehouse"); warehouse != nil && warehouse.Changed {
 		line += " --warehouse " + ShellWord(warehouse.Value.String())
 	}
-	return line
+	return Printable(line)
 }
 
 // withWayBack adds a hint to a "not found" error. The hint says that the object was renamed, was dropped, or is a view instead of a table.
@@ -49,7 +49,7 @@ func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error
 	}
 	if kind == client.KindTable && len(name) > 1 {
 		if _, missing := r.View(ctx, name); missing == nil {
-			return fmt.Errorf("%w; it is a view, see: %s", err, Printable(CommandOn(cmd, "view show", name)))
+			return fmt.Errorf("%w; it is a view, see: %s", err, CommandOn(cmd, "view show", name))
 		}
 	}
 	return err

@@ -103,7 +103,7 @@ func printChoices(cmd *cobra.Command, r *cli.Remote, args []string, err error) (
 	line := retryLine(cmd, args, "cluster-id")
 	for _, word := range strings.Fields(err.Error()) {
 		if strings.HasPrefix(word, "--cluster-id=") {
-			fmt.Fprintln(r.Err, line, word)
+			fmt.Fprintln(r.Err, line, cli.Printable(word))
 			printed = true
 		}
 	}

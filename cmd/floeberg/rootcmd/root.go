@@ -50,7 +50,7 @@ func Run(ctx context.Context, build Build, args []string, stdout, stderr io.Writ
 		return exitDone
 	}
 	err = withRightCommand(cmd, err)
-	fmt.Fprintln(stderr, "floeberg: "+strings.ReplaceAll(withLookalike(err.Error(), args), "\n", "; "))
+	fmt.Fprintln(stderr, "floeberg: "+cli.Printable(strings.ReplaceAll(withLookalike(err.Error(), args), "\n", "; ")))
 	var usage *cli.UsageError
 	var problem *config.Problem
 	switch {

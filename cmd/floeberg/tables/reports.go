@@ -77,7 +77,7 @@ func getReports(ctx context.Context, r *cli.Remote, name client.Name) ([]report,
 		return nil, errors.Join(silent...)
 	}
 	for _, err := range silent {
-		fmt.Fprintf(r.Err, "no response: %v\n", err)
+		fmt.Fprintf(r.Err, "no response: %s\n", cli.Printable(err.Error()))
 	}
 	slices.SortStableFunc(list, func(a, b report) int { return b.ReceivedAt.Compare(a.ReceivedAt) })
 	return list, nil

@@ -126,7 +126,7 @@ func (u *undropping) each(ctx context.Context, top management.Undrop, below []ma
 	for _, d := range below {
 		err := u.one(ctx, management.Undrop{Kind: d.Kind, Path: d.Path, ID: d.ID, As: slices.Concat(top.As, d.Path[len(top.Path):])})
 		if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Status < 500 {
-			fmt.Fprintf(u.Err, "%s %s stays dropped: %s\n", d.Kind, client.Name(d.Path), cli.Printable(refusal.Message))
+			fmt.Fprintf(u.Err, "%s %s stays dropped: %s\n", d.Kind, cli.Printable(client.Name(d.Path).String()), cli.Printable(refusal.Message))
 			refused++
 		} else if err != nil {
 			return err
