@@ -174,6 +174,12 @@ func TestRefusedRecovery(t *testing.T) {
 	if _, _, err := recovery.Inspect([]string{dir, other}, "test", nowhere); !errors.Is(err, recovery.ErrOtherCluster) || !strings.Contains(err.Error(), other) {
 		t.Errorf("folders of two clusters: %v", err)
 	}
+	if err := os.Symlink(".", filepath.Join(other, datadir.Raft, "loop")); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := recovery.Inspect([]string{other}, "test", nowhere); err == nil || !strings.Contains(err.Error(), "remove the symbolic link") {
+		t.Errorf("a loop of symbolic links: %v", err)
+	}
 	// Old versions did not write the file node-id, which names the node that owns the data directory.
 	if err := os.Remove(filepath.Join(dir, "node-id")); err != nil {
 		t.Fatal(err)

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -16,12 +17,20 @@ import (
 var immutable = []string{".sst", ".blob", ".bin"}
 
 // copyTree makes a working copy of a directory. It creates symbolic links to the immutable files instead of copying them. It does
-// nothing if the directory is missing.
-func copyTree(from, to string) error {
-	entries, err := os.ReadDir(from)
+// nothing if the directory is missing. It follows symbolic links, and refuses one that leads back to the directory's parents.
+func copyTree(from, to string, parents ...fs.FileInfo) error {
+	self, err := os.Stat(from)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(parents, func(parent fs.FileInfo) bool { return os.SameFile(parent, self) }) {
+		return fmt.Errorf("%s leads back to a directory above it: remove the symbolic link that makes this loop", from)
+	}
+	parents = append(slices.Clip(parents), self)
+	entries, err := os.ReadDir(from)
 	if err != nil {
 		return err
 	}
@@ -35,7 +44,7 @@ func copyTree(from, to string) error {
 		case err != nil:
 		case entry.Name() == datadir.LostAndFound:
 		case info.IsDir():
-			err = copyTree(source, target)
+			err = copyTree(source, target, parents...)
 		case slices.Contains(immutable, filepath.Ext(source)):
 			err = os.Symlink(source, target)
 		case info.Mode().IsRegular():

@@ -14,7 +14,7 @@ func expandDirectories(paths []string) (files []string, _ error) {
 			files = append(files, path)
 			continue
 		}
-		found, err := tomlFiles(path)
+		found, err := directoryWalk{}.tomlFiles(path)
 		if err != nil {
 			return nil, err
 		}
@@ -26,9 +26,25 @@ func expandDirectories(paths []string) (files []string, _ error) {
 	return files, nil
 }
 
+// directoryWalk records the directories that a walk has entered, by their paths without symbolic links. The value is true once the walk
+// has left the directory.
+type directoryWalk map[string]bool
+
 // tomlFiles returns the TOML files below a directory, skipping hidden files and directories. Unlike filepath.WalkDir it follows
-// symbolic links, because skipping a linked directory could leave out a team's masks.
-func tomlFiles(directory string) (files []string, _ error) {
+// symbolic links, because skipping a linked directory could leave out a team's masks. It reads each directory once, and refuses a loop.
+func (w directoryWalk) tomlFiles(directory string) (files []string, _ error) {
+	resolved, err := resolvePath(directory)
+	if err != nil {
+		return nil, err
+	}
+	finished, entered := w[resolved]
+	if finished {
+		return nil, nil
+	}
+	if entered {
+		return nil, fmt.Errorf("%s leads back to %s: remove the symbolic link that makes this loop", directory, resolved)
+	}
+	w[resolved] = false
 	entries, err := os.ReadDir(directory)
 	if err != nil {
 		return nil, err
@@ -38,7 +54,7 @@ func tomlFiles(directory string) (files []string, _ error) {
 		switch {
 		case strings.HasPrefix(entry.Name(), "."):
 		case isDirectory(path):
-			below, err := tomlFiles(path)
+			below, err := w.tomlFiles(path)
 			if err != nil {
 				return nil, err
 			}
@@ -47,7 +63,17 @@ func tomlFiles(directory string) (files []string, _ error) {
 			files = append(files, path)
 		}
 	}
+	w[resolved] = true
 	return files, nil
+}
+
+// resolvePath returns an absolute path without symbolic links.
+func resolvePath(path string) (string, error) {
+	absolute, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(absolute)
 }
 
 func isDirectory(path string) bool {
