@@ -20,7 +20,7 @@ const (
 	// purge dropped tables. These properties can cause the deletion of files in all tables below the namespace, including hidden tables. So the
 	// operation needs ActionLoadDropped, as OpPurge does.
 	OpChangeInherited Operation = "change inherited properties of"
-	// OpChangeRetention is checked if a commit or a table creation changes the row retention. It needs unrestricted
+	// OpChangeRetention is checked if a new version of a table changes the row retention. It needs unrestricted
 	// read access, because a preview of the retention reveals the table's partitions and counts.
 	OpChangeRetention Operation = "change the row retention of"
 	// OpRemoveSchemas is checked if a commit removes old schemas. Masks need those schemas to follow a renamed column.

@@ -49,7 +49,7 @@ func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch ite
 	}
 	a := &appendPlan{plan: p, cached: q.lists, files: files, table: base, lists: make(map[int64]*manifest.List)}
 	d := &draft{
-		id: id, event: "table.commit", base: base, before: iceberg.MetadataVersion(e.record.MetadataLocation),
+		id: id, route: byCommit, event: "table.commit", base: base, before: iceberg.MetadataVersion(e.record.MetadataLocation),
 		record: nextRecord(e, base),
 	}
 	var combined []*pendingAppend

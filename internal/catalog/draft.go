@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -17,13 +16,18 @@ import (
 // draft is a table's next version before its metadata file is written. The preconditions for storing the draft are already in the plan.
 type draft struct {
 	id      Identifier
+	route   route
 	event   string // kind of the event to record
 	record  *state.Table
-	base    *iceberg.Table // nil for a new table
+	base    *iceberg.Table // nil for a new table, and if a register replaces an unreadable one
 	table   *iceberg.Table
 	changes iceberg.Changes
 	before  int // version of the last metadata file, or -1 if there is none
 
+	// updates are those of a commit.
+	updates []iceberg.Update
+	// replaced is the table that a register overwrites, or nil. base is then that table without its snapshots, and may have another UUID.
+	replaced *tableEntry
 	// byMaintenance is true for a commit of package maintenance that changes no row.
 	byMaintenance bool
 	// emptied is the empty snapshot that an undo adds, or nil.
@@ -40,19 +44,16 @@ func nextRecord(e *tableEntry, t *iceberg.Table) *state.Table {
 	return rec
 }
 
-// check refuses a draft that must not be written.
-func (p *plan) check(d *draft) error {
-	if err := checkFormatVersion(p.wh, d); err != nil {
-		return err
-	}
-	if err := p.resolveProperties(d); err != nil {
-		return err
-	}
-	return p.checkMetadataFolder(d)
+// replacesItself reports whether a register overwrites a table with another version of the same table.
+func (d *draft) replacesItself() bool {
+	return d.replaced != nil && d.replaced.record.Uuid == d.record.Uuid
 }
 
+// changesSchemas reports whether the draft has other schemas than its base, or no base.
+func (d *draft) changesSchemas() bool { return d.base == nil || !d.table.SameSchemas(d.base) }
+
 // write writes a draft's metadata file. It does not change the plan, so several drafts can be written at once.
-func (p *plan) write(ctx context.Context, d *draft) error {
+func (p *plan) write(ctx context.Context, d checkedDraft) error {
 	if d.emptied != nil {
 		if err := p.core.files.WriteEmptyList(ctx, p.wh.Name, d.table, d.emptied); err != nil {
 			return err
@@ -74,50 +75,25 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 }
 
 // add adds a draft to the plan as the table's next version. The draft's metadata file must already be written.
-func (p *plan) add(d *draft) error {
+func (p *plan) add(d checkedDraft) error {
 	p.OnAbandoned(func() { p.core.files.Discard(p.wh.Name, d.record.MetadataLocation) })
 	metadata.WriteParts(p.Plan, d.record.Id, d.table, d.changes)
 	p.requestTimeRepair(d.table)
-	p.discardSuperseded(d)
+	p.discardSuperseded(d.draft)
 	return p.putTable(d)
-}
-
-// checkFormatVersion refuses a new or upgraded table whose format version the warehouse does not allow.
-func checkFormatVersion(wh *WarehouseInfo, d *draft) error {
-	version, allowed := d.table.FormatVersion(), int(wh.MaxFormatVersion)
-	if allowed == 0 || version <= allowed || d.base != nil && d.base.FormatVersion() == version {
-		return nil
-	}
-	return ledger.Refuse(ledger.KindInvalid, "Invalid format version %d: warehouse %s allows tables up to version %d", version, wh.Name, allowed)
-}
-
-// checkMetadataFolder refuses a draft if its metadata path lies in the location of another table or view. A table can already have such a
-// path, because older releases allowed it at registration.
-func (p *plan) checkMetadataFolder(d *draft) error {
-	path, _ := d.table.Property(metadata.PropPath)
-	if path == "" {
-		return nil
-	}
-	folder, err := p.wh.Confine(path)
-	if err == nil && !folders.Contains(d.record.Location, folder) {
-		err = p.folders.RequireUnclaimed(folder+"/file", d.record.Id, func(*state.LocationOwner) bool { return true })
-	}
-	if err != nil {
-		return folders.InField(metadata.PropPath, err)
-	}
-	return nil
 }
 
 // storeOne checks a draft, writes its metadata file, and adds the draft to the plan as the table's next version. The returned Table is
 // complete only once the plan is applied.
 func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
-	if err := p.check(d); err != nil {
+	checked, err := p.check(ctx, d)
+	if err != nil {
 		return nil, err
 	}
-	if err := p.write(ctx, d); err != nil {
+	if err := p.write(ctx, checked); err != nil {
 		return nil, err
 	}
-	if err := p.add(d); err != nil {
+	if err := p.add(checked); err != nil {
 		return nil, err
 	}
 	t := p.result(d)
@@ -128,7 +104,7 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 }
 
 // putTable adds the record and the event of a table's new version.
-func (p *plan) putTable(d *draft) error {
+func (p *plan) putTable(d checkedDraft) error {
 	rec := d.record
 	if now := p.nowMs(); ledger.InFuture(rec.CreatedMs, now) { // Maintenance compares CreatedMs with file times.
 		rec.CreatedMs = now

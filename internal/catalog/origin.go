@@ -45,7 +45,7 @@ func (c *Catalog) LoadOrigin(ctx context.Context, read ledger.Read, warehouse st
 	return origin, v.Index, err
 }
 
-func (c *Catalog) tableOrigin(v *state.View, wh *WarehouseInfo, id Identifier) (Origin, error) {
+func (c *core) tableOrigin(v *state.View, wh *WarehouseInfo, id Identifier) (Origin, error) {
 	e, err := tables.find(v, wh.Name, id)
 	if err != nil {
 		return Origin{}, err

@@ -54,18 +54,6 @@ func (p *plan) commitEnv(id Identifier, rec *state.Table) (env iceberg.Env, err 
 	return env, err
 }
 
-// resolveProperties sets d.properties to the levels from which the draft's table gets its properties. It also refuses invalid property values
-// from a client. An undo may bring back any value.
-func (p *plan) resolveProperties(d *draft) (err error) {
-	if err := p.checkRetention(d); err != nil {
-		return err
-	}
-	if d.properties, err = p.chain(d.id.Namespace, d.table); err != nil || d.event == "table.undo" {
-		return err
-	}
-	return d.properties.Check(p.View, inherit.SetIn(d.base, d.table))
-}
-
 // passDown validates the properties that a request has set on a namespace. It also marks them in the namespace's record, so that the
 // namespace's tables inherit them.
 func (p *plan) passDown(rec *state.Namespace, updates map[string]string) error {

@@ -96,23 +96,6 @@ func columnsOf(o hasSchemaHistory) func() ([]string, error) {
 	}
 }
 
-// protectViewColumns ensures that masks, filters and labels still apply to the same columns when a view gets a new
-// version and its old versions expire.
-func (p *plan) protectViewColumns(id Identifier, base, next *iceberg.View) error {
-	if unexpired := next.WithSchemasOf(base); unexpired != nil {
-		if err := p.checkRulesStay(id, unexpired, next); err != nil {
-			return err
-		}
-		next = unexpired
-	}
-	// A view's field ids are only column positions and are not stable across versions, so handle each version
-	// separately.
-	if err := p.followColumns(id, base, base); err != nil {
-		return err
-	}
-	return p.followColumns(id, next, next)
-}
-
 // checkRulesStay refuses a change that would lift a mask or filter by removing old schemas. A rule may refer to a column's former
 // name, which only those schemas record. The change is allowed if the column's new name has the same rule.
 func (p *plan) checkRulesStay(id Identifier, base, next hasSchemaHistory) error {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -90,42 +89,14 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	case changes.Empty:
 		return nil, nil
 	}
-	if err := checkGrowth(ctx, base, t, req.Updates); err != nil {
-		return nil, err
-	}
-	if err := p.protectColumns(req.Identifier, base, t, ups); err != nil {
-		return nil, err
-	}
 	rec := nextRecord(e, t)
 	if err := p.foldersOf(req.Identifier, rec).Change(base.Paths(), t); err != nil {
 		return nil, err
 	}
 	return &draft{
-		id: req.Identifier, event: "table.commit", record: rec, base: base, table: t, changes: changes,
+		id: req.Identifier, route: byCommit, event: "table.commit", record: rec, base: base, table: t, changes: changes, updates: req.Updates,
 		before: iceberg.MetadataVersion(e.record.MetadataLocation),
 	}, nil
-}
-
-// protectColumns ensures that masks, filters and labels still apply to the same columns after a commit changes the
-// schemas.
-func (p *plan) protectColumns(id Identifier, base, next *iceberg.Table, ups []iceberg.Update) error {
-	has := func(actions ...string) bool {
-		return slices.ContainsFunc(ups, func(u iceberg.Update) bool { return slices.Contains(actions, u.Action()) })
-	}
-	if !has("add-schema", "set-current-schema", "remove-schemas") {
-		return nil
-	}
-	if has("remove-schemas") {
-		if err := p.checkRulesStay(id, base, next); err != nil {
-			return err
-		}
-	}
-	if has("add-schema") {
-		if err := p.requireUsable(id, TableObject, next); err != nil {
-			return err
-		}
-	}
-	return p.followColumns(id, base, next)
 }
 
 // keepTable returns the table's current version as the response to a commit that changes nothing.
@@ -169,17 +140,6 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 		return nil, metadata.Refusal(err)
 	}
 	return p.draftCreate(req.Identifier, t)
-}
-
-// checkGrowth refuses a commit that makes a table's metadata too large to change again within the memory limit of a request. Otherwise
-// a series of small commits could make the table unchangeable. The memory estimate ignores snapshots, so an append to an existing
-// branch is not refused for its snapshot. Old schemas count with their full cost only if the commit changes the schema.
-func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Update) error {
-	if cost := t.ChangeCost(ups); budget.Of(ctx).Check(cost) != nil && cost > base.ChangeCost(ups) {
-		return ledger.Refuse(ledger.KindTooLarge, "The table would have too many schemas, properties or references: a change of it would need %d MB, and --memory-mb leaves %d MB "+
-			"for one request; raise that setting, or first remove old schemas (the update remove-schemas), properties or references", (cost+1<<20-1)>>20, budget.Of(ctx).Limit()>>20)
-	}
-	return nil
 }
 
 // loadAppended loads a table from a state that includes the append at a log index.

@@ -73,11 +73,12 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 // refuse. It creates the metadata folder if the store has folders. It writes nothing to the state, except the response
 // to a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
-	d, err := p.core.trial(p.View, p.wh).as(p.may).draftCreate(req.Identifier, t)
-	if err == nil {
-		err = p.resolveProperties(d)
-	}
+	trial := p.core.trial(p.View, p.wh).as(p.may)
+	d, err := trial.draftCreate(req.Identifier, t)
 	if err != nil {
+		return nil, err
+	}
+	if _, err := trial.check(ctx, d); err != nil {
 		return nil, err
 	}
 	folder, err := p.wh.MetadataFolder(t)
@@ -119,12 +120,6 @@ func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
 
 // draftCreate makes the first version of a table and claims its folders.
 func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
-	if err := p.requireUsable(id, TableObject, t); err != nil {
-		return nil, err
-	}
-	if err := p.protectTemporaryName(id); err != nil {
-		return nil, err
-	}
 	entryID, err := p.newID()
 	if err != nil {
 		return nil, err
@@ -133,7 +128,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 	if err := p.foldersOf(id, rec).Create(t); err != nil {
 		return nil, err
 	}
-	return &draft{id: id, event: "table.create", table: t, changes: iceberg.Changes{Put: t.Parts()}, before: -1, record: rec}, nil
+	return &draft{id: id, route: byCreate, event: "table.create", table: t, changes: iceberg.Changes{Put: t.Parts()}, before: -1, record: rec}, nil
 }
 
 // env returns the environment of a metadata change: time, UUIDs, file location and the format of the head.

@@ -55,6 +55,7 @@ func (r *registration) end(ctx context.Context) {
 // plannedTable is a table that has passed all checks of one registration attempt.
 type plannedTable struct {
 	record *state.Table
+	draft  checkedDraft // unset if kept is true
 	parts  []iceberg.Part
 	// old is the existing table of the same name, or nil. kept is true if old already has the requested metadata file,
 	// and so is not replaced.
@@ -115,12 +116,6 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err := r.read(ctx, p); err != nil {
 		return nil, err
 	}
-	if err := p.requireUsable(r.req.Identifier, TableObject, r.table); err != nil {
-		return nil, err
-	}
-	if err := p.protectTemporaryName(r.req.Identifier); err != nil {
-		return nil, err
-	}
 	named, err := r.table.Locations()
 	if err != nil {
 		return nil, metadata.Refusal(err)
@@ -161,6 +156,10 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err := r.claimFolders(ctx, p, rec, oldRecord, earlier); err != nil {
 		return nil, err
 	}
+	checked, err := p.check(ctx, r.draft(p, rec, old))
+	if err != nil {
+		return nil, err
+	}
 	if err := r.succeed(p, rec, earlier); err != nil {
 		return nil, err
 	}
@@ -168,7 +167,20 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err := p.folders.RequireNoPurges(rec, named); err != nil {
 		return nil, err
 	}
-	return &plannedTable{record: rec, parts: parts, old: old}, nil
+	return &plannedTable{record: rec, draft: checked, parts: parts, old: old}, nil
+}
+
+// draft returns the registered table as a draft. old is the table that it replaces, or nil.
+func (r *registration) draft(p *plan, rec *state.Table, old *tableEntry) *draft {
+	d := &draft{id: r.req.Identifier, route: byRegister, event: "table.register", record: rec, table: r.table, replaced: old, doc: r.doc}
+	if old == nil {
+		return d
+	}
+	// An unreadable table is no base, so that a register can repair it.
+	if base, err := metadata.ReadWithoutHistory(p.View, old.record.Id); err == nil {
+		d.base = base
+	}
+	return d
 }
 
 // overwrite plans the removal of the table that rec replaces.
@@ -176,14 +188,6 @@ func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) err
 	id, o := r.req.Identifier, old.asObject(r.req.Identifier)
 	if err := p.recordColumnNames(o); err != nil {
 		return err
-	}
-	if old.record.Uuid == rec.Uuid { // Field ids are comparable only within the same table.
-		if err := p.checkRulesStay(id, storedSchemaHistory{o, p.View}, r.table); err != nil {
-			return err
-		}
-		if err := p.followColumns(id, storedSchemaHistory{o, p.View}, r.table); err != nil {
-			return err
-		}
 	}
 	rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, provenance.Overwritten(old.record, rec)
 	if err := p.removeTable(id, old, false); err != nil {
@@ -253,14 +257,13 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 
 // store adds the table's record and metadata to the plan. If the table is large, store first uploads the table's parts.
 func (r *registration) store(ctx context.Context, p *plan, planned *plannedTable) (*Table, error) {
-	rec := planned.record
-	d := &draft{id: r.req.Identifier, event: "table.register", table: r.table, record: rec, doc: r.doc}
-	if err := r.upload.WriteParts(ctx, p.Plan, rec.Id, r.table, planned.parts); err != nil {
+	d := planned.draft
+	if err := r.upload.WriteParts(ctx, p.Plan, d.record.Id, r.table, planned.parts); err != nil {
 		return nil, err
 	}
 	if err := p.putTable(d); err != nil {
 		return nil, err
 	}
-	made := p.result(d)
+	made := p.result(d.draft)
 	return made, p.addLabels(made, d.id, d.table)
 }

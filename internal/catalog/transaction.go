@@ -55,16 +55,19 @@ func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, wareh
 
 // storeAll writes the drafts' metadata files concurrently, and plans each draft as its table's next version.
 func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
+	checked := make([]checkedDraft, 0, len(drafts))
 	for _, d := range drafts {
-		if err := p.check(d); err != nil {
+		passed, err := p.check(ctx, d)
+		if err != nil {
 			return inTable(d.id, err)
 		}
+		checked = append(checked, passed)
 	}
 	// An error does not cancel the other writes, because a canceled write could still complete after the cleanup has
 	// deleted its file.
-	err := parallel.Each(ctx, p.core.calls, drafts, func(_ context.Context, _ int, d *draft) error { return inTable(d.id, p.write(ctx, d)) })
+	err := parallel.Each(ctx, p.core.calls, checked, func(_ context.Context, _ int, d checkedDraft) error { return inTable(d.id, p.write(ctx, d)) })
 	// Add the written drafts even after an error, so that the plan deletes their files when it is abandoned.
-	for _, d := range drafts {
+	for _, d := range checked {
 		if d.doc != nil {
 			errAdd := p.add(d)
 			err = cmp.Or(err, errAdd)

@@ -34,7 +34,7 @@ func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, un
 		}
 		p.Nothing = len(steps) == 0
 		u := &undoing{plan: p}
-		err := u.planSteps(undo, steps, func(s *UndoStep, err error) error {
+		err := u.planSteps(ctx, undo, steps, func(s *UndoStep, err error) error {
 			return ledger.RefuseBecause(ledger.KindUndoRefused, err, "Nothing was undone: %s %s: %s", s.Kind, s.Path(), ledger.MessageOf(err))
 		})
 		if err != nil {
@@ -93,22 +93,16 @@ type undoing struct {
 	isTrial bool
 	// tables and views are the new versions, whose metadata files are still to be written.
 	tables []*draft
-	views  []revertedView
+	views  []checkedView
 }
 
 func (h *History) tryUndo(v *state.View, wh *WarehouseInfo) *undoing {
 	return &undoing{plan: h.trial(v, wh), isTrial: true}
 }
 
-type revertedView struct {
-	id         Identifier
-	record     *state.ViewEntry
-	base, view *iceberg.View
-}
-
 // planSteps adds steps to the plan, without writing files. For each impossible step, it calls the callback named problem. If the callback
 // returns nil, planSteps continues.
-func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) error {
+func (u *undoing) planSteps(ctx context.Context, undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) error {
 	u.vacated = map[string]bool{}
 	u.folders.AllowAnyArea()
 	for _, s := range steps {
@@ -132,7 +126,7 @@ func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*Und
 		case s.Drops():
 			err = u.drop(s.today, false)
 		default:
-			err = u.undoEntry(s, undo)
+			err = u.undoEntry(ctx, s, undo)
 		}
 		if isProblem(err) {
 			err = problem(s, err)
@@ -170,7 +164,7 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 }
 
 // undoEntry plans the changes that restore the earlier name and metadata of a table or view.
-func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
+func (u *undoing) undoEntry(ctx context.Context, s *UndoStep, undo *UndoPlan) (err error) {
 	o, id := s.today, s.Then.Identifier()
 	if err := u.checkRestrictionsFollow(o, id, liftDroppable); err != nil {
 		return err
@@ -190,18 +184,7 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 		return err
 	}
 	if s.Kind == ViewObject {
-		v := revertedView{id: id, record: proto.CloneOf(o.asView().record)}
-		if v.base, v.view, err = u.revertedView(s); err == nil {
-			err = u.checkRestoredOwner(v.view, o, id)
-		}
-		if err == nil {
-			err = u.protectViewColumns(id, v.base, v.view)
-		}
-		if err == nil && v.view.Location() != v.base.Location() {
-			v.record.Location, err = u.folders.Move(o.record.GetId(), o.record.GetLocation(), v.view.Location())
-		}
-		u.views = append(u.views, v)
-		return err
+		return u.undoView(ctx, s, o)
 	}
 	d, err := u.revertedTable(s, u.View.At(undo.To))
 	if err != nil || d == nil {
@@ -217,7 +200,30 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	if !u.isTrial { // a trial may have more tables than fit into memory
 		u.tables = append(u.tables, d)
 	}
-	return u.check(d)
+	_, err = u.check(ctx, d)
+	return err
+}
+
+// undoView plans the version that restores the earlier content of the view o.
+func (u *undoing) undoView(ctx context.Context, s *UndoStep, o *object) error {
+	base, view, err := u.revertedView(s)
+	if err != nil {
+		return err
+	}
+	rec := proto.CloneOf(o.asView().record)
+	if view.Location() != base.Location() {
+		rec.Location, err = u.folders.Move(rec.Id, rec.Location, view.Location())
+		if err != nil {
+			return err
+		}
+	}
+	d := &viewDraft{id: s.Then.Identifier(), route: byUndo, event: "view.undo", record: rec, base: base, view: view, reverted: o}
+	checked, err := u.checkView(ctx, d)
+	if err != nil {
+		return err
+	}
+	u.views = append(u.views, checked)
+	return nil
 }
 
 // revertedTable returns a draft that restores a table's earlier content. The draft's record is not set. The draft is nil if the table
@@ -271,7 +277,7 @@ func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 		}
 	}
 	return &draft{
-		id: s.Then.Identifier(), event: "table.undo", base: base, table: r.Table, changes: r.Changes, emptied: r.Emptied,
+		id: s.Then.Identifier(), route: byUndo, event: "table.undo", base: base, table: r.Table, changes: r.Changes, emptied: r.Emptied,
 		before: iceberg.MetadataVersion(e.record.MetadataLocation),
 	}, nil
 }
@@ -301,10 +307,10 @@ func (u *undoing) revertedView(s *UndoStep) (base, view *iceberg.View, err error
 // store writes the metadata files of an undo, and plans the new versions of the tables and views.
 func (u *undoing) store(ctx context.Context) error {
 	for _, v := range u.views {
-		if err := u.writeView(ctx, v.record, v.base, v.view, iceberg.MetadataVersion(v.record.MetadataLocation)); err != nil {
+		if err := u.writeView(ctx, v); err != nil {
 			return inTable(v.id, err)
 		}
-		if _, err := u.putView(v.id, "view.undo", v.record, v.view); err != nil {
+		if _, err := u.putView(v); err != nil {
 			return err
 		}
 	}

@@ -69,7 +69,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 		if failed, err = f.keepNamesFilled(plan.possible()); err == nil && !failed {
 			trial := h.tryUndo(v, wh)
 			trial.as(u.Permissions)
-			err = trial.planSteps(plan, plan.possible(), func(s *UndoStep, err error) error {
+			err = trial.planSteps(ctx, plan, plan.possible(), func(s *UndoStep, err error) error {
 				s.Problem, failed = ledger.MessageOf(err), true
 				return nil
 			})

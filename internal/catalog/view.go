@@ -79,9 +79,38 @@ func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse st
 	return made, nil
 }
 
-// writeView writes the metadata file of a view's next version and updates rec. before is the version of the previous file, or -1 if there is none.
-func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *iceberg.View, before int) error {
-	folder, err := p.wh.ViewFolder(base, view)
+// viewDraft is a view's next version before it is stored.
+type viewDraft struct {
+	id    Identifier
+	route route
+	event string // kind of the event to record
+	// record has the metadata of base until writeView replaces it.
+	record *state.ViewEntry
+	base   *iceberg.View // nil for a new view
+	view   *iceberg.View
+	// reverted is the view that an undo reverts, under its name before the undo. It is nil on other routes.
+	reverted *object
+}
+
+// storeView checks a draft, writes its metadata file, and adds the draft to the plan as the view's next version.
+func (p *plan) storeView(ctx context.Context, d *viewDraft) (*View, error) {
+	checked, err := p.checkView(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.writeView(ctx, checked); err != nil {
+		return nil, err
+	}
+	return p.putView(checked)
+}
+
+// writeView writes the metadata file of a view's next version and updates the draft's record.
+func (p *plan) writeView(ctx context.Context, d checkedView) error {
+	rec, before := d.record, -1
+	if d.base != nil {
+		before = iceberg.MetadataVersion(rec.MetadataLocation)
+	}
+	folder, err := p.wh.ViewFolder(d.base, d.view)
 	if err != nil {
 		return err
 	}
@@ -89,7 +118,7 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	location, doc, err := p.core.files.WriteView(ctx, p.wh.Name, view, folder, before, mark)
+	location, doc, err := p.core.files.WriteView(ctx, p.wh.Name, d.view, folder, before, mark)
 	if err != nil {
 		return err
 	}
@@ -100,12 +129,13 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 
 // putView adds the record and the event of a view's new version, and makes that version the response to the
 // request. The returned view is complete once the plan is applied.
-func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, version *iceberg.View) (*View, error) {
-	p.Event(eventOf(event, p.wh, id, rec))
+func (p *plan) putView(d checkedView) (*View, error) {
+	id, rec := d.id, d.record
+	p.Event(eventOf(d.event, p.wh, id, rec))
 	p.IdempotencyRecord = viewIdempotencyRecord(rec)
 	view := (&viewEntry{record: rec}).generation(p.wh, 0)
 	view.Metadata = [][]byte{rec.Metadata}
-	if err := p.addLabels(view, id, version); err != nil {
+	if err := p.addLabels(view, id, d.view); err != nil {
 		return nil, err
 	}
 	p.OnApplied(func(res ledger.Result) { view.Revision, view.Index = res.Revision, res.Index })

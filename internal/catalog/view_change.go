@@ -3,6 +3,8 @@ package catalog
 import (
 	"context"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
@@ -36,28 +38,16 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 		if err != nil {
 			return nil, metadata.Refusal(err)
 		}
-		rec, err := p.newViewRecord(req.Identifier, view)
+		rec, err := p.newViewRecord(view)
 		if err != nil {
 			return nil, err
 		}
-		if err := p.writeView(ctx, rec, nil, view, -1); err != nil {
-			return nil, err
-		}
-		return p.putView(req.Identifier, "view.create", rec, view)
+		return p.storeView(ctx, &viewDraft{id: req.Identifier, route: byCreate, event: "view.create", record: rec, view: view})
 	})
 }
 
 // newViewRecord makes the record of a new view and claims its location.
-func (p *plan) newViewRecord(name Identifier, view *iceberg.View) (*state.ViewEntry, error) {
-	if err := p.requireUsable(name, ViewObject, view); err != nil {
-		return nil, err
-	}
-	if err := p.protectTemporaryName(name); err != nil {
-		return nil, err
-	}
-	if err := p.checkOwner(view); err != nil {
-		return nil, err
-	}
+func (p *plan) newViewRecord(view *iceberg.View) (*state.ViewEntry, error) {
 	canonical, err := p.wh.Confine(view.Location())
 	if err != nil {
 		return nil, err
@@ -102,12 +92,16 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 		if err := metadata.CheckViewSize(doc); err != nil {
 			return nil, err
 		}
-		rec, err := p.newViewRecord(req.Identifier, view)
+		rec, err := p.newViewRecord(view)
 		if err != nil {
 			return nil, err
 		}
 		rec.MetadataLocation, rec.Metadata = req.MetadataLocation, doc
-		return p.putView(req.Identifier, "view.register", rec, view)
+		checked, err := p.checkView(ctx, &viewDraft{id: req.Identifier, route: byRegister, event: "view.register", record: rec, view: view})
+		if err != nil {
+			return nil, err
+		}
+		return p.putView(checked)
 	})
 }
 
@@ -125,8 +119,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		if err := p.wh.CheckInside(req.Identifier, e.record.Location); err != nil {
 			return nil, err
 		}
-		baseCost := iceberg.BodyCost(e.record.Metadata)
-		if err := metadata.ReserveFor(ctx, p.Plan, baseCost); err != nil {
+		if err := metadata.ReserveFor(ctx, p.Plan, iceberg.BodyCost(e.record.Metadata)); err != nil {
 			return nil, err
 		}
 		base, err := iceberg.ParseView(e.record.Metadata)
@@ -143,27 +136,14 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 			// change.
 			return p.keepView(e)
 		}
-		if err := p.protectViewColumns(req.Identifier, base, view); err != nil {
-			return nil, err
-		}
-		if err := p.requireUsable(req.Identifier, ViewObject, view); err != nil {
-			return nil, err
-		}
-		if cost := iceberg.BodyCost(view.Document()); cost > baseCost {
-			if err := metadata.CheckMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {
-				return nil, err
-			}
-		}
-		rec := &state.ViewEntry{Id: e.record.Id, Location: e.record.Location, Uuid: view.UUID(), CreatedMs: e.record.CreatedMs}
+		rec := proto.CloneOf(e.record)
+		rec.Uuid = view.UUID()
 		if view.Location() != base.Location() {
 			if rec.Location, err = p.folders.Move(e.record.Id, e.record.Location, view.Location()); err != nil {
 				return nil, err
 			}
 		}
-		if err := p.writeView(ctx, rec, base, view, iceberg.MetadataVersion(e.record.MetadataLocation)); err != nil {
-			return nil, err
-		}
-		return p.putView(req.Identifier, "view.replace", rec, view)
+		return p.storeView(ctx, &viewDraft{id: req.Identifier, route: byCommit, event: "view.replace", record: rec, base: base, view: view})
 	})
 }
 

@@ -73,7 +73,7 @@ func (p *plan) applyToView(ctx context.Context, env iceberg.Env, base *iceberg.V
 	if err != nil {
 		return nil, false, metadata.Refusal(err)
 	}
-	if changed {
+	if changed { // The gate would not see the property if this function removes it.
 		if err := p.checkOwner(view); err != nil {
 			return nil, false, err
 		}

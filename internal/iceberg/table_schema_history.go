@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
@@ -42,6 +43,12 @@ func (v *View) SchemaHistory() (*types.SchemaHistory, error) {
 // SchemaHistory returns the schemas of the table.
 func (t *Table) SchemaHistory() (*types.SchemaHistory, error) {
 	return ReadSchemaHistory(t.Pieces(false)...)
+}
+
+// SameSchemas reports whether two versions of a table have the same schemas, and the same current one. It parses no schema.
+func (t *Table) SameSchemas(other *Table) bool {
+	same := func(a, b *types.Schema) bool { return a == b || bytes.Equal(a.JSON(), b.JSON()) }
+	return t.currentSchemaID == other.currentSchemaID && slices.EqualFunc(t.schemas, other.schemas, same)
 }
 
 // ReadViewSchemaHistory parses a view's metadata document and returns its schema history; see View.SchemaHistory.

@@ -1,0 +1,111 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/inherit"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// This file has the functions of tableRules, except those of row retention.
+
+// checkFormatVersion refuses a new or upgraded table whose format version the warehouse does not allow.
+func (p *plan) checkFormatVersion(_ context.Context, d *draft) error {
+	version, allowed := d.table.FormatVersion(), int(p.wh.MaxFormatVersion)
+	if allowed == 0 || version <= allowed {
+		return nil
+	}
+	isNoUpgrade := d.base != nil && version <= d.base.FormatVersion()
+	isRepair := d.base == nil && d.replacesItself() // The version of an unreadable table is unknown.
+	if isNoUpgrade || isRepair {
+		return nil
+	}
+	return ledger.Refuse(ledger.KindInvalid, "Invalid format version %d: warehouse %s allows tables up to version %d; "+
+		"an administrator can raise that with floeberg warehouse update --max-format-version", version, p.wh.Name, allowed)
+}
+
+// checkInheritedProperties refuses invalid values of the inheritable properties that a draft sets.
+func (p *plan) checkInheritedProperties(_ context.Context, d *draft) error {
+	return d.properties.Check(p.View, inherit.SetIn(d.base, d.table))
+}
+
+// checkMetadataFolder refuses a draft if its metadata path lies in the location of another table or view. A table can already have such a
+// path, because older releases allowed it at registration.
+func (p *plan) checkMetadataFolder(_ context.Context, d *draft) error {
+	path, _ := d.table.Property(metadata.PropPath)
+	if path == "" {
+		return nil
+	}
+	folder, err := p.wh.Confine(path)
+	if err == nil && !folders.Contains(d.record.Location, folder) {
+		err = p.folders.RequireUnclaimed(folder+"/file", d.record.Id, func(*state.LocationOwner) bool { return true })
+	}
+	if err != nil {
+		return folders.InField(metadata.PropPath, err)
+	}
+	return nil
+}
+
+// checkGrowth refuses a draft that makes a table's metadata too large to change again within the memory limit of a request. Otherwise
+// a series of small commits could make the table unchangeable. The memory estimate ignores snapshots, so an append to an existing
+// branch is not refused for its snapshot. Old schemas count with their full cost only if the commit changes the schema.
+func (p *plan) checkGrowth(ctx context.Context, d *draft) error {
+	cost, memory := d.table.ChangeCost(d.updates), budget.Of(ctx)
+	if fits := memory.Check(cost) == nil; fits {
+		return nil
+	}
+	if d.base != nil && cost <= d.base.ChangeCost(d.updates) {
+		return nil
+	}
+	return ledger.Refuse(ledger.KindTooLarge, "The table would have too many schemas, properties or references: a change of it would need %d MB, "+
+		"and --memory-mb leaves %d MB for one request; raise that setting, or first remove old schemas (the update remove-schemas), properties or references",
+		(cost+1<<20-1)>>20, memory.Limit()>>20)
+}
+
+// checkUsable refuses new columns with which a mask or filter would lock the caller out.
+func (p *plan) checkUsable(_ context.Context, d *draft) error {
+	if !d.changesSchemas() {
+		return nil
+	}
+	return p.requireUsable(d.id, TableObject, d.table)
+}
+
+// checkMasksStay refuses a draft that lifts a mask or filter by removing old schemas.
+func (p *plan) checkMasksStay(_ context.Context, d *draft) error {
+	before := p.schemasBefore(d)
+	if before == nil {
+		return nil
+	}
+	return p.checkRulesStay(d.id, before, d.table)
+}
+
+// moveColumnLabels copies the labels of renamed columns to their new names.
+func (p *plan) moveColumnLabels(_ context.Context, d *draft) error {
+	before := p.schemasBefore(d)
+	if before == nil {
+		return nil
+	}
+	return p.followColumns(d.id, before, d.table)
+}
+
+// schemasBefore returns the schemas that a draft changes. It returns nil if the draft changes none, or is of a new table.
+func (p *plan) schemasBefore(d *draft) hasSchemaHistory {
+	switch {
+	case !d.changesSchemas():
+		return nil
+	case d.replacesItself(): // If these schemas are unreadable, a rule that needs them refuses.
+		return storedSchemaHistory{d.replaced.asObject(d.id), p.View}
+	case d.base == nil, d.replaced != nil: // Field ids are comparable only within the same table.
+		return nil
+	}
+	return d.base
+}
+
+// protectTableName ensures that the labels and masks of a dbt model cover a table that has one of the model's temporary names.
+func (p *plan) protectTableName(_ context.Context, d *draft) error {
+	return p.protectTemporaryName(d.id)
+}

@@ -1,0 +1,66 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// This file has the functions of viewRules.
+
+// checkViewOwner refuses a view that would run as a user whom the caller may not choose.
+func (p *plan) checkViewOwner(_ context.Context, d *viewDraft) error {
+	if d.reverted != nil {
+		return p.checkRestoredOwner(d.view, d.reverted, d.id)
+	}
+	return p.checkOwner(d.view)
+}
+
+// checkViewGrowth refuses a draft that makes a view's metadata too large to change again within the memory limit of a request.
+func (p *plan) checkViewGrowth(ctx context.Context, d *viewDraft) error {
+	cost := iceberg.BodyCost(d.view.Document())
+	if d.base != nil && cost <= iceberg.BodyCost(d.record.Metadata) {
+		return nil
+	}
+	return metadata.CheckMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost)
+}
+
+// checkViewUsable refuses columns with which a mask or filter would lock the caller out.
+func (p *plan) checkViewUsable(_ context.Context, d *viewDraft) error {
+	return p.requireUsable(d.id, ViewObject, d.view)
+}
+
+// checkViewMasksStay refuses a draft that lifts a mask or filter because old versions of the view expire.
+func (p *plan) checkViewMasksStay(_ context.Context, d *viewDraft) error {
+	if d.base == nil {
+		return nil
+	}
+	unexpired := d.view.WithSchemasOf(d.base)
+	if unexpired == nil {
+		return nil
+	}
+	return p.checkRulesStay(d.id, unexpired, d.view)
+}
+
+// moveViewColumnLabels copies the labels of renamed columns to their new names.
+func (p *plan) moveViewColumnLabels(_ context.Context, d *viewDraft) error {
+	if d.base == nil {
+		return nil
+	}
+	next := d.view
+	if unexpired := next.WithSchemasOf(d.base); unexpired != nil {
+		next = unexpired
+	}
+	// A view's field ids are only column positions and are not stable across versions, so handle each version
+	// separately.
+	if err := p.followColumns(d.id, d.base, d.base); err != nil {
+		return err
+	}
+	return p.followColumns(d.id, next, next)
+}
+
+// protectViewName ensures that the labels and masks of a dbt model cover a view that has one of the model's temporary names.
+func (p *plan) protectViewName(_ context.Context, d *viewDraft) error {
+	return p.protectTemporaryName(d.id)
+}
