@@ -122,6 +122,11 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 		if _, err := i.preview(ctx, &Item{Kind: old.Kind, Name: successor.Name, file: successor.file}, true); client.IsForbidden(err) {
 			return &itemError{Skipped, fmt.Sprintf("the source has renamed it to %s, which you may not import: ask an admin to repeat the command", successor.Name)}
 		}
+		// A rename is a removal and a new register, which the limit would refuse. The preview can't tell, because the directory is still taken.
+		if limit := int(i.Warehouse.MaxFormatVersion); limit != 0 && have.Metadata.Format > limit {
+			return &itemError{Skipped, fmt.Sprintf("the source has renamed it, and the warehouse allows no new table of format %d: "+
+				"run floeberg table rename %s %s, and repeat the command", have.Metadata.Format, old.Name, successor.Name)}
+		}
 		old.Reason = fmt.Sprintf("the source has renamed it to %s", successor.Name)
 		if i.DryRun {
 			successor.Status, successor.Reason = Importable, fmt.Sprintf("it is here as %s", old.Name)

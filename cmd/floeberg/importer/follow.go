@@ -23,6 +23,7 @@ type loaded = client.Document[metadata]
 
 // metadata has the members of a table's or view's metadata that identify it and its history.
 type metadata struct {
+	Format      int               `json:"format-version"`
 	TableUUID   string            `json:"table-uuid"`
 	Location    string            `json:"location"`
 	Properties  map[string]string `json:"properties"`

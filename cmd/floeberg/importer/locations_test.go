@@ -73,3 +73,16 @@ func TestImportKeepsARenamedTableThatItMayNotRegister(t *testing.T) {
 	f.want(importResults{"orders": "skipped: ask an admin", "other": "skipped"}, "--key", owner.Key, "--namespace", "sales")
 	f.want(importResults{"orders": "removed", "other": "registered"})
 }
+
+func TestImportKeepsARenamedTableAboveTheFormatLimit(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	orders := f.table("orders")
+	f.want(importResults{"orders": "registered"})
+	f.Expect(t, clitest.ExitDone, "warehouse update default --max-format-version 1")
+	orders.renameAtSource("other")
+	f.table("added")
+	want := importResults{"orders": "skipped: floeberg table rename", "other": "skipped", "added": "skipped: up to version 1"}
+	f.want(want, "--dry-run")
+	f.want(want)
+}
