@@ -254,9 +254,10 @@ func TestArrivingLabelsOpenNoAccess(t *testing.T) {
 		"a value that no policy names": {present: `{"labels":{"class":"low"}}`, arriving: `{"labels":{"class":"high"}}`, status: 204},
 		"a value that hides":           {present: `{"labels":{"class":"high"}}`, arriving: `{"labels":{"class":"low"}}`, status: 400},
 		"a value that masks":           {present: secretField(2, "yes"), arriving: secretField(1, "no"), status: 400},
-		"a label that permits": {
+		"a label that permits and masks": {
 			present: `{}`, arriving: `{"labels":{"public":""}}`, status: 400,
-			policy: `permit (principal, action == Floeberg::Action::"LoadTable", resource) when { resource.labels.contains("public") };`,
+			policy: `@column_mask("{\"labels\":{\"secret\":\"replace-with-null\"}}")
+				permit (principal, action == Floeberg::Action::"LoadTable", resource) when { resource.labels.contains("public") };`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

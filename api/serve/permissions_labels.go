@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/floeberg/floeberg/authz"
@@ -14,6 +15,21 @@ func (p permissions) PoliciesUseLabels(v *state.View, warehouse string) (bool, e
 	return use.Any, err
 }
 
+// OpeningLabels implements ledger.Permissions. It adds nothing to the read set, because the call's authorization has already added the
+// policy sets of the cluster and the warehouse. So a change fails, and starts over, if the policies change before it applies.
+func (p permissions) OpeningLabels(v *state.View, warehouse string, labels map[string]string) (map[string]string, error) {
+	if len(labels) == 0 {
+		return nil, nil
+	}
+	use, err := p.c.authorizer.LabelUse(v, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	opening := maps.Clone(labels)
+	maps.DeleteFunc(opening, func(key, value string) bool { return use.EffectOf(key, value) != authz.LabelOpens })
+	return opening, nil
+}
+
 // RequireLabelMove checks a move of labels to a new name. It returns an error if the arriving labels would widen the access to that name,
 // or would disable a label that a policy depends on. The error has the status 400, because Trino would hide the message of a 403.
 func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) error {
@@ -25,12 +41,15 @@ func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) erro
 	if move.View {
 		kind, drop = catalog.ViewObject, authz.ActionDropView
 	}
-	from := Resource(kind, move.Warehouse, catalog.LabelledName{Path: move.From, Labels: move.Arriving})
+	from := Resource(kind, move.Warehouse, catalog.LabelledName{Path: move.From, Labels: state.MergeLabels(move.Before, move.Arriving)})
 	to := Resource(kind, move.Warehouse, catalog.LabelledName{Path: move.To, Labels: move.Present})
 	name := catalog.Path(move.To)
 	if state.DbtModel(to.Name) != "" {
-		return p.requireOr(drop, from, ledger.Refuse(ledger.KindInvalid, "The labelled %s can't get dbt's temporary name %s, because you may not drop it. "+
+		err := p.requireOr(drop, from, ledger.Refuse(ledger.KindInvalid, "The labelled %s can't get dbt's temporary name %s, because you may not drop it. "+
 			"Use an incremental model or on_table_exists: replace, or ask an owner to remove the label that protects it", from, name))
+		if err != nil || move.SameModel {
+			return err
+		}
 	}
 	for _, label := range replacedLabels(move) {
 		if use.Tested[label] {
@@ -38,9 +57,13 @@ func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) erro
 				"Choose another name, or ask an owner to remove that label with floeberg %s label", label, name, kind, kind)
 		}
 	}
-	if use.CanPermit && addsLabel(move) {
-		return p.requireOr(authz.ActionManageLabels, to, ledger.Refuse(ledger.KindInvalid, "The %s would bring new labels to the name %s, "+
-			"and policies give access by labels. This needs the permission ManageLabels on that name, so ask an owner", kind, name))
+	if label := addedAmbiguousLabel(move, use); label != "" {
+		return p.requireOr(authz.ActionManageLabels, to, ledger.Refuse(ledger.KindInvalid, "The %s would bring the label %s to the name %s, "+
+			"and a policy might give access by it. This needs the permission ManageLabels on that name, so ask an owner", kind, label, name))
+	}
+	if losesClosingLabel(move, use) {
+		return p.requireOr(authz.ActionManageLabels, to, ledger.Refuse(ledger.KindInvalid, "A policy depends on a label that covers the %s now, "+
+			"but it would bring another value to the name %s. This needs the permission ManageLabels on that name, so ask an owner", from, name))
 	}
 	return nil
 }
@@ -72,11 +95,26 @@ func replacedLabels(move ledger.LabelMove) (replaced []string) {
 	return replaced
 }
 
-// addsLabel reports whether the move gives the target name a new label, or a new value for a label. It ignores column labels, because
-// they can only cause masks.
-func addsLabel(move ledger.LabelMove) bool {
-	for key, value := range move.Arriving.GetObject() {
-		if !state.HasLabel(move.Present.GetObject(), key+"="+value) {
+// addedAmbiguousLabel returns a label, as KEY=VALUE, that is new to the target name and might give access to it. It returns "" if there
+// is none. It ignores column labels, because they can only cause masks.
+func addedAmbiguousLabel(move ledger.LabelMove, use authz.LabelUse) string {
+	arriving := move.Arriving.GetObject()
+	for _, key := range slices.Sorted(maps.Keys(arriving)) {
+		label := key + "=" + arriving[key]
+		if use.EffectOf(key, arriving[key]) == authz.LabelAmbiguous && !state.HasLabel(move.Present.GetObject(), label) {
+			return label
+		}
+	}
+	return ""
+}
+
+// losesClosingLabel reports whether a label that might remove access covers the object before the move, but does not come along. This
+// happens if the object is dropped or has a temporary name, and its own value differs from today's value of its lasting name.
+func losesClosingLabel(move ledger.LabelMove, use authz.LabelUse) bool {
+	for key, value := range move.Before.GetObject() {
+		label := key + "=" + value
+		mightClose := use.Opaque || use.Effects[label]&authz.LabelCloses != 0
+		if mightClose && !state.HasLabel(move.Arriving.GetObject(), label) {
 			return true
 		}
 	}

@@ -11,14 +11,14 @@ import (
 
 // LabelUse returns how the policies depend on labels.
 func (s Sets) LabelUse() authz.LabelUse {
-	use := authz.LabelUse{Any: s.UseLabels(), Tested: map[string]bool{}}
+	use := authz.LabelUse{Any: s.UseLabels(), Tested: map[string]bool{}, Effects: map[string]authz.LabelEffect{}}
 	for _, set := range []*Set{s.Cluster, s.Warehouse} {
 		if set == nil {
 			continue
 		}
 		for _, p := range set.policies {
 			if p.ofLabels {
-				use.CanPermit = use.CanPermit || p.labelCanPermit()
+				p.addLabelEffects(&use)
 				p.addTestedLabels(use.Tested)
 			}
 		}
@@ -34,53 +34,83 @@ func (p *policy) addTestedLabels(tested map[string]bool) {
 			tested[mask.Label] = true
 		}
 	}
-	inspect(p.syntaxTree(), func(n ast.IsNode) {
-		literal, _ := n.(ast.NodeValue)
-		if text, ok := literal.Value.(types.String); ok {
-			tested[string(text)] = true
+	for _, c := range p.syntaxTree().Conditions {
+		for _, text := range stringsIn(c.Body) {
+			tested[text] = true
 		}
-	})
+	}
 }
 
-// labelCanPermit reports whether adding a label could give access through this policy. Any condition that uses labels counts, with one
-// exception: a "when" condition of a forbid policy that only tests for the presence of fixed labels. With such a condition, adding a label
-// can only remove access.
-func (p *policy) labelCanPermit() bool {
+// addLabelEffects adds the effects that labels have through the policy's conditions.
+func (p *policy) addLabelEffects(use *authz.LabelUse) {
 	for _, c := range p.syntaxTree().Conditions {
-		onlyForbids := p.Forbid && c.Condition == ast.ConditionWhen && testsOnlyPresence(c.Body)
-		if readsLabels(c.Body) && !onlyForbids {
+		switch {
+		case c.Condition != ast.ConditionWhen:
+			addEffects(use, c.Body, authz.LabelAmbiguous)
+		case p.Forbid:
+			addEffects(use, c.Body, authz.LabelCloses)
+		case p.restriction != nil: // The permit gives access, but its masks and filter also apply to principals that have access anyway.
+			addEffects(use, c.Body, authz.LabelAmbiguous)
+		default:
+			addEffects(use, c.Body, authz.LabelOpens)
+		}
+	}
+}
+
+// addEffects gives an effect to the labels that an expression tests for presence. Only "&&" and "||" pass the effect on to their
+// operands. Any other operator might negate a test, so the labels below it are ambiguous.
+func addEffects(use *authz.LabelUse, expression ast.IsNode, effect authz.LabelEffect) {
+	ast.Inspect(ast.NewNode(expression), func(n ast.IsNode) bool {
+		if labels, ok := presenceTest(n); ok {
+			for _, label := range labels {
+				use.Effects[label] |= effect
+			}
+			return false
+		}
+		use.Opaque = use.Opaque || isLabels(n)
+		if effect == authz.LabelAmbiguous || isAndOr(n) {
 			return true
 		}
-	}
-	return false
+		addEffects(use, n, authz.LabelAmbiguous)
+		return false
+	})
 }
 
-// testsOnlyPresence reports whether each use of labels in an expression is an unnegated test for the presence of fixed labels.
-func testsOnlyPresence(n ast.IsNode) bool {
-	if !readsLabels(n) {
+// presenceTest reports whether an expression is a test for the presence of fixed labels, and returns these labels.
+func presenceTest(n ast.IsNode) (labels []string, ok bool) {
+	var test ast.BinaryNode
+	switch n := n.(type) {
+	case ast.NodeTypeContains:
+		test = n.BinaryNode
+	case ast.NodeTypeContainsAny:
+		test = n.BinaryNode
+	case ast.NodeTypeContainsAll:
+		test = n.BinaryNode
+	}
+	if !isLabels(test.Left) || !isLiteral(test.Right) {
+		return nil, false
+	}
+	return stringsIn(test.Right), true
+}
+
+// stringsIn returns the string literals of an expression.
+func stringsIn(n ast.IsNode) (texts []string) {
+	ast.Inspect(ast.NewNode(n), func(n ast.IsNode) bool {
+		literal, _ := n.(ast.NodeValue)
+		if text, ok := literal.Value.(types.String); ok {
+			texts = append(texts, string(text))
+		}
+		return true
+	})
+	return texts
+}
+
+func isAndOr(n ast.IsNode) bool {
+	switch n.(type) {
+	case ast.NodeTypeAnd, ast.NodeTypeOr:
 		return true
 	}
-	switch n := n.(type) {
-	case ast.NodeTypeAnd:
-		return testsOnlyPresence(n.Left) && testsOnlyPresence(n.Right)
-	case ast.NodeTypeOr:
-		return testsOnlyPresence(n.Left) && testsOnlyPresence(n.Right)
-	case ast.NodeTypeContains:
-		return isLabels(n.Left) && isLiteral(n.Right)
-	case ast.NodeTypeContainsAny:
-		return isLabels(n.Left) && isLiteral(n.Right)
-	case ast.NodeTypeContainsAll:
-		return isLabels(n.Left) && isLiteral(n.Right)
-	}
 	return false
-}
-
-func readsLabels(n ast.IsNode) (found bool) {
-	ast.Inspect(ast.NewNode(n), func(n ast.IsNode) bool {
-		found = found || isLabels(n)
-		return !found
-	})
-	return found
 }
 
 func isLabels(n ast.IsNode) bool {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -90,28 +91,63 @@ func TestMasksByLabel(t *testing.T) {
 	}
 }
 
-func TestWhetherLabelsCanPermit(t *testing.T) {
+func TestEffectOfALabel(t *testing.T) {
 	t.Parallel()
-	const head, pii = ` (principal, action, resource is Floeberg::Table) `, `resource.labels.contains("pii")`
-	for text, want := range map[string]bool{
-		`@column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}") permit` + head:                     false,
-		`forbid` + head + `when { resource has labels && ` + pii + ` } unless { principal.name == "a" }`: false,
-		`forbid` + head + `when { resource.labels.containsAny(["a", "b"]) || !(resource.name == "t") }`:  false,
-		`permit` + head + `when { ` + pii + ` }`:                                                         true,
-		`forbid` + head + `unless { ` + pii + ` }`:                                                       true,
-		`forbid` + head + `when { !` + pii + ` }`:                                                        true,
-		`forbid` + head + `when { ` + pii + ` == false }`:                                                true,
-		`forbid` + head + `when { if ` + pii + ` then false else true }`:                                 true,
-		`forbid` + head + `when { resource.labels.isEmpty() }`:                                           true,
-		`forbid` + head + `when { ["a"].containsAll(resource.labels) }`:                                  true,
-		`forbid` + head + `when { resource.labels.contains(principal.name) }`:                            true,
+	const (
+		head           = ` (principal, action, resource is Floeberg::Table) `
+		permit, forbid = `permit` + head, `forbid` + head
+		mask           = `@column_mask("{\"labels\":{\"a\":\"replace-with-null\"}}") `
+		a, b           = `resource.labels.contains("a")`, `resource.labels.contains("b")`
+		permitA        = permit + `when { ` + a + ` };`
+	)
+	// Each case has the cluster's policies, and optionally the warehouse's after "---". The label is a=1.
+	for want, cases := range map[authz.LabelEffect][]string{
+		authz.LabelUnused: {
+			mask + permit + `;`,
+			permit + `when { ` + b + ` && resource.name == "a" };`,
+			permit + `unless { resource.labels.contains("a=2") };`,
+		},
+		authz.LabelOpens: {
+			permitA,
+			permitA + mask + permit + `;`,
+			permit + `when { resource has labels && resource.labels.containsAll(["a=1", "b"]) } unless { principal.name == "a" };`,
+			permit + `when { ` + a + ` && !` + b + ` || resource.name == "t" };`,
+			permit + `when { ` + a + ` } unless { ` + b + ` };`,
+			permit + `when { resource["labels"].contains("a=1") }; ---` + forbid + `when { resource.labels.contains("a=2") };`,
+		},
+		authz.LabelCloses: {
+			forbid + `when { resource has labels && ` + a + ` } unless { principal.name == "a" };`,
+			forbid + `when { resource.labels.containsAny(["a=1", "b"]) || !(resource.name == "t") };`,
+		},
+		authz.LabelAmbiguous: {
+			permit + `unless { ` + a + ` };`,
+			forbid + `unless { ` + a + ` };`,
+			permit + `when { !(` + a + ` || ` + b + `) };`,
+			forbid + `when { !` + a + ` };`,
+			permit + `when { ` + a + ` == false };`,
+			permit + `when { if ` + a + ` then false else true };`,
+			mask + permitA,
+			permitA + `---` + forbid + `when { resource.labels.contains("a=1") };`,
+			permitA + `---` + forbid + `when { resource.labels.isEmpty() };`,
+			permit + `when { ["b"].containsAll(resource.labels) };`,
+			permit + `when { resource.labels.contains(principal.name) };`,
+			permit + `when { resource.labels.containsAny(["b", principal.name]) };`,
+			permit + `when { (if ` + b + ` then resource.labels else ["c"]).contains("a") };`,
+		},
 	} {
-		set, err := Compile(text+";", "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if use := (Sets{Cluster: set}).LabelUse(); !use.Any || use.CanPermit != want {
-			t.Errorf("%s: %+v", text, use)
+		for _, text := range cases {
+			ofCluster, ofWarehouse, _ := strings.Cut(text, "---")
+			cluster, err := Compile(ofCluster, "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			warehouse, err := Compile(ofWarehouse, "prod")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if use := (Sets{Cluster: cluster, Warehouse: warehouse}).LabelUse(); !use.Any || use.EffectOf("a", "1") != want {
+				t.Errorf("%s: %+v, want the effect %d", text, use, want)
+			}
 		}
 	}
 }

@@ -218,10 +218,7 @@ func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehou
 			return err
 		}
 		p.OnApplied(func(res ledger.Result) { c.cache.Carry(e.record.GetId(), e.revision, res.Revision) })
-		if err := p.rename(o, to); err != nil {
-			return err
-		}
-		return p.checkRestrictionsFollow(o, to, liftModeOf(ch))
+		return p.rename(o, to, liftModeOf(ch))
 	})
 	return res.Index, WithoutConflict(from, err)
 }
@@ -234,7 +231,7 @@ func (p *plan) vacate(o *object) error {
 }
 
 // rename gives a new name to a table or view. Call vacate first.
-func (p *plan) rename(o *object, to Identifier) error {
+func (p *plan) rename(o *object, to Identifier, mode liftMode) error {
 	from := o.path.Identifier()
 	if _, err := p.requireFree(to, takenForRename(from, to)); err != nil {
 		return err
@@ -245,18 +242,26 @@ func (p *plan) rename(o *object, to Identifier) error {
 	if err := p.folders.Put(to.Namespace, to.Name, o.record.GetId(), o.folders()...); err != nil {
 		return err
 	}
-	return p.settle(o, to)
+	return p.settle(o, to, mode)
 }
 
 // settle plans the writes that store a table or view, with its labels, under the given name. The name must be free.
-func (p *plan) settle(o *object, name Identifier) error {
+// Each rename, undrop and undo passes through it, so it has the checks of a new name.
+func (p *plan) settle(o *object, name Identifier, mode liftMode) error {
 	if err := p.checkStoredOwner(o, name); err != nil {
 		return err
 	}
 	if err := p.checkStaysProtected(o, name.Namespace); err != nil {
 		return err
 	}
-	if err := p.bringLabels(o, name); err != nil {
+	move, err := p.labelMove(o, name)
+	if err != nil {
+		return err
+	}
+	if err := p.checkRestrictionsFollow(o, name, state.MergeLabels(move.Present, move.Arriving), mode); err != nil {
+		return err
+	}
+	if err := p.bringLabels(move); err != nil {
 		return err
 	}
 	if p.keepsHistory() && !slices.Equal(o.path, name.Path()) {

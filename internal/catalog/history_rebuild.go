@@ -33,8 +33,9 @@ func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*type
 		return nil, err
 	}
 	// dbt renames the object to a backup name just before the drop. A grant on the original name does not cover the backup name, so
-	// authorize under the original name.
+	// authorize under the original name. The same holds for a label that only opens access, so add the labels of that name.
 	last.Path = path
+	last.Labels = state.MergeLabels(&state.Labels{Object: successor.Names[0].Labels.GetObject()}, last.Labels)
 	return successor, nil
 }
 

@@ -22,7 +22,7 @@ type Undrop struct {
 	Force bool
 }
 
-// Undrop brings a dropped namespace, table or view back with its labels, and returns the log index of the change.
+// Undrop brings a dropped namespace, table or view back, and returns the log index of the change.
 func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string, req Undrop) (uint64, error) {
 	if err := CheckPath(req.Kind, req.As); err != nil {
 		return 0, err
@@ -31,9 +31,6 @@ func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string
 		if o.kind == NamespaceObject {
 			p.deleteDropped(o)
 			return p.restoreNamespace(req.As, o.namespace)
-		}
-		if err := p.checkRestrictionsFollow(o, req.As.Identifier(), liftDroppable); err != nil {
-			return err
 		}
 		p.folders.AllowAnyArea()
 		back, err := p.undrop(o, req.As.Identifier())
@@ -113,5 +110,5 @@ func (p *plan) undrop(o *object, as Identifier) (*object, error) {
 		return nil, err
 	}
 	p.Event(eventOf(string(o.kind)+".undrop", p.wh, as, back.record))
-	return &back, p.settle(&back, as)
+	return &back, p.settle(&back, as, liftDroppable)
 }

@@ -112,63 +112,96 @@ func (p *plan) checkBuildBeforeUpgrade(model *object) error {
 		"Upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish", model.path)
 }
 
-// bringLabels merges the labels of a table or view into the labels of its new name.
-func (p *plan) bringLabels(o *object, to Identifier) error {
+// bringLabels merges the labels that a table or view brings along into the labels of its new name.
+func (p *plan) bringLabels(move ledger.LabelMove) error {
+	to := Path(move.To).Identifier()
 	if err := p.protectTemporaryName(to); err != nil {
 		return err
+	}
+	if move.Before.IsEmpty() {
+		return nil
 	}
 	present, err := p.labelsAt(to)
 	if err != nil {
 		return err
 	}
-	arriving, err := p.arrivingLabels(o, to)
-	if err != nil || arriving.IsEmpty() {
-		return err
-	}
 	if !p.labelsStayWithNames() {
-		return p.putLabels(present, arriving)
+		return p.putLabels(present, move.Arriving)
 	}
-	move := ledger.LabelMove{Warehouse: p.wh.Name, View: o.kind == ViewObject, From: o.path, To: to.Path(), Arriving: arriving, Present: present.record}
 	if err := p.may.RequireLabelMove(p.View, move); err != nil {
 		return err
 	}
-	merged := state.MergeLabels(present.record, arriving)
-	if err := checkLabelsGrowth(arriving, merged); err != nil {
+	merged := state.MergeLabels(move.Present, move.Arriving)
+	if err := checkLabelsGrowth(move.Arriving, merged); err != nil {
 		return err
 	}
 	return p.putLabels(present, merged)
 }
 
-// arrivingLabels returns the labels that a table or view has when it moves to a new name. In two cases, a move to an unrelated name
-// adds more labels to the object's own:
-//
-//   - If the old name is a temporary name of a dbt model, the model's labels are added.
-//   - If the object is undropped, the labels that were set on its old name since the drop are added.
-func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
+// labelMove returns the labels that are involved when a table or view gets a name. The object brings its own labels and those of
+// inheritedLabels, except the labels that only open access. Like grants, these stay with their name.
+func (p *plan) labelMove(o *object, to Identifier) (ledger.LabelMove, error) {
+	present, err := p.labelsAt(to)
+	if err != nil {
+		return ledger.LabelMove{}, err
+	}
+	move := ledger.LabelMove{
+		Warehouse: p.wh.Name, View: o.kind == ViewObject, From: o.path, To: to.Path(), SameModel: sameModel(o.path.Identifier(), to),
+		Before: o.labels, Arriving: o.labels, Present: present.record,
+	}
 	if !p.labelsStayWithNames() {
-		return o.labels, nil
+		return move, nil
 	}
-	labels, from := o.labels, o.path.Identifier()
-	model := Identifier{from.Namespace, state.LastingName(from.Name)}
-	lacksLabelsOfModel := o.dropped != nil || model.Name != from.Name
-	staysWithModel := slices.Equal(model.Namespace, to.Namespace) && model.Name == state.LastingName(to.Name)
-	if lacksLabelsOfModel && !staysWithModel {
-		ofModel, err := p.labelsAt(model)
-		if err != nil {
-			return nil, err
-		}
-		// Omit the labels that are keyed by field id, because the model's ids don't match this object's columns.
-		labels = state.MergeLabels(&state.Labels{Object: ofModel.record.Object, Columns: ofModel.record.Columns}, labels)
+	inherited, err := p.inheritedLabels(o, to)
+	if err != nil {
+		return move, err
 	}
-	return p.byColumnNames(labels, o)
+	move.Before = state.MergeLabels(o.labels, inherited)
+	inherited, err = p.withoutOpeningLabels(inherited)
+	if err != nil {
+		return move, err
+	}
+	own, err := p.withoutOpeningLabels(o.labels)
+	if err != nil {
+		return move, err
+	}
+	move.Arriving, err = p.byColumnNames(state.MergeLabels(inherited, own), o)
+	return move, err
 }
 
-// labelsAfterMove returns the labels that a table or view has under a new name.
-func (p *plan) labelsAfterMove(o *object, to Identifier) (*state.Labels, error) {
-	present, err := p.labelsAt(to)
+// sameModel reports whether two names are equal, apart from a suffix of dbt's temporary names.
+func sameModel(a, b Identifier) bool {
+	return slices.Equal(a.Namespace, b.Namespace) && state.LastingName(a.Name) == state.LastingName(b.Name)
+}
+
+// inheritedLabels returns the labels that cover a table or view without being its own. They matter only for a move to an unrelated name:
+//
+//   - If the old name is a temporary name of a dbt model, they are the model's labels.
+//   - If the object is undropped, they are the labels that its old name has today.
+func (p *plan) inheritedLabels(o *object, to Identifier) (*state.Labels, error) {
+	from := o.path.Identifier()
+	model := Identifier{from.Namespace, state.LastingName(from.Name)}
+	hasLabelsOfModel := o.dropped == nil && model.Name == from.Name
+	if hasLabelsOfModel || sameModel(from, to) {
+		return nil, nil
+	}
+	ofModel, err := p.labelsAt(model)
 	if err != nil {
 		return nil, err
 	}
-	arriving, err := p.arrivingLabels(o, to)
-	return state.MergeLabels(present.record, arriving), err
+	// Omit the labels that are keyed by field id, because the model's ids don't match this object's columns.
+	return &state.Labels{Object: ofModel.record.Object, Columns: ofModel.record.Columns}, nil
+}
+
+// withoutOpeningLabels returns a copy of rec without the labels that only open access.
+func (p *plan) withoutOpeningLabels(rec *state.Labels) (*state.Labels, error) {
+	opening, err := p.may.OpeningLabels(p.View, p.wh.Name, rec.GetObject())
+	if err != nil {
+		return nil, err
+	}
+	rest := state.MergeLabels(rec)
+	for key := range opening {
+		delete(rest.Object, key)
+	}
+	return rest, nil
 }

@@ -125,6 +125,10 @@ func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { ret
 
 func (denied) PoliciesUseLabels(*state.View, string) (bool, error) { return true, nil }
 
+func (denied) OpeningLabels(*state.View, string, map[string]string) (map[string]string, error) {
+	return nil, nil
+}
+
 func (denied) RequireLabelMove(*state.View, ledger.LabelMove) error {
 	return ledger.Refuse(ledger.KindInvalid, "You have no permissions")
 }

@@ -28,21 +28,18 @@ func liftModeOf(ch ledger.Change) liftMode {
 
 // checkRestrictionsFollow refuses a rename that would lift a restriction: a mask, a row filter, or a policy that forbids reads. The
 // argument mode can allow exceptions. The HTTP status is 400, because Trino would hide the message of a 403.
-func (p *plan) checkRestrictionsFollow(o *object, to Identifier, mode liftMode) error {
+// The parameter labels has the labels that the object will have under the new name.
+func (p *plan) checkRestrictionsFollow(o *object, to Identifier, labels *state.Labels, mode liftMode) error {
 	if slices.Equal(o.path, to.Path()) {
 		return nil
 	}
-	if err := p.checkPoliciesFollow(o, to, mode); err != nil {
+	if err := p.checkPoliciesFollow(o, to, labels, mode); err != nil {
 		return err
 	}
 	return p.checkRulesFollow(o, to, mode)
 }
 
-func (p *plan) checkPoliciesFollow(o *object, to Identifier, mode liftMode) error {
-	labels, err := p.labelsAfterMove(o, to)
-	if err != nil {
-		return err
-	}
+func (p *plan) checkPoliciesFollow(o *object, to Identifier, labels *state.Labels, mode liftMode) error {
 	sets, err := p.liftedPolicySets(o, to, labels)
 	if err != nil {
 		return err

@@ -166,14 +166,11 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 // undoEntry plans the changes that restore the earlier name and metadata of a table or view.
 func (u *undoing) undoEntry(ctx context.Context, s *UndoStep, undo *UndoPlan) (err error) {
 	o, id := s.today, s.Then.Identifier()
-	if err := u.checkRestrictionsFollow(o, id, liftDroppable); err != nil {
-		return err
-	}
 	switch {
 	case s.Undrops():
 		o, err = u.undrop(o, id)
 	case s.Renames():
-		err = u.rename(o, id)
+		err = u.rename(o, id, liftDroppable)
 	default:
 		u.Require(command.KeyUnchanged(o.key, o.revision))
 	}

@@ -12,6 +12,9 @@ import (
 func (f *finder) describe(steps []*UndoStep) error {
 	vacated := vacatedBy(steps)
 	for _, s := range steps {
+		if err := f.warnOfLabels(s); err != nil {
+			return err
+		}
 		if s.Kind != TableObject {
 			continue
 		}
@@ -31,6 +34,17 @@ func (f *finder) describe(steps []*UndoStep) error {
 		}
 	}
 	return nil
+}
+
+// warnOfLabels adds warnings about the access by labels that a rename or an undrop ends, begins or does not restore.
+func (f *finder) warnOfLabels(s *UndoStep) error {
+	if !s.fills() || !s.Possible() {
+		return nil
+	}
+	trial := f.history.trial(f.v, f.wh).as(f.Permissions)
+	warnings, err := trial.labelWarnings(s.today.labels, s.today.path.Identifier(), s.Then.Identifier())
+	s.Warnings = append(s.Warnings, warnings...)
+	return err
 }
 
 // countRows sets RowsThen and RowsToday of a step. If the table is damaged, its count stays nil and there is no error, so that the undo can

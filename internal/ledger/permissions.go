@@ -38,6 +38,8 @@ type Permissions interface {
 	MayManageView(warehouse string, path []string, labels *state.Labels) (bool, error)
 	// PoliciesUseLabels reports whether a policy that applies in a warehouse depends on labels.
 	PoliciesUseLabels(v *state.View, warehouse string) (bool, error)
+	// OpeningLabels returns those of a table's or view's labels that can only give access under the policies of a warehouse.
+	OpeningLabels(v *state.View, warehouse string, labels map[string]string) (map[string]string, error)
 	// RequireLabelMove checks a move of labels to a new name. It returns an error if the labels would grant more access under the
 	// new name, or would lose their effect.
 	RequireLabelMove(v *state.View, move LabelMove) error
@@ -48,6 +50,10 @@ type LabelMove struct {
 	Warehouse string
 	View      bool
 	From, To  []string
+	// SameModel is true if the names are equal, apart from a suffix of dbt's temporary names.
+	SameModel bool
 	// Arriving holds the labels that the table or view brings along. Present holds the labels that the name already has.
 	Arriving, Present *state.Labels
+	// Before holds the labels that cover the table or view under its old name, including those that don't come along.
+	Before *state.Labels
 }

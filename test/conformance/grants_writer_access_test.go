@@ -37,18 +37,15 @@ type observation struct {
 type columnID struct{ uuid, firstName string }
 
 // checkAccess reads all tables and views, and checks three rules:
-//   - The guest may load only the names that the admin has shared.
+//   - The guest may load only the names that the admin has shared; see checkMark.
 //   - A column that was hidden from the analyst must stay hidden, even if its table is renamed or another table takes over the name.
 //   - A temporary table or view that dbt creates for a model must hide the same columns as the model.
 func (w *writerRound) checkAccess() {
 	w.listEntries()
 	for _, name := range slices.Sorted(maps.Keys(w.model.entries)) { // A dbt model sorts before its temporary names.
 		model := state.DbtModel(name)
-		isShared := name == w.public || model == w.public || isWithin(name, w.guestGrant)
-		if !isShared && w.send(w.guest, client.Get(w.pathOfEntry(name))).Status == http.StatusOK {
-			w.fatalf("the guest loads %s", name)
-		}
 		now, before := w.observe(name), w.byName[name]
+		w.checkMark(name, now.uuid)
 		if model != "" {
 			before = w.byName[model]
 		}

@@ -20,20 +20,22 @@ import (
 
 // TestRandomGrantsWithLabels lets an ordinary writer rebuild, rename and undrop tables and undo changes at random. Meanwhile an admin adds
 // labels and masks. The catalog may refuse a request, but no request may give a reader more access; see checkAccess. Each round has its own
-// seed.
+// seed, which also selects one of labelKinds.
 func TestRandomGrantsWithLabels(t *testing.T) {
 	t.Parallel()
 	r := &grantsRun{t: t, counts: map[string]int{}, cluster: cluster.Start(t, cluster.Options{Args: []string{"--read-restrictions"}})}
 	writer, analyst, guest := r.newKey("job", "writer", "privacy"), r.newKey("analyst", analystGroups...), r.newKey("guest", "guests")
 	first := numberOf(t, "GRANTS_SEED", 1)
-	for seed := first; seed < first+long.Size(4, 24); seed++ {
-		r.random, r.steps = rand.New(rand.NewPCG(uint64(seed), 0)), []string{fmt.Sprint("GRANTS_SEED=", seed)}
+	for seed := first; seed < first+long.Size(8, 24); seed++ {
+		kind := labelKinds[seed%len(labelKinds)]
+		r.random, r.steps = rand.New(rand.NewPCG(uint64(seed), 0)), []string{fmt.Sprint("GRANTS_SEED=", seed), "kind of label: " + kind.name}
 		w := &writerRound{
 			grantsRun: r, writer: writer, analyst: analyst, guest: guest, top: fmt.Sprint("round", seed),
 			byName: map[string]observation{}, hidden: map[columnID]bool{}, protected: map[string]bool{},
+			kind: kind, markedObjects: map[string]bool{},
 		}
 		w.prepare()
-		for range 30 {
+		for range long.Size(15, 30) {
 			w.step()
 		}
 	}
@@ -54,9 +56,11 @@ type writerRound struct {
 	*grantsRun
 	writer, analyst, guest grantee
 	top                    string
-	// guestGrant is the name on which the guest has a grant. The field public is the name that has the label "public". The guest
-	// may read that name if a policy permits the label.
-	guestGrant, public string
+	// guestGrant is the name on which the guest has a grant. The field marked is the name to which the admin gives the label mark=yes.
+	guestGrant, marked string
+	kind               labelKind
+	// markedObjects has the UUIDs of the tables and views that had that label when they were last observed.
+	markedObjects map[string]bool
 	// byName holds the last table or view observed under each name, even if the name is now unused.
 	byName map[string]observation
 	hidden map[columnID]bool
@@ -84,27 +88,29 @@ func (w *writerRound) prepare() {
 		w.asAdmin("POST", "/v1/default/namespaces", client.Object{"namespace": levelsOf(name)})
 	}
 	policies := labelPolicies(w.t, drawOne(w.grantsRun, []string{w.top, w.top + "/a"}))
-	if w.random.IntN(3) == 0 {
-		policies += `permit (principal in Floeberg::Group::"guests", action in Floeberg::Action::"Read", resource)
-			when { resource has labels && resource.labels.contains("public") };`
-	}
-	w.asAdmin("PUT", "/management/v1/policies?warehouse=default", client.Object{"text": policies})
+	w.asAdmin("PUT", "/management/v1/policies?warehouse=default", client.Object{"text": policies + w.kind.policies})
 	names := []string{w.top + ".a.t", w.top + ".a.v", w.top + ".b.t"}
 	for i, kind := range []string{"tables", "views", "tables"} {
 		w.create(names[i], kind, nil)
 	}
-	w.guestGrant, w.public = drawOne(w.grantsRun, slices.Concat(names, w.namespaces())), drawOne(w.grantsRun, names)
+	w.guestGrant, w.marked = drawOne(w.grantsRun, slices.Concat(names, w.namespaces())), drawOne(w.grantsRun, names)
 	w.changeGrant(grantsAdmin, heldGrant{"group:guests", w.guestGrant, mayRead}, "grant", "grants")
-	w.label(w.public, client.Object{"labels": client.Object{"public": "yes"}})
+	w.label(w.marked, client.Object{"labels": client.Object{"mark": "yes"}})
+	w.checkAccess()
+	w.moveMarked()
 	for _, name := range names {
 		w.restrict(name)
 	}
 }
 
 func (w *writerRound) label(name string, change client.Object) {
+	w.asAdmin("PATCH", w.pathOfLabels(name), change)
+}
+
+func (w *writerRound) pathOfLabels(name string) string {
 	parent, last := splitName(name)
 	query := fmt.Sprintf("warehouse=default&namespace=%s&%s=%s", strings.ReplaceAll(parent, ".", "%1F"), w.kindOf(name), last)
-	w.asAdmin("PATCH", "/management/v1/labels?"+query, change)
+	return "/management/v1/labels?" + query
 }
 
 func (w *writerRound) kindOf(name string) string {

@@ -121,10 +121,22 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call, _ route.NoBody) 
 		return nil, err
 	}
 	q.ShowsFrom, q.ShowsTo = c.Sees(ctx, authz.ActionShowGrants, q.From), c.Sees(ctx, authz.ActionShowGrants, q.To)
-	warnings, err := a.Grants.RenameWarnings(ctx, c.Read, q)
+	ofGrants, err := a.Grants.RenameWarnings(ctx, c.Read, q)
+	if err != nil {
+		return nil, err
+	}
+	ofLabels, err := a.labelWarnings(ctx, c, q.From, q.To)
 	out.Lifted = lifted
-	out.Warnings = append(append(out.Warnings, lifted...), warnings...)
+	out.Warnings = append(out.Warnings, slices.Concat(lifted, ofGrants, ofLabels)...)
 	return route.JSONReply(&out, err)
+}
+
+// labelWarnings returns warnings about the access by labels that a rename ends or begins.
+func (a *API) labelWarnings(ctx context.Context, c *serve.Call, from, to authz.Resource) ([]string, error) {
+	name := func(r authz.Resource) catalog.Identifier {
+		return catalog.Identifier{Namespace: r.Namespace, Name: r.Name}
+	}
+	return a.Catalog.LabelWarnings(ctx, c.Read, c.Param("warehouse"), name(from), name(to), c.Permissions())
 }
 
 // LiftedRestrictions returns warnings about the masks and row filters that no longer apply after a table or view is

@@ -51,5 +51,10 @@ func (Writer) RequireRetentionChange(string, []string) error { return nil }
 // PoliciesUseLabels implements ledger.Permissions.
 func (Writer) PoliciesUseLabels(*state.View, string) (bool, error) { return false, nil }
 
+// OpeningLabels implements ledger.Permissions.
+func (Writer) OpeningLabels(*state.View, string, map[string]string) (map[string]string, error) {
+	return nil, nil
+}
+
 // RequireLabelMove implements ledger.Permissions.
 func (Writer) RequireLabelMove(*state.View, ledger.LabelMove) error { return nil }
