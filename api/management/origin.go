@@ -7,4 +7,5 @@ type ImportState struct {
 	Adopted          bool   `json:"adopted" doc:"The table was created here, or adopted for maintenance."`
 	Unchanged        bool   `json:"unchanged" doc:"It was registered, and has had no commit in this catalog."`
 	FilesGone        bool   `json:"files_gone" doc:"It is unchanged, and its metadata directory has no metadata files."`
+	MaxFormatVersion uint32 `json:"max_format_version,omitempty" doc:"The warehouse's limit, which would apply if the table were registered anew."`
 }

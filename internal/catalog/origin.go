@@ -22,6 +22,8 @@ type Origin struct {
 	Unchanged bool
 	// FilesGone is true for an unchanged object whose metadata directory has no metadata files.
 	FilesGone bool
+	// MaxFormatVersion is the warehouse's limit for new tables, or 0.
+	MaxFormatVersion uint32
 }
 
 // LoadOrigin returns the origin of a table or a view, and the log index that it reflects.
@@ -39,6 +41,7 @@ func (c *Catalog) LoadOrigin(ctx context.Context, read ledger.Read, warehouse st
 		find = viewOrigin
 	}
 	origin, err := find(v, wh, id)
+	origin.MaxFormatVersion = wh.MaxFormatVersion
 	if err == nil && origin.Unchanged {
 		origin.FilesGone, err = c.files.AllGone(ctx, wh.Name, origin.MetadataLocation)
 	}

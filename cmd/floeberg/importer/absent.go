@@ -106,6 +106,10 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 		return err
 	}
 	successor := skippedIn[tableFolderOf(origin.MetadataLocation)]
+	var renamed *loaded
+	if successor != nil && err == nil {
+		renamed = i.renamedVersion(ctx, old, successor, have)
+	}
 	switch {
 	case isRefusal(err), !origin.Unchanged && !isAsCreated(have):
 		old.Status = ""
@@ -115,7 +119,7 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 		return nil
 	case origin.FilesGone && old.Status == Absent:
 		old.Reason = "the source has dropped it, and its files are gone"
-	case successor != nil && i.isRenamed(ctx, old, successor, have):
+	case renamed != nil:
 		if err := i.checkSameAccess(ctx, old.Name, successor.Name); err != nil {
 			return err
 		}
@@ -123,9 +127,9 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 			return &itemError{Skipped, fmt.Sprintf("the source has renamed it to %s, which you may not import: ask an admin to repeat the command", successor.Name)}
 		}
 		// A rename is a removal and a new register, which the limit would refuse. The preview can't tell, because the directory is still taken.
-		if limit := int(i.Warehouse.MaxFormatVersion); limit != 0 && have.Metadata.Format > limit {
+		if limit := int(origin.MaxFormatVersion); limit != 0 && renamed.Metadata.Format > limit {
 			return &itemError{Skipped, fmt.Sprintf("the source has renamed it, and the warehouse allows no new table of format %d: "+
-				"run floeberg table rename %s %s, and repeat the command", have.Metadata.Format, old.Name, successor.Name)}
+				"run floeberg table rename %s %s, and repeat the command", renamed.Metadata.Format, old.Name, successor.Name)}
 		}
 		old.Reason = fmt.Sprintf("the source has renamed it to %s", successor.Name)
 		if i.DryRun {
@@ -142,18 +146,21 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	return i.Target.RemoveAt(ctx, old.Kind, old.Name, origin.MetadataLocation)
 }
 
-// isRenamed reports whether the source has certainly renamed a table, so that the parameters old and successor describe the same table. If the
-// two names differ because someone renamed the table in the warehouse, isRenamed returns false.
-func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *loaded) bool {
+// renamedVersion returns the source's version of a table if the source has certainly renamed it, so that old and successor describe the same table.
+// Otherwise it returns nil, also if the two names differ because someone renamed the table in the warehouse.
+func (i *Import) renamedVersion(ctx context.Context, old, successor *Item, have *loaded) *loaded {
 	if old.Kind != client.KindTable || byName(old, successor) == 0 {
-		return false
+		return nil
 	}
 	source, err := i.readSource(ctx, &Item{Kind: old.Kind, Name: old.Name, file: successor.file}, &entry{})
 	if err != nil || !strings.EqualFold(source.Metadata.TableUUID, have.Metadata.TableUUID) || source.Metadata.UpdatedMs < have.Metadata.UpdatedMs {
-		return false
+		return nil
 	}
 	history, err := client.Call(ctx, i.Target, management.OpListChanges.With(url.Values{"path": {cli.PathParam(old.Name)}}))
-	return err == nil && !slices.ContainsFunc(history.Changes, func(c management.Change) bool { return slices.Equal(c.From, successor.Name) })
+	if err != nil || slices.ContainsFunc(history.Changes, func(c management.Change) bool { return slices.Equal(c.From, successor.Name) }) {
+		return nil
+	}
+	return source
 }
 
 // checkSameAccess returns an error if a rename would lift a mask or a filter, or change the grants of a table.

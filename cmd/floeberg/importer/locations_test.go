@@ -85,4 +85,9 @@ func TestImportKeepsARenamedTableAboveTheFormatLimit(t *testing.T) {
 	want := importResults{"orders": "skipped: floeberg table rename", "other": "skipped", "added": "skipped: up to version 1"}
 	f.want(want, "--dry-run")
 	f.want(want)
+
+	var writer struct{ Key string } // It can't show the warehouse.
+	f.RunJSON(t, &writer, "key", "create", "etl", "--group", "etl")
+	f.Expect(t, clitest.ExitDone, "grant write --to group:etl")
+	f.want(want, "--key", writer.Key)
 }
