@@ -72,6 +72,9 @@ func (t grantTrial) smallestGrant() (_ authz.Grant, found bool) {
 			return authz.Grant{}, false // no grant lifts a mask or filter
 		}
 		places = append(places, on.Parent())
+		if isDropped := t.past != nil || t.denial.Action == authz.ActionLoadDropped; isDropped { // Only an existing object can get a grant.
+			places = places[1:]
+		}
 	}
 	if t.passes() {
 		return authz.Grant{}, false // the cause is not a missing grant
@@ -143,6 +146,9 @@ func (t grantTrial) restrictions(on authz.Resource, access authz.Access) (restri
 }
 
 func (t grantTrial) isHidden(on authz.Resource) bool {
+	if t.past == nil { // A request about a dropped object has no labels, but a hidden table may have its name.
+		on.Labels, on.ModelLabels = nil, nil
+	}
 	return isTableOrView(on) && !t.call.May(t.ctx, on.Kind.LoadAction(), on)
 }
 

@@ -99,6 +99,14 @@ func TestAdviceDoesNotRevealATableThatALabelHides(t *testing.T) {
 	if hidden != strings.ReplaceAll(unused, ".x", ".t") {
 		t.Errorf("a hidden table gets %s, a missing one %s", hidden, unused)
 	}
+	undrop := func(name string) string {
+		return m.Want(403, "ann", "POST", admintest.WarehousesPath+"/default/undrop", management.Undrop{Kind: "table", Path: []string{"sales", name}})
+	}
+	hidden, unused = undrop("t"), undrop("x")
+	m.Has(unused, advice+"own on namespace sales")
+	if hidden != strings.ReplaceAll(unused, ".x", ".t") {
+		t.Errorf("the undrop of a hidden table gets %s, of a missing one %s", hidden, unused)
+	}
 
 	m.Grant(200, "", "write key:ann sales")
 	m.hasNoAdvice(m.Want(403, "ann", "POST", admintest.NamespaceAt("sales")+"/tables", client.Object{"name": "t", "schema": client.Schema()}))
