@@ -164,7 +164,7 @@ func TestRemovedOpeningLabelDoesNotReturn(t *testing.T) {
 		t.Errorf("the name still has the label, but the preview warns: %s", got)
 	}
 	f.do(204, "DELETE", labelsAt("n.t"), nil)
-	if got := fmt.Sprint(f.preview("admin", "n.t", before, "").Steps); !strings.Contains(got, "until an owner sets them: share=all") {
+	if got := fmt.Sprint(f.preview("admin", "n.t", before, "").Steps); !strings.Contains(got, "under the new one: share=all") {
 		t.Errorf("the preview lacks the warning: %s", got)
 	}
 	f.do(200, "POST", ownPath+"/undo", f.undoOf("n.t", before))
@@ -187,7 +187,7 @@ func TestRenamePreviewWarnsOfOpeningLabels(t *testing.T) {
 		preview := apitest.Decode[management.RenamePreview](t, f.doAs(as, 200, "GET", ownPath+"/grants/rename?"+query.Encode(), nil))
 		return strings.Join(preview.Warnings, "\n")
 	}
-	if got := warnings("writer", "t", "u"); !strings.HasSuffix(got, "until an owner sets them: share=all") {
+	if got := warnings("writer", "t", "u"); !strings.HasSuffix(got, "under the new one: share=all") {
 		t.Errorf("leaving the shared name: %q", got)
 	}
 	f.move(204, "t", "u")
@@ -204,6 +204,44 @@ func TestAmbiguousLabelReachesOnlyItsOwnTemporaryNames(t *testing.T) {
 	f := newSharingFixture(t, `forbid`+forReaders+`unless { resource.labels.contains("share") };`)
 	f.move(400, "t", "u__dbt_tmp")
 	rebuilds["dbt"](f, "id")
+
+	f.doAs("writer", 204, "DELETE", pathOf("default", "table", "n.t"), nil)
+	f.setShare("t", nil)
+	f.doAs("writer", 400, "POST", ownPath+"/undrop", &management.Undrop{Kind: "table", Path: levels("n.t"), As: levels("n.t__dbt_backup")})
+}
+
+func TestNarrowShareDoesNotBecomeTheWiderOneOfAName(t *testing.T) {
+	t.Parallel()
+	f := newSharingFixture(t, permitShare+`permit (principal in Floeberg::Group::"hr", action, resource is Floeberg::Table) when { resource.labels.contains("share=hr") };`)
+	f.drop("t")
+	f.build("pay", "id")
+	f.setShare("pay", "hr")
+	f.move(400, "pay", "t")
+	f.do(204, "POST", "/v1/default/tables/rename", renaming("n.pay", "n.t"))
+}
+
+func TestBackupIsRefusedIfOnlyAnOpeningLabelPermitsItsDrop(t *testing.T) {
+	t.Parallel()
+	f := newSharingFixture(t, `permit (principal, action == Floeberg::Action::"DropTable", resource) `+whenShared+`
+		permit (principal, action in [Floeberg::Action::"Read", Floeberg::Action::"CreateTable", Floeberg::Action::"RenameTable"], resource);`)
+	f.doAs("reader", 400, "POST", "/v1/default/tables/rename", renaming("n.t", "n.t__dbt_backup"))
+}
+
+func TestPrivateTableThatReturnsToASharedNameIsWarnedOf(t *testing.T) {
+	t.Parallel()
+	f := newSharingFixture(t, permitShare)
+	f.build("u", "id")
+	before := f.now()
+	f.drop("u")
+	f.build("u", "id")
+	f.setShare("u", "all")
+	if got := fmt.Sprint(f.preview("admin", "n.u", before, "").Steps); !strings.Contains(got, "begins: share=all") {
+		t.Errorf("the preview of the undo lacks the warning: %s", got)
+	}
+	query := url.Values{"path": {"n" + serve.Separator + "gone"}, "to": {"n" + serve.Separator + "u"}, "dropped": {"true"}}
+	if got := f.doAs("writer", 200, "GET", ownPath+"/grants/rename?"+query.Encode(), nil).Body.String(); !strings.Contains(got, "begins: share=all") {
+		t.Errorf("the preview of a writer's undrop lacks the warning: %s", got)
+	}
 }
 
 // The dropped table has a value that no policy tests. That value must not replace the one that hides the table today.

@@ -41,11 +41,14 @@ func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) erro
 	if move.View {
 		kind, drop = catalog.ViewObject, authz.ActionDropView
 	}
-	from := Resource(kind, move.Warehouse, catalog.LabelledName{Path: move.From, Labels: state.MergeLabels(move.Before, move.Arriving)})
+	// A label that only opens access stays with the old name, so it can't permit the drop under a temporary one.
+	labels := state.MergeLabels(move.Before, move.Arriving)
+	maps.DeleteFunc(labels.Object, func(key, value string) bool { return use.EffectOf(key, value) == authz.LabelOpens })
+	from := Resource(kind, move.Warehouse, catalog.LabelledName{Path: move.From, Labels: labels})
 	to := Resource(kind, move.Warehouse, catalog.LabelledName{Path: move.To, Labels: move.Present})
 	name := catalog.Path(move.To)
 	if state.DbtModel(to.Name) != "" {
-		err := p.requireOr(drop, from, ledger.Refuse(ledger.KindInvalid, "The labelled %s can't get dbt's temporary name %s, because you may not drop it. "+
+		err := p.requireOr(drop, from, ledger.Refuse(ledger.KindInvalid, "The labelled %s can't get dbt's temporary name %s, because you may not drop it there. "+
 			"Use an incremental model or on_table_exists: replace, or ask an owner to remove the label that protects it", from, name))
 		if err != nil || move.SameModel {
 			return err
@@ -60,6 +63,10 @@ func (p permissions) RequireLabelMove(v *state.View, move ledger.LabelMove) erro
 	if label := addedAmbiguousLabel(move, use); label != "" {
 		return p.requireOr(authz.ActionManageLabels, to, ledger.Refuse(ledger.KindInvalid, "The %s would bring the label %s to the name %s, "+
 			"and a policy might give access by it. This needs the permission ManageLabels on that name, so ask an owner", kind, label, name))
+	}
+	if label := otherOpeningValue(move, use); label != "" {
+		return p.requireOr(authz.ActionManageLabels, to, ledger.Refuse(ledger.KindInvalid, "A policy gives access by the label %s of the name %s, "+
+			"and the %s has another value. This needs the permission ManageLabels on that name, so ask an owner", label, name, kind))
 	}
 	if losesClosingLabel(move, use) {
 		return p.requireOr(authz.ActionManageLabels, to, ledger.Refuse(ledger.KindInvalid, "A policy depends on a label that covers the %s now, "+
@@ -102,6 +109,20 @@ func addedAmbiguousLabel(move ledger.LabelMove, use authz.LabelUse) string {
 	for _, key := range slices.Sorted(maps.Keys(arriving)) {
 		label := key + "=" + arriving[key]
 		if use.EffectOf(key, arriving[key]) == authz.LabelAmbiguous && !state.HasLabel(move.Present.GetObject(), label) {
+			return label
+		}
+	}
+	return ""
+}
+
+// otherOpeningValue returns a label of the target name, as KEY=VALUE, that might give access and for which the object has another value. It
+// returns "" if there is none. The object's own value may stay with its old name, and would then no longer narrow the access.
+func otherOpeningValue(move ledger.LabelMove, use authz.LabelUse) string {
+	present := move.Present.GetObject()
+	for _, key := range slices.Sorted(maps.Keys(present)) {
+		label := key + "=" + present[key]
+		own, hasKey := move.Before.GetObject()[key]
+		if hasKey && own != present[key] && use.Effects[label]&authz.LabelOpens != 0 {
 			return label
 		}
 	}

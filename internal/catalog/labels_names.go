@@ -146,8 +146,9 @@ func (p *plan) labelMove(o *object, to Identifier) (ledger.LabelMove, error) {
 		return ledger.LabelMove{}, err
 	}
 	move := ledger.LabelMove{
-		Warehouse: p.wh.Name, View: o.kind == ViewObject, From: o.path, To: to.Path(), SameModel: sameModel(o.path.Identifier(), to),
-		Before: o.labels, Arriving: o.labels, Present: present.record,
+		Warehouse: p.wh.Name, View: o.kind == ViewObject, From: o.path, To: to.Path(),
+		SameModel: o.dropped == nil && sameModel(o.path.Identifier(), to),
+		Before:    o.labels, Arriving: o.labels, Present: present.record,
 	}
 	if !p.labelsStayWithNames() {
 		return move, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
@@ -42,7 +43,16 @@ func (f *finder) warnOfLabels(s *UndoStep) error {
 		return nil
 	}
 	trial := f.history.trial(f.v, f.wh).as(f.Permissions)
-	warnings, err := trial.labelWarnings(s.today.labels, s.today.path.Identifier(), s.Then.Identifier())
+	had, name := s.today.labels, s.today.path.Identifier()
+	// The labels that its name has got since its drop were never those of a dropped object. But dbt drops a build under a name without labels.
+	if s.today.dropped == nil || state.DbtModel(name.Name) != "" {
+		covering, err := trial.labelsCovering(name)
+		if err != nil {
+			return err
+		}
+		had = state.MergeLabels(covering, had)
+	}
+	warnings, err := trial.labelWarnings(had, s.Then.Identifier())
 	s.Warnings = append(s.Warnings, warnings...)
 	return err
 }

@@ -50,7 +50,7 @@ type LabelMove struct {
 	Warehouse string
 	View      bool
 	From, To  []string
-	// SameModel is true if the names are equal, apart from a suffix of dbt's temporary names.
+	// SameModel is true if the object is not dropped, and the names are equal apart from a suffix of dbt's temporary names.
 	SameModel bool
 	// Arriving holds the labels that the table or view brings along. Present holds the labels that the name already has.
 	Arriving, Present *state.Labels

@@ -114,6 +114,11 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call, _ route.NoBody) 
 		allowed = c.May(ctx, authz.ActionLoadDropped, q.From) && c.Preview(ctx, authz.OpRestore.Move(q.From, q.To)) == nil
 	}
 	if !allowed {
+		if dropped && c.May(ctx, q.To.Kind.LoadAction(), q.To) { // A writer can undrop its own drop, but may not see the old name's labels.
+			ofLabels, err := a.Catalog.LabelWarnings(ctx, c.Read, c.Param("warehouse"), nil, identifierOf(q.To), c.Permissions())
+			out.Warnings = append(out.Warnings, ofLabels...)
+			return route.JSONReply(&out, err)
+		}
 		return route.JSON(0, out)
 	}
 	lifted, err := a.LiftedRestrictions(ctx, c, q.From, q.To, dropped)
@@ -125,18 +130,14 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call, _ route.NoBody) 
 	if err != nil {
 		return nil, err
 	}
-	ofLabels, err := a.labelWarnings(ctx, c, q.From, q.To)
+	ofLabels, err := a.Catalog.LabelWarnings(ctx, c.Read, c.Param("warehouse"), new(identifierOf(q.From)), identifierOf(q.To), c.Permissions())
 	out.Lifted = lifted
 	out.Warnings = append(out.Warnings, slices.Concat(lifted, ofGrants, ofLabels)...)
 	return route.JSONReply(&out, err)
 }
 
-// labelWarnings returns warnings about the access by labels that a rename ends or begins.
-func (a *API) labelWarnings(ctx context.Context, c *serve.Call, from, to authz.Resource) ([]string, error) {
-	name := func(r authz.Resource) catalog.Identifier {
-		return catalog.Identifier{Namespace: r.Namespace, Name: r.Name}
-	}
-	return a.Catalog.LabelWarnings(ctx, c.Read, c.Param("warehouse"), name(from), name(to), c.Permissions())
+func identifierOf(r authz.Resource) catalog.Identifier {
+	return catalog.Identifier{Namespace: r.Namespace, Name: r.Name}
 }
 
 // LiftedRestrictions returns warnings about the masks and row filters that no longer apply after a table or view is
