@@ -83,7 +83,7 @@ paths:
       tags: [node]
       operationId: ready
       summary: Check whether this node should get requests
-      description: It should if there is a leader, this node is not far behind it, and it is not stopping. Without the parameters for and member, a node also fails while it lacks an object store or identity provider that another node has.
+      description: It should if there is a leader, this node is not far behind it, and it is not stopping. Without the parameters for and member, a node also fails while it lacks an object store, identity provider or audit log that another node has.
       security: []
       parameters:
         - name: for

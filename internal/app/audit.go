@@ -27,7 +27,7 @@ func (a *App) openAudit(ctx context.Context) error {
 		Node: a.config.NodeID, Sinks: sinks, OnFailure: a.config.Audit.OnFailure, Version: a.opts.Version, NewFolder: newFolder,
 		Disk: &a.disk, Withdrawn: func() error { return a.node.CheckDisk() }, // No change begins before the node exists.
 		Logger:   a.logger.With("component", "audit"),
-		Observer: metrics.AuditObserver(a.metrics, func() []audit.SinkStatus { return a.audit.Status() }),
+		Observer: a.alarmOnAuditFailure(metrics.AuditObserver(a.metrics, func() []audit.SinkStatus { return a.audit.Status() })),
 	})
 	if err != nil {
 		return fmt.Errorf("audit-log: %w", err)
@@ -43,7 +43,7 @@ func auditSinks(c config.Audit, logger *slog.Logger) ([]audit.Sink, error) {
 	var sinks []audit.Sink
 	if c.File != "" {
 		file, err := audit.OpenFile(audit.FileOptions{
-			Path: c.File, MaxBytes: int64(c.FileMB) << 20, MaxAge: c.FileAge, Keep: c.Files, Now: time.Now,
+			Path: c.File, MaxBytes: int64(c.FileMB) << 20, MaxAge: c.FileAge, Keep: c.Files, Now: time.Now, Logger: logger,
 		})
 		if err != nil {
 			return nil, err
@@ -86,16 +86,18 @@ var kindAuditFails = health.Register(health.Kind{
 
 // auditProblems returns a problem for each sink that can't be written.
 func (a *App) auditProblems() []health.Problem {
-	consequence := "records may be lost"
-	if a.config.Audit.OnFailure == audit.Refuse {
+	destinations := map[string]string{"file": a.config.Audit.File, "stdout": "stdout", "syslog": a.config.Audit.Syslog}
+	consequence := "changes go on, and this destination may miss records"
+	if len(a.audit.Blockers()) > 0 {
 		consequence = "this node refuses changes"
 	}
 	var out []health.Problem
 	for _, s := range a.audit.Status() {
-		if s.Problem != nil {
-			problem := kindAuditFails.Problemf("node %s can't write its audit log: %s: %v", a.config.NodeID, s.Sink, s.Problem)
-			out = append(out, problem.WithPublic(fmt.Sprintf("the audit log (%s) can't be written: %s", s.Sink, consequence)))
+		if s.Problem == nil {
+			continue
 		}
+		problem := kindAuditFails.Problemf("node %s can't write its audit log to %s: %v; %s", a.config.NodeID, destinations[s.Sink], s.Problem, consequence)
+		out = append(out, problem.WithPublic(fmt.Sprintf("the audit log (%s) can't be written: %s", s.Sink, consequence)))
 	}
 	return out
 }

@@ -173,7 +173,9 @@ func TestEmptiedDataFolder(t *testing.T) {
 // configured.
 func TestUnwritableAuditLog(t *testing.T) {
 	t.Parallel()
-	for way, status := range map[string]int{"refuse": http.StatusServiceUnavailable, "count": http.StatusOK} {
+	for way, status := range map[string]int{
+		"refuse": http.StatusServiceUnavailable, "refuse-without-file": http.StatusServiceUnavailable, "count": http.StatusOK,
+	} {
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
 			socket := filepath.Join(t.TempDir(), "log")
@@ -193,7 +195,7 @@ func TestUnwritableAuditLog(t *testing.T) {
 			}
 			series := n.scrape(t)
 			if series[`floeberg_audit_sink_up{sink="syslog"}`] != 0 || series[`floeberg_audit_write_failures_total{sink="syslog"}`] == 0 ||
-				(series["floeberg_audit_refused_changes_total"] > 0) != (way == "refuse") || series[`floeberg_audit_records_total{event="decision"}`] == 0 {
+				(series["floeberg_audit_refused_changes_total"] > 0) != (way != "count") || series[`floeberg_audit_records_total{event="decision"}`] == 0 {
 				t.Errorf("%v", series)
 			}
 		})

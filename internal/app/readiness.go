@@ -8,7 +8,7 @@ import (
 // startRotation starts deciding whether this node stays in the load balancer's rotation. The store monitor and the
 // authenticator must exist already.
 func (a *services) startRotation() {
-	checkers := map[rotation.Kind]rotation.Checker{rotation.Store: a.monitor}
+	checkers := map[rotation.Kind]rotation.Checker{rotation.Store: a.monitor, rotation.AuditLog: auditChecker{a.audit}}
 	if a.tokens != nil {
 		checkers[rotation.Provider] = a.tokens
 	}

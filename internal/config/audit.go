@@ -49,9 +49,13 @@ func auditSettings() []Setting {
 			parse: parsePath(func(c *Config) *string { return &c.Audit.TLS.Key }),
 		},
 		{
-			Name: "audit-on-failure", Default: string(audit.Refuse), Usage: "what a node does while it can't write the audit log: refuse stops all changes; count allows them and counts the lost records", Shared: true,
+			Name: "audit-on-failure", Default: string(audit.RefuseWithoutFile), Shared: true,
+			Usage: "what a node does while a destination of the audit log fails: refuse stops all changes; " +
+				"refuse-without-file stops them only if the file fails, and acts as refuse if no file is configured; " +
+				"count allows them and counts the lost records",
+			olderValues: map[string]string{string(audit.RefuseWithoutFile): string(audit.Refuse)},
 			parse: func(c *Config, value string) error {
-				return oneOf(&c.Audit.OnFailure, value, audit.Refuse, audit.Count)
+				return oneOf(&c.Audit.OnFailure, value, audit.RefuseWithoutFile, audit.Refuse, audit.Count)
 			},
 		},
 		{

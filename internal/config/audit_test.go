@@ -28,7 +28,7 @@ func TestWhereTheAuditLogGoes(t *testing.T) {
 			t.Errorf("%q: %v", value, err)
 			continue
 		}
-		want.OnFailure, want.FileMB, want.Files = audit.Refuse, 100, 20
+		want.OnFailure, want.FileMB, want.Files = audit.RefuseWithoutFile, 100, 20
 		if diff := cmp.Diff(want, cfg.Audit); diff != "" {
 			t.Errorf("%q:\n%s", value, diff)
 		}

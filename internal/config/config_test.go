@@ -283,7 +283,7 @@ func TestDefaults(t *testing.T) {
 			ForwardedHeader: config.XForwardedFor, MaxConnections: 16384, MaxConnectionsPerAddress: 4096,
 			TLSMinVersion: config.TLS12, FailureRate: 100,
 		},
-		Audit:    config.Audit{File: "/var/lib/floeberg/audit/audit.jsonl", OnFailure: audit.Refuse, FileMB: 100, Files: 20},
+		Audit:    config.Audit{File: "/var/lib/floeberg/audit/audit.jsonl", OnFailure: audit.RefuseWithoutFile, FileMB: 100, Files: 20},
 		Tracing:  config.Tracing{Sampler: "parentbased_traceidratio", Ratio: 1, Service: "floeberg"},
 		LogLevel: slog.LevelInfo, LogFormat: config.LogText, SlowRequest: time.Second,
 	}

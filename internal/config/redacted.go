@@ -53,6 +53,10 @@ func (c *Config) Shared() map[string]string {
 		if s.Switch && value == "" {
 			value = "false" // as older nodes report it, so that an upgrade shows no difference
 		}
+		if s.olderValues != nil {
+			out[s.ExactWireName()] = value
+			value = cmp.Or(s.olderValues[value], value) // so that an upgrade shows no difference
+		}
 		if s.Shared {
 			out[s.WireName()] = cmp.Or(value, "not set")
 		}

@@ -58,6 +58,8 @@ type Setting struct {
 	// VotersOnly lets a replica have its own value of a Shared setting.
 	VotersOnly bool
 
+	// olderValues maps each value of a Shared setting that older releases don't know to the value that their nodes should compare instead.
+	olderValues map[string]string
 	// parse checks a value and stores it in the Config.
 	parse func(c *Config, value string) error
 }
@@ -68,6 +70,10 @@ func (s Setting) Env() string { return EnvPrefix + envName(s.Name) }
 // WireName returns the setting's name in JSON: between nodes, in recovery files and in support bundles. It never
 // changes, because other releases read it.
 func (s Setting) WireName() string { return cmp.Or(s.OldName, s.Name) }
+
+// ExactWireName returns the key under which Config.Shared reports the real value of a setting that has values unknown to older releases.
+// Their nodes ignore this key.
+func (s Setting) ExactWireName() string { return s.WireName() + ":exact" }
 
 // names returns all names of the setting.
 func (s Setting) names() []string {

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/disk"
@@ -22,6 +24,8 @@ type FileOptions struct {
 	Keep int
 	// Now returns the current time. Required.
 	Now func() time.Time
+	// Logger gets a warning if the current file was deleted. Optional.
+	Logger *slog.Logger
 }
 
 // File is a sink that writes records to files with mode 0600.
@@ -51,8 +55,8 @@ func OpenFile(opts FileOptions) (*File, error) {
 	if info, err := os.Stat(opts.Path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", opts.Path)
 	}
-	if err := os.MkdirAll(filepath.Dir(opts.Path), 0o700); err != nil {
-		return nil, err
+	if opts.Logger == nil {
+		opts.Logger = slog.New(slog.DiscardHandler)
 	}
 	f := &File{opts: opts}
 	if err := f.open(); err != nil {
@@ -64,8 +68,11 @@ func OpenFile(opts FileOptions) (*File, error) {
 	return f, nil
 }
 
-// open opens the current file.
+// open opens the current file. It creates the file and its directory if they don't exist.
 func (f *File) open() error {
+	if err := os.MkdirAll(filepath.Dir(f.opts.Path), 0o700); err != nil {
+		return err
+	}
 	file, err := os.OpenFile(f.opts.Path, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
@@ -78,6 +85,36 @@ func (f *File) open() error {
 		return errors.Join(err, file.Close())
 	}
 	f.file, f.size, f.begun, f.start = file, info.Size(), info.ModTime(), 0
+	return nil
+}
+
+// ensureOpen opens the current file if none is open, or if the open file was deleted.
+func (f *File) ensureOpen() error {
+	if err := f.closeIfDeleted(); err != nil {
+		return err
+	}
+	if f.file != nil {
+		return nil
+	}
+	return f.open()
+}
+
+// closeIfDeleted closes the open file if it has no link left. Writes to such a file succeed, but nobody can read them. A moved file still has
+// a link.
+func (f *File) closeIfDeleted() error {
+	if f.file == nil {
+		return nil
+	}
+	info, err := f.file.Stat()
+	if err != nil {
+		return errors.Join(err, f.Close()) // the next attempt opens the path again
+	}
+	if stat, ok := info.Sys().(*syscall.Stat_t); !ok || stat.Nlink > 0 {
+		return nil
+	}
+	f.opts.Logger.Warn("the audit file was deleted, and its records are lost; starting a new file", "file", f.opts.Path)
+	_ = f.file.Close() // the file's content is lost anyway
+	f.file = nil
 	return nil
 }
 
@@ -94,10 +131,8 @@ func (f *File) Torn() int64 { return f.torn }
 
 // Write implements Sink.
 func (f *File) Write(lines []byte) error {
-	if f.file == nil {
-		if err := f.open(); err != nil {
-			return err
-		}
+	if err := f.ensureOpen(); err != nil {
+		return err
 	}
 	if f.rotationDue(int64(len(lines))) {
 		if err := f.rotate(); err != nil {
@@ -148,14 +183,17 @@ func (f *File) rotationDue(more int64) bool {
 
 // Sync implements Sink.
 func (f *File) Sync() error {
-	if f.file == nil {
-		return nil
+	if err := f.ensureOpen(); err != nil {
+		return err
 	}
 	return disk.Sync(f.file)
 }
 
 // Reopen implements Sink. It starts a new file if another process has moved the current file away.
 func (f *File) Reopen() error {
+	if err := f.closeIfDeleted(); err != nil {
+		return err
+	}
 	err := f.Close()
 	return errors.Join(err, f.open())
 }

@@ -20,6 +20,7 @@ var ErrUnavailable = errors.New("audit: the change can't be recorded")
 type Log struct {
 	opts        Options
 	writers     []*writer
+	required    []*writer // the writers for which a change waits
 	failed      *failures
 	history     history // the sink from which older records can be read back, or nil
 	searchLimit int     // how many bytes of that sink one request may search
@@ -58,12 +59,15 @@ func Open(opts Options) (*Log, error) {
 			}
 		}
 		w := &writer{
-			sink: sink, observer: opts.Observer, logger: opts.Logger, own: l.ownRecord, watched: opts.watched(sink),
+			sink: sink, observer: opts.Observer, logger: opts.Logger, own: l.ownRecord, watched: opts.watched(sink), required: opts.requires(sink),
 			wake: make(chan struct{}, 1), done: make(chan struct{}), givenUp: make(chan struct{}),
 			reached: Mark{Sink: sink.Name(), Run: c.run, First: c.seq + 1},
 		}
 		w.later = time.AfterFunc(lazily, w.signal)
 		l.writers = append(l.writers, w)
+		if w.required {
+			l.required = append(l.required, w)
+		}
 		chains = append(chains, &c)
 	}
 	unfinished, err := unfinishedChanges(l.recent.all())
@@ -131,8 +135,8 @@ func (l *Log) AddFailure(r Record) {
 	}
 }
 
-// AddBefore records a change that is about to be made. If OnFailure is Refuse, it waits for the write and returns ErrUnavailable
-// if that fails; the caller must then not make the change. Otherwise it only queues the record.
+// AddBefore records a change that is about to be made. It waits for the sinks that OnFailure requires, and returns ErrUnavailable
+// if one of them fails; the caller must then not make the change. For the other sinks, it only queues the record.
 func (l *Log) AddBefore(ctx context.Context, r Record) error {
 	written, err := l.Announce(r)
 	if err != nil {
@@ -141,15 +145,15 @@ func (l *Log) AddBefore(ctx context.Context, r Record) error {
 	return written(ctx)
 }
 
-// Announce is an asynchronous AddBefore. It queues the record, so that the caller can prepare the change meanwhile. If OnFailure
-// is Refuse, the returned function waits until the record is written.
+// Announce is an asynchronous AddBefore. It queues the record, so that the caller can prepare the change meanwhile. The returned
+// function waits until the required sinks have written the record.
 func (l *Log) Announce(r Record) (written func(context.Context) error, err error) {
-	if l.opts.OnFailure != Refuse {
+	if l.opts.OnFailure == Count {
 		l.Add(r)
 		return func(context.Context) error { return nil }, nil
 	}
-	trouble := l.Problems()
-	results := make(chan error, len(l.writers)) // buffered, so that writers never block
+	trouble := l.Blockers()
+	results := make(chan error, len(l.required)) // buffered, so that writers never block
 	if err := l.put(r, results); err != nil {
 		return nil, l.refuse(err)
 	}
@@ -160,21 +164,21 @@ func (l *Log) Announce(r Record) (written func(context.Context) error, err error
 	return func(ctx context.Context) error { return l.await(ctx, results) }, nil
 }
 
-// await waits until all sinks have written a record.
+// await waits until all required sinks have written a record.
 func (l *Log) await(ctx context.Context, results <-chan error) error {
-	if len(results) < len(l.writers) {
+	if len(results) < len(l.required) {
 		l.Flush()
 	}
 	began, check := time.Now(), time.NewTicker(min(l.opts.Timeout, 250*time.Millisecond))
 	defer check.Stop()
-	for missing := len(l.writers); missing > 0; {
+	for missing := len(l.required); missing > 0; {
 		select {
 		case err := <-results:
 			if missing--; err != nil {
 				return l.refuse(err)
 			}
 		case <-check.C:
-			if err := errors.Join(append(l.Problems(), l.opts.Withdrawn())...); err != nil {
+			if err := errors.Join(append(l.Blockers(), l.opts.Withdrawn())...); err != nil {
 				return l.refuse(err)
 			}
 			if time.Since(began) >= l.opts.Timeout {
@@ -200,6 +204,7 @@ func (l *Log) refuse(err error) error {
 }
 
 // put passes a record to all writers. It holds l.mu meanwhile, so that all writers receive the records in the same order.
+// Only the required writers send their result to written, and only their errors are returned.
 func (l *Log) put(r Record, written chan<- error) error {
 	l.opts.Observer.recorded(r.Event)
 	l.mu.Lock()
@@ -207,10 +212,14 @@ func (l *Log) put(r Record, written chan<- error) error {
 	if l.closed {
 		return errClosed
 	}
-	e := entry{record: l.stamp(&r), written: written}
+	record := l.stamp(&r)
 	var errs []error
 	for _, w := range l.writers {
-		if err := w.add(e); err != nil {
+		if !w.required {
+			_ = w.add(entry{record: record}) // the writer counts a lost record
+			continue
+		}
+		if err := w.add(entry{record: record, written: written}); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", w.sink.Name(), err))
 		}
 	}
@@ -266,10 +275,15 @@ func (l *Log) Reopen() {
 }
 
 // Problems returns an error for each sink that does not work.
-func (l *Log) Problems() []error {
+func (l *Log) Problems() []error { return l.problemsOf(l.writers) }
+
+// Blockers returns an error for each required sink that does not work. The log refuses changes while there is one.
+func (l *Log) Blockers() []error { return l.problemsOf(l.required) }
+
+func (l *Log) problemsOf(writers []*writer) []error {
 	var out []error
 	now := time.Now()
-	for _, w := range l.writers {
+	for _, w := range writers {
 		if err := w.checkHealth(now, l.opts.Timeout); err != nil {
 			out = append(out, fmt.Errorf("%s: %w", w.sink.Name(), err))
 		}

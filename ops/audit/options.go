@@ -16,6 +16,9 @@ type OnFailure string
 const (
 	// Refuse refuses changes that can't be recorded.
 	Refuse OnFailure = "refuse"
+	// RefuseWithoutFile refuses changes that can't be recorded in the File. For the other sinks it acts as Count. If no sink is a File, it
+	// acts as Refuse.
+	RefuseWithoutFile OnFailure = "refuse-without-file"
 	// Count allows changes that can't be recorded, and counts the lost records.
 	Count OnFailure = "count"
 )
@@ -80,11 +83,24 @@ type Options struct {
 	// NewFolder means that the node's data directory was empty. This is noted in the first record, so that a
 	// verification can distinguish a wiped data directory from a deleted audit log.
 	NewFolder bool
-	// Disk watches the writes to a File if OnFailure is Refuse. Optional.
+	// Disk watches the writes to a File if changes wait for it. Optional.
 	Disk *disk.Watch
 	// Logger gets a line when a sink fails and when it works again.
 	Logger   *slog.Logger
 	Observer Observer
+}
+
+// requires reports whether a change waits until the sink has written its record.
+func (o *Options) requires(sink Sink) bool {
+	if o.OnFailure == RefuseWithoutFile {
+		return isFile(sink) || !slices.ContainsFunc(o.Sinks, isFile)
+	}
+	return o.OnFailure == Refuse
+}
+
+func isFile(sink Sink) bool {
+	_, ok := sink.(*File)
+	return ok
 }
 
 func (o *Options) complete() error {

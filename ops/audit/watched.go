@@ -2,10 +2,10 @@ package audit
 
 import "github.com/floeberg/floeberg/internal/base/disk"
 
-// watched returns a function that runs calls to a sink. If the sink is a File and OnFailure is Refuse, the function lets Options.Disk monitor
-// each call, because changes then wait for the disk.
+// watched returns a function that runs calls to a sink. If the sink is a File for which changes wait, the function lets Options.Disk
+// monitor each call.
 func (o *Options) watched(sink Sink) func(do func() error) error {
-	if _, isFile := sink.(*File); !isFile || o.Disk == nil || o.OnFailure != Refuse {
+	if !isFile(sink) || o.Disk == nil || !o.requires(sink) {
 		return func(do func() error) error { return do() }
 	}
 	return func(do func() error) error { return o.Disk.Do(disk.Access{Part: disk.AuditLog}, do) }

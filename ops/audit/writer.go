@@ -40,6 +40,7 @@ type entry struct {
 // writer writes to one sink. It has a queue, so that sinks don't wait for each other.
 type writer struct {
 	sink     Sink
+	required bool // changes wait for this sink
 	observer Observer
 	logger   *slog.Logger
 	own      func(Record) []byte // encodes a record about the log itself
@@ -57,6 +58,9 @@ type writer struct {
 	closed bool
 	reopen bool
 	health health
+	// checkRequested is true while a check is due. checked is the start of the last successful check.
+	checkRequested bool
+	checked        time.Time
 	// reached is the end of the chain. synced is the end of the part of the chain that would survive a crash.
 	reached, synced Mark
 }
@@ -137,6 +141,13 @@ func (w *writer) checkHealth(now time.Time, stuckAfter time.Duration) error {
 	return nil
 }
 
+// hasFailed reports whether the last call to the sink failed.
+func (w *writer) hasFailed() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.health.err != nil
+}
+
 // run writes the queued records to the sink. It returns once the log is closed and each queued record was written or dropped.
 func (w *writer) run(c *chain) {
 	defer close(w.done)
@@ -144,6 +155,7 @@ func (w *writer) run(c *chain) {
 	dirty := false
 	for {
 		w.reopenIfRequested()
+		w.checkIfRequested()
 		batch, closed := w.nextBatch()
 		if len(batch) > 0 {
 			w.write(c, batch)
@@ -158,7 +170,8 @@ func (w *writer) run(c *chain) {
 		case <-w.wake:
 		case <-syncDue:
 			syncDue = tick.After(syncEvery)
-			if dirty {
+			// Retry a failed sink even without new records, because a node that has left the load balancer's rotation gets none.
+			if dirty || w.hasFailed() {
 				dirty = !w.sync()
 			}
 		}

@@ -62,15 +62,12 @@ func (s *Settings) Compare(replies []peers.Reply[map[string]string]) []health.Pr
 	var out []health.Problem
 	for _, setting := range config.Settings() {
 		var values []string
-		first, differ := "", false
 		for _, r := range replies {
 			if value, ok := r.Response[setting.WireName()]; ok {
-				first = cmp.Or(first, value)
-				differ = differ || !setting.Means(first, value)
-				values = append(values, r.Node+": "+value)
+				values = append(values, r.Node+": "+cmp.Or(r.Response[setting.ExactWireName()], value))
 			}
 		}
-		if differ {
+		if differs(setting, setting.WireName(), replies) || differs(setting, setting.ExactWireName(), replies) {
 			nodes := "nodes"
 			if setting.VotersOnly {
 				nodes = "voters"
@@ -80,6 +77,22 @@ func (s *Settings) Compare(replies []peers.Reply[map[string]string]) []health.Pr
 		}
 	}
 	return out
+}
+
+// differs reports whether two replies have different values of a setting under the given key.
+func differs(setting config.Setting, key string, replies []peers.Reply[map[string]string]) bool {
+	first := ""
+	for _, r := range replies {
+		value, ok := r.Response[key]
+		if !ok {
+			continue
+		}
+		first = cmp.Or(first, value)
+		if !setting.Means(first, value) {
+			return true
+		}
+	}
+	return false
 }
 
 // LastProblems returns the differences that Run found in its latest comparison.

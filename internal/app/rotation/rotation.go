@@ -1,11 +1,12 @@
-// Package rotation takes a node out of the load balancer's rotation while it can't use an object store or an identity
-// provider that another node can use. DESIGN.md shows why the rotation never becomes empty.
+// Package rotation takes a node out of the load balancer's rotation while it can't use an object store, an identity
+// provider or its audit log, and another node can. DESIGN.md shows why the rotation never becomes empty.
 package rotation
 
 import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -23,7 +24,7 @@ import (
 const firstPause, longestPause = 50 * time.Millisecond, time.Second
 
 // errLeft is the error of a node that has left the rotation. It names no dependency, because anybody can read it through /ready.
-var errLeft = errors.New("this node can't use an object store or identity provider that another node can use: see floeberg cluster status")
+var errLeft = errors.New("this node can't use an object store, identity provider or audit log that another node can use: see floeberg cluster status")
 
 // Kind is a type of dependency. Its values are sent between nodes, so they must not change.
 type Kind string
@@ -32,6 +33,7 @@ type Kind string
 const (
 	Store    Kind = "warehouse"
 	Provider Kind = "identity provider"
+	AuditLog Kind = "audit log"
 )
 
 // Checker knows the state of this node's dependencies of one kind. Its methods don't wait.
@@ -83,10 +85,18 @@ type Rotation struct {
 	heard map[string]map[outage]time.Time
 }
 
-// dependency is an object store or an identity provider.
+// dependency is an object store, an identity provider or the audit log.
 type dependency struct {
 	Kind Kind   `json:"Kind"`
 	Name string `json:"Name"`
+}
+
+// remedy says what a node that lacks d must be able to do, and what the operator should check.
+func (d dependency) remedy() string {
+	if d.Kind == AuditLog {
+		return "write its audit log, as another node can: check the destination that fails"
+	}
+	return fmt.Sprintf("use %s %s, as another node can: check its DNS, firewall and credentials", d.Kind, d.Name)
 }
 
 // New returns a Rotation. Run starts its work.
@@ -113,8 +123,7 @@ var Left = health.Register(health.Kind{
 func (r *Rotation) Problems() []health.Problem {
 	var out []health.Problem
 	for _, d := range r.reasonsToLeave() {
-		out = append(out, Left.Problemf("node %s has left the load balancer's rotation until it can use %s %s, as another node can: "+
-			"check its DNS, firewall and credentials", r.opts.Node, d.Kind, d.Name))
+		out = append(out, Left.Problemf("node %s has left the load balancer's rotation until it can %s", r.opts.Node, d.remedy()))
 	}
 	return out
 }
