@@ -19,6 +19,15 @@ func (n *Node) Calendar() calendar.Calendar { return n.clock.calendar() }
 // NowMs estimates replicated time. Until a leader has written a time into a log entry, NowMs returns this machine's time.
 func (n *Node) NowMs() uint64 { return n.Calendar().Time(n.SteadyMs()) }
 
+// ExpiryTimeMs returns the time by which credentials expire. It equals NowMs once this node has learned the time from a leader. Until then
+// it is at least this machine's time, because after a restart NowMs resumes from the last entry.
+func (n *Node) ExpiryTimeMs() uint64 {
+	if steady := n.clock.known(); steady > 0 {
+		return n.Calendar().Time(steady)
+	}
+	return max(n.NowMs(), n.clock.read())
+}
+
 // LeapMs returns the time of most voters' clocks if these clocks have leaped, and 0 otherwise. The clocks have leaped if they differ from
 // replicated time by more than calendar.MaxStepMs.
 func (n *Node) LeapMs() uint64 { return n.clock.leap() }

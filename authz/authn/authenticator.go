@@ -106,6 +106,9 @@ type Options struct {
 	// NowMs returns the replicated time. It advances without commands, so keys expire on an
 	// idle cluster too. Required.
 	NowMs func() uint64
+	// ExpiryTimeMs returns the time by which keys, tokens and logins expire. It may be ahead of NowMs on a node that has just started.
+	// Default: NowMs.
+	ExpiryTimeMs func() uint64
 	// Issuers lists the trusted identity providers. A login token is accepted only if its user belongs to one of them.
 	Issuers []string
 	// Used is called, if it is not nil, after each successful authentication with a key.
@@ -138,6 +141,9 @@ type Keys struct {
 func NewKeys(opts Options) (*Keys, error) {
 	if opts.Local == nil || opts.MonotonicView == nil || opts.Current == nil || opts.NowMs == nil {
 		return nil, errors.New("authn: Local, MonotonicView, Current and NowMs are required")
+	}
+	if opts.ExpiryTimeMs == nil {
+		opts.ExpiryTimeMs = opts.NowMs
 	}
 	if opts.MaxConfirmations <= 0 {
 		opts.MaxConfirmations = 64
@@ -213,7 +219,7 @@ func checkForm(c Credentials) error {
 func (k *Keys) lookUpSession(v *state.View, text string, hash []byte) (p Session, err error) {
 	defer v.Close()
 	p, ok := k.sessions.Get(string(hash), v.PermissionsVersion)
-	if ok && max(k.opts.NowMs(), v.TimeMs) < p.validMs {
+	if ok && k.expiryTimeMs(v) < p.validMs {
 		return p, nil
 	}
 	switch {
@@ -253,6 +259,9 @@ func (k *Keys) lookUpCurrent(ctx context.Context, text string, hash []byte) (Ses
 	return k.lookUpSession(v, text, hash)
 }
 
+// expiryTimeMs returns the time with which the expiry of credentials in a view is compared.
+func (k *Keys) expiryTimeMs(v *state.View) uint64 { return max(k.opts.ExpiryTimeMs(), v.TimeMs) }
+
 // keySession looks up the principal of an API key in a state.
 func (k *Keys) keySession(v *state.View, hash []byte) (Session, error) {
 	rec, revision, ok, err := v.APIKey(hash)
@@ -266,7 +275,7 @@ func (k *Keys) keySession(v *state.View, hash []byte) (Session, error) {
 	switch {
 	case rec.RevokedMs != 0:
 		return Session{}, &KeyError{Owner: p, Err: ErrRevokedKey}
-	case rec.ExpiresMs != 0 && max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
+	case rec.ExpiresMs != 0 && k.expiryTimeMs(v) >= rec.ExpiresMs:
 		return Session{}, &KeyError{Owner: p, Err: ErrExpiredKey}
 	}
 	p.AuthMethod, p.BreakGlass, p.ReadSet = authz.AuthKey, rec.BreakGlass, []authz.KeyRevision{authz.NewKeyRevision(v, state.APIKeyKey(hash), revision)}

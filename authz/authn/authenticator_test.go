@@ -183,6 +183,32 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+// On a node that has just started, the wall clock ends a key, even if its session is cached. Uses are still recorded in replicated time.
+func TestExpiryTimeAheadOfReplicatedTime(t *testing.T) {
+	t.Parallel()
+	local := &fakeState{}
+	local.put(t, secret, 1, &state.APIKey{Id: "key-1", ExpiresMs: 3000})
+	var wallMs, usedMs uint64 = 2999, 0
+	keys := newKeys(t, local, &fakeState{}, func(o *authn.Options) {
+		o.ExpiryTimeMs = func() uint64 { return wallMs }
+		o.Used = func(_ string, nowMs uint64) { usedMs = nowMs }
+		o.Local = func(ctx context.Context) (*state.View, error) {
+			v, err := local.view(ctx)
+			v.PermissionsVersion = 1
+			return v, err
+		}
+	})
+	_, err := keys.Authenticate(t.Context(), authn.Credentials{Key: secret})
+	if err != nil || usedMs != 1000 {
+		t.Fatalf("before the expiry: %v, used at %d", err, usedMs)
+	}
+	wallMs++
+	_, err = keys.Authenticate(t.Context(), authn.Credentials{Key: secret})
+	if !errors.Is(err, authn.ErrExpiredKey) {
+		t.Errorf("at the expiry: %v", err)
+	}
+}
+
 // An authenticator that caches sessions returns the same results as one without a cache, after any sequence of changes.
 func TestCachedSessions(t *testing.T) {
 	t.Parallel()

@@ -121,7 +121,7 @@ func (k *Keys) checkClaims(v *state.View, signing *state.SigningKey, c *claims) 
 		return unavailable(err)
 	case !ok || c.Issuer != issuerOf(cluster.Id):
 		return ErrBadToken
-	case max(k.opts.NowMs(), v.TimeMs) >= min(uint64(max(c.Expires, 0))*1000, signing.ExpiresMs):
+	case k.expiryTimeMs(v) >= min(uint64(max(c.Expires, 0))*1000, signing.ExpiresMs):
 		return ErrExpiredToken
 	}
 	// A token of a node that was removed from the cluster is invalid.

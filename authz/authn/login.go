@@ -45,7 +45,7 @@ func (k *Keys) loginSession(v *state.View, hash []byte) (Session, error) {
 		return Session{}, unavailable(err)
 	case revision <= cutoff.Revision, !slices.Contains(k.opts.Issuers, issuer):
 		return Session{}, &KeyError{Owner: p, Err: ErrRevokedKey}
-	case max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
+	case k.expiryTimeMs(v) >= rec.ExpiresMs:
 		return Session{}, &KeyError{Owner: p, Err: ErrExpiredToken}
 	}
 	p.LoginHash, p.ReadSet = hash, slices.Clip(append(cutoff.ReadSet, authz.NewKeyRevision(v, state.LoginTokenKey(hash), revision)))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/listener"
 	"github.com/floeberg/floeberg/api/trino"
+	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
@@ -82,6 +83,9 @@ type App struct {
 	shared  *settings.Settings
 	setup   atomic.Pointer[bootstrap.Setup]
 	current atomic.Pointer[services]
+
+	// providerKeys is set with dir. The services of all versions of the settings share it.
+	providerKeys *oidc.KeyFile
 
 	// The field closing is set when the node stops its services permanently. The field retiring tracks services that were replaced but are still
 	// finishing their requests.

@@ -62,6 +62,7 @@ func (a *services) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 		MonotonicView: a.node.MonotonicView,
 		Current:       a.currentView,
 		NowMs:         a.node.NowMs,
+		ExpiryTimeMs:  a.node.ExpiryTimeMs,
 		Used:          uses.Note,
 		Issuers:       a.config.OIDC.Issuers,
 
@@ -117,6 +118,7 @@ func (a *services) acceptTokens(others authn.Authenticator, keys *authn.Keys) (a
 		Audiences:  audiences,
 		Mapping:    c.Mapping(),
 		Client:     a.issuers,
+		KeyFile:    a.providerKeys,
 		CacheBytes: a.config.MemoryShare(128),
 		Logger:     a.logger.With("component", "oidc"),
 	})

@@ -92,3 +92,19 @@ func TestTenantFromToken(t *testing.T) {
 		t.Errorf("of tenant north: %+v", list.Records)
 	}
 }
+
+func TestRestartDuringProviderOutage(t *testing.T) {
+	t.Parallel()
+	ca := newTestCA(t)
+	provider, file := newIssuer(t, ca), filepath.Join(t.TempDir(), "ca")
+	write(t, file, ca.pem)
+	n := startReady(t, t.TempDir(), flags{
+		"bootstrap-key": adminKey, "oidc-issuer": provider.URL, "oidc-audience": "lake", "oidc-ca": file, "oidc-groups-map": "crew=reader",
+	})
+	token := provider.token(t, "lake", "nansen", "crew")
+	(&node{App: n.App, client: n.client, key: token}).must(t, 200, "GET", namespaces, "")
+	provider.Close()
+	n.stop(t)
+	n = startReady(t, n.dir, n.set)
+	(&node{App: n.App, client: n.client, key: token}).must(t, 200, "GET", namespaces, "")
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/app/backups"
@@ -62,6 +63,7 @@ func (a *App) openDataDir(context.Context) error {
 	if err := dir.Claim(a.config.NodeID); err != nil {
 		return err
 	}
+	a.providerKeys = oidc.NewKeyFile(dir.Join(datadir.ProviderKeys))
 	// A process that was killed leaves its temporary files.
 	if err := os.RemoveAll(dir.Join(datadir.Scratch)); err != nil {
 		return fmt.Errorf("data-dir: %w", err)

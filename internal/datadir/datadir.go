@@ -26,6 +26,8 @@ const (
 	AdminKey = "admin.key"
 	// SeenKeys lists the ids of the bootstrap keys with which this node has run.
 	SeenKeys = "bootstrap-key-ids"
+	// ProviderKeys caches the public keys of the identity providers. It belongs to no cluster, so a reset leaves it.
+	ProviderKeys = "provider-keys.json"
 	// PendingSuffix ends the name of a file whose content is not in force yet.
 	PendingSuffix = ".pending"
 	// Recovering holds the new log and state while a recovery writes them.

@@ -60,7 +60,7 @@ func reset(t *testing.T, dir string, mayBootstrap bool) (kept string) {
 func TestResetDeletesNothing(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	staying := []string{"audit/audit.jsonl", "gossip.keyring", "admin.key", "warehouse/t/file", "lost+found/#12"}
+	staying := []string{"audit/audit.jsonl", "gossip.keyring", "admin.key", datadir.ProviderKeys, "warehouse/t/file", "lost+found/#12"}
 	data := []string{"raft/raft.db", "state/CURRENT", "node-id", "format", "before-recovery-1/raft/raft.db"}
 	want := map[string]string{}
 	putFiles(t, dir, "stays", staying...)

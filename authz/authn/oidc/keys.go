@@ -88,11 +88,16 @@ func (k *keySet) VerifySignature(ctx context.Context, raw string) ([]byte, error
 		return payload, err
 	}
 	keys, err := k.refreshed(ctx)
-	if err != nil {
+	if err == nil {
+		return verify(token, header, keys)
+	}
+	// The failed fetch may have restored the keys from the key file.
+	payload, wrong := verify(token, header, k.cached())
+	if wrong != nil {
 		try.failed = err
 		return nil, err
 	}
-	return verify(token, header, keys)
+	return payload, nil
 }
 
 // verify finds the key that a token was signed with. It ignores keys and URLs in the token's
@@ -178,11 +183,17 @@ func (k *keySet) startFetch() (flight <-chan struct{}) {
 	}
 	done := make(chan struct{})
 	k.flight = done
+	hasKeys := !k.got.IsZero()
 	k.fetches.running.Go(func() {
 		backoff.Sleep(k.fetches.ctx, pause) // If the context ends, the fetch fails.
 		ctx, cancel := context.WithTimeout(k.fetches.ctx, fetchTimeout)
 		defer cancel()
 		keys, err := k.fetch(ctx)
+		if err == nil {
+			k.store(keys) // before they apply, so that a crash can't bring back a key that this node has refused
+		} else if !hasKeys {
+			k.restore()
+		}
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		switch {
@@ -201,6 +212,34 @@ func (k *keySet) startFetch() (flight <-chan struct{}) {
 		close(done)
 	})
 	return done
+}
+
+// store writes fetched keys to the key file.
+func (k *keySet) store(keys []jose.JSONWebKey) {
+	err := k.opts.KeyFile.save(k.issuer, keys, k.opts.Now, k.opts.KeepFor)
+	k.warnOfKeyFile(err)
+}
+
+// restore caches the keys from the key file, with their age.
+func (k *keySet) restore() {
+	stored, err := k.opts.KeyFile.load(k.issuer, k.opts.Now, k.opts.KeepFor)
+	k.warnOfKeyFile(err)
+	if len(stored.Keys) == 0 {
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	// Derive the time from now, which has a monotonic reading. So a wall clock that is set back does not extend the limit.
+	now := k.opts.Now()
+	age := now.Sub(stored.FetchedAt)
+	k.keys, k.got = stored.Keys, now.Add(-age)
+}
+
+func (k *keySet) warnOfKeyFile(err error) {
+	if err != nil {
+		k.opts.Logger.Warn("can't store the keys of an identity provider, so a restart during its outage would lose them; check the data directory",
+			"issuer", k.issuer, "error", err)
+	}
 }
 
 // fetch reads the issuer's configuration, and then the keys from the address that the configuration names.

@@ -61,6 +61,8 @@ type Options struct {
 	// KeepFor is how long cached keys remain valid while the issuer can't be reached. Default
 	// 24 h.
 	KeepFor time.Duration
+	// KeyFile keeps the keys across restarts. Its keys are used only if the first fetch fails. Optional.
+	KeyFile *KeyFile
 	// Client fetches the issuers' documents; see NewClient. Required.
 	Client *Client
 	Logger *slog.Logger
