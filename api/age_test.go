@@ -3,7 +3,9 @@ package api_test
 import (
 	"context"
 	"errors"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -89,4 +91,34 @@ func TestReadyForReads(t *testing.T) {
 	}
 	refusal = errors.New("shutting down")
 	probe("?for=reads", http.StatusServiceUnavailable, "shutting down")
+}
+
+func TestOnlyTheNodesMachineSeesItsLastChange(t *testing.T) {
+	t.Parallel()
+	site := apitest.NewSite(t)
+	opts := site.Options("n1")
+	var notReady error
+	opts.Ready, opts.ReadyForReads = func() error { return notReady }, func() error { return nil }
+	h, noLeader := site.Handler(opts, nil), errors.New("no leader")
+	local := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP("10.0.0.1"), Port: 8181})
+	for _, tc := range []struct {
+		peer, forwardedFor string
+		notReady           error
+		want               bool
+	}{
+		{"127.0.0.1:1000", "", noLeader, true},
+		{"10.0.0.1:1000", "", noLeader, true},
+		{"10.0.0.2:1000", "", noLeader, false},
+		{"10.0.0.1:1000", "10.0.0.2", noLeader, false},
+		{"10.0.0.1:1000", "", nil, false},
+	} {
+		notReady = tc.notReady
+		r, w := httptest.NewRequestWithContext(local, http.MethodGet, "/ready?for=reads", nil), httptest.NewRecorder()
+		r.RemoteAddr = tc.peer
+		r.Header.Set("X-Forwarded-For", tc.forwardedFor)
+		h.ServeHTTP(w, r)
+		if w.Code != http.StatusOK || strings.Contains(w.Body.String(), "last_change") != tc.want {
+			t.Errorf("%+v: %d %s", tc, w.Code, w.Body)
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -46,6 +47,8 @@ type status struct {
 	Status string `json:"status"`
 	// Warnings lists problems that don't affect the node's readiness.
 	Warnings []string `json:"warnings,omitempty"`
+	// LastChange is set only for ?for=reads; see lastChange.
+	LastChange time.Time `json:"last_change,omitzero"`
 }
 
 func (s *server) ready(g *gin.Context) {
@@ -60,7 +63,11 @@ func (s *server) ready(g *gin.Context) {
 			return
 		}
 	}
-	WriteJSON(g, http.StatusOK, status{Status: "ready", Warnings: s.opts.Warnings()})
+	response := status{Status: "ready", Warnings: s.opts.Warnings()}
+	if g.Query("for") == "reads" {
+		response.LastChange = s.lastChange(g.Request)
+	}
+	WriteJSON(g, http.StatusOK, response)
 }
 
 // readinessChecks returns the checks that the query of /ready selects.

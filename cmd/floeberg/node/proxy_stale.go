@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -37,10 +38,12 @@ func staleReadsOnCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := (proxy.Machine{}).EnableStaleReads(cmd.Context(), cfg); err != nil {
+		lastChange, err := (proxy.Machine{}).EnableStaleReads(cmd.Context(), cfg)
+		if err != nil {
 			return err
 		}
-		if err := printStaleReads(p, true, "Stale reads are on.\n"+staleReadsEffects); err != nil {
+		text := fmt.Sprintf("Stale reads are on.\nLast change on this node: %s\n%s", cli.TimeOr(lastChange, "unknown"), staleReadsEffects)
+		if err := printStaleReads(p, staleReadsInfo{On: true, LastChange: lastChange}, text); err != nil {
 			return err
 		}
 		return proxy.AwaitVirtualIP(cmd.Context(), cfg)
@@ -54,13 +57,18 @@ func staleReadsOffCommand() *cobra.Command {
 		if err := (proxy.Machine{}).DisableStaleReads(cmd.Context()); err != nil {
 			return err
 		}
-		return printStaleReads(p, false, "Stale reads are off.")
+		return printStaleReads(p, staleReadsInfo{}, "Stale reads are off.")
 	})
 	return cmd
 }
 
-func printStaleReads(p *cli.Printer, on bool, text string) error {
-	return p.Print(map[string]bool{"stale_reads": on}, func(w io.Writer) error {
+type staleReadsInfo struct {
+	On         bool       `json:"stale_reads"`
+	LastChange *time.Time `json:"last_change,omitempty"`
+}
+
+func printStaleReads(p *cli.Printer, info staleReadsInfo, text string) error {
+	return p.Print(info, func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, text)
 		return err
 	})

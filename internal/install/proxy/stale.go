@@ -26,20 +26,25 @@ const (
 var ErrHasQuorum = errors.New("stale reads stay off, because HAProxy reaches a ready node: if the quorum was lost just now, retry in ten seconds")
 
 // EnableStaleReads makes HAProxy serve reads from this machine's node, even though that node is not ready. Stale reads end as soon as some
-// node is ready.
-func (m Machine) EnableStaleReads(ctx context.Context, cfg *config.Config) error {
+// node is ready. It returns the time of the last change that the node has, or nil if the node does not report it.
+func (m Machine) EnableStaleReads(ctx context.Context, cfg *config.Config) (lastChange *time.Time, err error) {
 	if ip := cfg.Proxy.VirtualIP; ip != "" && !hasAddress(ip) && m.Responds(ctx, ip) {
-		return fmt.Errorf("another machine serves the virtual IP %s, so it has a quorum or serves stale reads: check with floeberg cluster status", ip)
+		return nil, fmt.Errorf("another machine serves the virtual IP %s, so it has a quorum or serves stale reads: check with floeberg cluster status", ip)
 	}
-	return m.switchStaleReads(ctx, "on")
+	var ready struct {
+		LastChange *time.Time `json:"last_change"`
+	}
+	err = m.switchStaleReads(ctx, "on", &ready)
+	return ready.LastChange, err
 }
 
 // DisableStaleReads ends stale reads. It also succeeds if they are off.
 func (m Machine) DisableStaleReads(ctx context.Context) error {
-	return m.switchStaleReads(ctx, "off")
+	return m.switchStaleReads(ctx, "off", new(struct{}))
 }
 
-func (m Machine) switchStaleReads(ctx context.Context, position string) error {
+// switchStaleReads sets HAProxy's switch, and decodes the node's response into ready.
+func (m Machine) switchStaleReads(ctx context.Context, position string, ready any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/"+position, nil)
 	if err != nil {
 		return err
@@ -58,6 +63,7 @@ func (m Machine) switchStaleReads(ctx context.Context, position string) error {
 	defer response.Body.Close()
 	switch response.StatusCode {
 	case http.StatusOK:
+		_ = json.NewDecoder(response.Body).Decode(ready) // the switch is set, whatever the body is
 		return nil
 	case http.StatusConflict:
 		return ErrHasQuorum

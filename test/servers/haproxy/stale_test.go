@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/install/proxy"
@@ -47,7 +48,7 @@ func check(t testing.TB, errs ...error) {
 func enableStaleReads(t *testing.T, p *haproxy.Proxy) (err error) {
 	t.Helper()
 	await.True(t, "HAProxy to lose its nodes", func() bool {
-		err = machineOf(p).EnableStaleReads(t.Context(), &config.Config{})
+		_, err = machineOf(p).EnableStaleReads(t.Context(), &config.Config{})
 		return !errors.Is(err, proxy.ErrHasQuorum)
 	})
 	return err
@@ -66,6 +67,7 @@ func TestStaleReads(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 3})
 	survivor := c.At(0)
+	began := time.Now().Add(-time.Second)
 	namespace := must.Namespace(t, survivor)
 	table, _ := must.Table(t, survivor, namespace)
 	p := haproxy.Start(t, addressesOf(c))
@@ -76,11 +78,15 @@ func TestStaleReads(t *testing.T) {
 		must.Refuse(t, engine, http.StatusServiceUnavailable, "ServiceUnavailableException", r)
 	}
 	getToken(t, survivor) // a node needs a quorum to publish its signing key
-	if err := machineOf(p).EnableStaleReads(t.Context(), &config.Config{}); !errors.Is(err, proxy.ErrHasQuorum) {
+	if _, err := machineOf(p).EnableStaleReads(t.Context(), &config.Config{}); !errors.Is(err, proxy.ErrHasQuorum) {
 		t.Fatalf("with a quorum: %v", err)
 	}
 
 	check(t, c.Nodes[1].Kill9(), c.Nodes[2].Kill9(), enableStaleReads(t, p))
+	lastChange, err := machineOf(p).EnableStaleReads(t.Context(), &config.Config{})
+	if err != nil || lastChange == nil || lastChange.Before(began) || lastChange.After(time.Now()) {
+		t.Errorf("the last change is from %v: %v", lastChange, err)
+	}
 	must.Do(t, engine, http.StatusOK, load)
 	must.Do(t, engine, http.StatusOK, client.Request{Method: http.MethodPost, Path: load.Path + "/plan", Body: client.Object{}})
 	must.Do(t, client.New(client.Options{URLs: []string{p.URL}}), http.StatusUnauthorized, load)
