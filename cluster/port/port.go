@@ -78,7 +78,8 @@ type Port struct {
 	dialer    func(ctx context.Context, address string) (net.Conn, error)
 	logger    *slog.Logger
 
-	accepts func(hash []byte, node string) error
+	accepts     func(hash []byte, node string) error
+	stopLookups context.CancelFunc
 
 	raft *Listener
 	call *Listener
@@ -93,9 +94,6 @@ type Port struct {
 
 // Open begins to accept connections. Each connection waits until the Listener for its kind of stream accepts it.
 func Open(opts Options) (*Port, error) {
-	if opts.Dial == nil {
-		opts.Dial = DialTCP
-	}
 	if opts.OpenListener == nil {
 		opts.OpenListener = listenTCP
 	}
@@ -118,6 +116,11 @@ func Open(opts Options) (*Port, error) {
 		return nil, fmt.Errorf("cluster: cluster address: %w", err)
 	}
 	p.listener = l
+	life, cancel := context.WithCancel(context.Background())
+	p.stopLookups = cancel
+	if p.dialer == nil {
+		p.dialer = newNameDialer(life).dial
+	}
 	p.advertise = advertised(opts.Advertise, l.Addr())
 	addr := nodeAddr(p.advertise)
 	p.raft = newListener(addr)
@@ -313,6 +316,7 @@ func (c *trackedConn) Close() error {
 // Close closes the listener and all connections.
 func (p *Port) Close() {
 	_ = p.listener.Close() // fails only if it is closed already
+	p.stopLookups()
 	p.mu.Lock()
 	p.closed = true
 	conns := make([]net.Conn, 0, len(p.conns))
