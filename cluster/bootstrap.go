@@ -38,13 +38,10 @@ type joining struct {
 	raft interface {
 		LastIndex() uint64
 		BootstrapCluster(raft.Configuration) raft.Future
-		ReloadableConfig() raft.ReloadableConfig
-		ReloadConfig(raft.ReloadableConfig) error
 	}
-	consensus interface {
-		inCluster() bool
-		servers() ([]raft.Server, error)
-	}
+	consensus interface{ inCluster() bool }
+	// elect starts an election early if no voter has a leader.
+	elect       func(context.Context)
 	machine     versioned
 	admission   *admission
 	helloClient *helloClient
@@ -94,7 +91,7 @@ func (j *joining) wasRecovered() bool {
 // the smallest id writes the configuration, and the others get it from that node.
 // Because one node decides, two overlapping sets can't bootstrap two clusters.
 func (j *joining) run(ctx context.Context) {
-	j.electOnlyVoter()
+	j.elect(ctx)
 	logged, reason := time.Time{}, ""
 	for !j.consensus.inCluster() {
 		changed := j.gossip.NextChange()
@@ -134,7 +131,7 @@ func (j *joining) founders() []*Founder {
 // try makes one attempt to bootstrap or join a cluster. If the node must still wait, it returns the reason.
 func (j *joining) try(ctx context.Context) (waiting string, err error) {
 	if j.admission.alone() {
-		return "", j.bootstrap([]*Founder{{Id: j.self, ClusterAddress: j.advertise}})
+		return "", j.bootstrap(ctx, []*Founder{{Id: j.self, ClusterAddress: j.advertise}})
 	}
 	if j.gossip != nil && j.gossip.Address() == "" {
 		return fmt.Sprintf("the name in --gossip-advertise does not resolve yet: %s", j.gossipAdvertise), nil
@@ -196,10 +193,10 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 			return fmt.Sprintf("%s does not agree to bootstrap yet", f.GetId()), nil
 		}
 	}
-	return "", j.bootstrap(founders)
+	return "", j.bootstrap(ctx, founders)
 }
 
-func (j *joining) bootstrap(founders []*Founder) error {
+func (j *joining) bootstrap(ctx context.Context, founders []*Founder) error {
 	var config raft.Configuration
 	for _, f := range founders {
 		config.Servers = append(config.Servers, raft.Server{
@@ -212,25 +209,8 @@ func (j *joining) bootstrap(founders []*Founder) error {
 		return err
 	}
 	j.logger.Info("bootstrapping a cluster", "nodes", len(founders))
-	j.electOnlyVoter()
+	j.elect(ctx)
 	return nil
-}
-
-// electOnlyVoter starts an election at once if this node is the only voter. Otherwise raft would first wait a whole
-// heartbeat timeout for a leader.
-func (j *joining) electOnlyVoter() {
-	servers, err := j.consensus.servers()
-	if err != nil || !slices.Equal(votersOf(servers), []string{j.self}) {
-		return
-	}
-	timeouts := j.raft.ReloadableConfig()
-	longer := timeouts
-	longer.HeartbeatTimeout++
-	longer.ElectionTimeout++
-	// Raise the heartbeat timeout and lower it again: raft stops waiting for a leader when the timeout is lowered.
-	if err := errors.Join(j.raft.ReloadConfig(longer), j.raft.ReloadConfig(timeouts)); err != nil {
-		j.logger.Warn("the election can't be started early", "error", err)
-	}
 }
 
 func sameFounders(a, b []*Founder) bool {

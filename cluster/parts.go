@@ -122,8 +122,11 @@ func (n *Node) makeProposals() {
 // makeMembership creates the components that change the membership or depend on membership changes.
 func (n *Node) makeMembership() {
 	o := n.opts
+	first := &firstElection{
+		self: o.ID, raft: n.raft, servers: n.consensus.servers, poll: n.takeover.poll, pauses: n.takeover.pauses(), logger: n.logger,
+	}
 	n.joining = &joining{
-		self: o.ID, advertise: n.port.Address(), gossipAdvertise: o.GossipAdvertise, expect: o.expects(),
+		self: o.ID, advertise: n.port.Address(), gossipAdvertise: o.GossipAdvertise, expect: o.expects(), elect: first.run,
 		raft: n.raft, consensus: n.consensus, machine: n.machine, admission: n.admission, helloClient: n.helloClient, gossip: n.gossip,
 		clusterID: n.clusterID, adoptRecovered: n.identity.adoptRecovered, recoveredAt: n.store.RecoveredAt, logger: n.logger,
 	}

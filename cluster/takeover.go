@@ -77,7 +77,7 @@ func (t *takeover) awaitQuorum(ctx context.Context, leader raft.ServerID, term u
 	}
 	needed := quorum(len(votersOf(servers)))
 	voters := slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool { return !isVoter(s) || s.ID == leader })
-	pauses := backoff.Pauses{First: firstTakeoverPause, Longest: t.timeout / 10}
+	pauses := t.pauses()
 	waitedForRival := false
 	for ctx.Err() == nil && t.isLeaderless(term) {
 		statuses := t.poll(ctx, voters)
@@ -92,6 +92,11 @@ func (t *takeover) awaitQuorum(ctx context.Context, leader raft.ServerID, term u
 		}
 	}
 	return false
+}
+
+// pauses returns the pauses between polls.
+func (t *takeover) pauses() backoff.Pauses {
+	return backoff.Pauses{First: firstTakeoverPause, Longest: t.timeout / 10}
 }
 
 // isLeaderless reports whether this node is a follower without a leader in the term.
@@ -140,14 +145,17 @@ func successorAmong(statuses []*StatusResponse, term uint64, needed int) string 
 	if len(offers) == 0 {
 		return ""
 	}
-	successor := slices.MaxFunc(offers, func(a, b *StatusResponse) int {
-		return cmp.Or(compareLogs(a, b), cmp.Compare(b.GetId(), a.GetId()))
-	})
+	successor := slices.MaxFunc(offers, compareSuccessors)
 	votes := slices.DeleteFunc(leaderless, func(s *StatusResponse) bool { return compareLogs(s, successor) > 0 })
 	if len(votes) < needed {
 		return ""
 	}
 	return successor.GetId()
+}
+
+// compareSuccessors orders voters so that the greatest has the newest log, and then the smallest id.
+func compareSuccessors(a, b *StatusResponse) int {
+	return cmp.Or(compareLogs(a, b), cmp.Compare(b.GetId(), a.GetId()))
 }
 
 // compareLogs compares the logs of two leaderless nodes as an election does: first by last term, then by last index.
