@@ -3,7 +3,6 @@ package listener
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"net/http"
@@ -32,10 +31,7 @@ type connKey struct{}
 
 // withConn lets JoinWrites find the connection of a request.
 func withConn(ctx context.Context, c net.Conn) context.Context {
-	if secure, ok := c.(*tls.Conn); ok {
-		c = secure.NetConn()
-	}
-	return context.WithValue(ctx, connKey{}, &c.(*limitedConn).joiningConn)
+	return context.WithValue(ctx, connKey{}, &underlying(c).joiningConn)
 }
 
 var joinBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}

@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 
 	"github.com/floeberg/floeberg/api/middleware"
 )
@@ -110,6 +111,8 @@ func (l *limitedListener) release(client netip.Prefix) {
 type limitedConn struct {
 	joiningConn
 	release func()
+	// received is set by the first byte from the client. closedEmpty is set if the client closes the connection before that.
+	received, closedEmpty atomic.Bool
 }
 
 // Close implements net.Conn.

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log"
 	"log/slog"
 	"net"
 	"net/http"
@@ -110,7 +111,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 			SendPingTimeout: pingAfter, WriteByteTimeout: writeTimeout,
 		},
 		ConnState: s.trackConn,
-		ErrorLog:  slog.NewLogLogger(opts.Logger.Handler(), slog.LevelInfo),
+		ErrorLog:  log.New(errorLog{s}, "", 0),
 	}
 	if opts.TLS != nil {
 		certificate, err := tlsfiles.New(opts.TLS.Files, opts.TLS.parse, s.reloaded)
