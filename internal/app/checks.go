@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/app/collector"
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/install/proxy"
 	"github.com/floeberg/floeberg/ops/todo"
@@ -32,6 +33,7 @@ func (a *services) nodeChecks() collector.Checks {
 	return collector.Checks{
 		"its audit log":          health.Infallible(a.auditProblems),
 		"its certificate":        a.watch.CertificateProblems,
+		"its free disk space":    collector.FreeSpace(a.config.NodeID, a.config.DataDir, disk.Free),
 		"its secret key":         health.Infallible(a.secrets.Problems),
 		"its settings":           a.shared.Problems,
 		"the default warehouse":  health.Infallible(a.watch.WarehouseProblems),

@@ -38,6 +38,8 @@ type Kind struct {
 	// Alert names a dedicated Prometheus alert for the same cause, if there is one. While the dedicated alert is active, Prometheus
 	// does not also raise the generic alert for this severity.
 	Alert string `json:"Alert"`
+	// RootCause is true if this kind causes problems of many other kinds. It is sorted before the others of its severity.
+	RootCause bool `json:"RootCause,omitempty"`
 }
 
 // Problem is one occurrence of a kind.
@@ -45,6 +47,8 @@ type Problem struct {
 	Kind *Kind `json:"Kind"`
 	// Node is empty for a problem of the whole cluster.
 	Node string `json:"Node"`
+	// Warehouse is set if the problem is that the node can't use this warehouse's store.
+	Warehouse string `json:"Warehouse,omitempty"`
 	// Message has the cause and the fix.
 	Message string `json:"Message"`
 	// Public is the message for unauthenticated callers. It contains no names or addresses. If it is empty, the problem
@@ -129,12 +133,18 @@ func (p *Problem) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Sort moves the worst problems to the front. Problems of one severity keep their order.
+// Sort moves the worst problems to the front, and within a severity the root causes. Other problems keep their order.
 func Sort(problems []Problem) {
-	order := []Severity{Critical, Warning, Info}
-	slices.SortStableFunc(problems, func(a, b Problem) int {
-		return slices.Index(order, a.Kind.Severity) - slices.Index(order, b.Kind.Severity)
-	})
+	slices.SortStableFunc(problems, func(a, b Problem) int { return a.Kind.rank() - b.Kind.rank() })
+}
+
+// rank is lower for a kind that is sorted earlier.
+func (k *Kind) rank() int {
+	rank := 2 * slices.Index([]Severity{Critical, Warning, Info}, k.Severity)
+	if k.RootCause {
+		return rank - 1
+	}
+	return rank
 }
 
 // Messages returns the message of each problem.
