@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 	"time"
@@ -92,38 +91,15 @@ func changesOf(m *management.Member) []*change {
 	return []*change{transferLeadership, removeNode}
 }
 
-// summaryOf describes the state of the cluster in a sentence. healthOf returns the matching CSS class.
-func summaryOf(s *management.ClusterStatus) string {
-	switch {
-	case s.Leader == nil:
-		return "No leader: the cluster accepts no changes"
-	case hasNoHolder(s):
-		return "No machine holds the virtual IP: clients can't connect"
-	case hasCriticalProblem(s):
-		return s.WorstProblem().Summary
-	case len(s.Members) == 1:
-		return "Working on a single node, without high availability"
-	case s.FailureTolerance == 0:
-		return "Working, but the loss of one more node stops all changes"
-	case s.FailureTolerance == 1:
-		return "Working: tolerates the loss of one node"
-	}
-	return fmt.Sprintf("Working: tolerates the loss of %d nodes", s.FailureTolerance)
-}
-
+// healthOf returns the CSS class for the cluster's summary.
 func healthOf(s *management.ClusterStatus) string {
 	switch {
-	case s.Leader == nil, hasNoHolder(s), hasCriticalProblem(s):
+	case !s.Working():
 		return "unreachable"
 	case s.FailureTolerance == 0, s.WorstProblem() != nil:
 		return "unhealthy"
 	}
 	return "healthy"
-}
-
-func hasCriticalProblem(s *management.ClusterStatus) bool {
-	worst := s.WorstProblem()
-	return worst != nil && worst.Severity == management.SeverityCritical
 }
 
 // memberClass returns the CSS class for the health of a member.
@@ -135,10 +111,6 @@ func memberClass(m *management.Member) string {
 }
 
 var severityLabels = map[string]string{management.SeverityInfo: "Info", management.SeverityWarning: "Warning", management.SeverityCritical: "Critical"}
-
-func hasNoHolder(s *management.ClusterStatus) bool {
-	return s.VirtualIP != nil && len(s.VirtualIP.Holders) == 0 && !s.VirtualIP.HeldByUnknown
-}
 
 // proxyHealth has the CSS class for each state of a proxy.
 var proxyHealth = map[string]string{management.ProxyServing: "healthy", management.ProxyFailing: "unhealthy", management.ProxyStopped: "unreachable"}

@@ -26,6 +26,7 @@ func (m *Monitor) Outages(node string) []health.Problem {
 	reasons := m.Unreachable()
 	for _, name := range slices.Sorted(maps.Keys(reasons)) {
 		problem := kindStoreFails.Problemf("node %s can't use the store of warehouse %s: %s", node, name, reasons[name])
+		problem.Warehouse = name
 		out = append(out, problem.WithPublic("this node can't use the object store of a warehouse: tables can't be changed there"))
 	}
 	return out

@@ -59,9 +59,10 @@ func clusterStatusCommand(connect cli.Connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Show the problems, leader, failure tolerance, members and proxies",
-		Long: `Show the worst problem with its runbook, then leader, term, failure tolerance, members,
-proxies and all problems. The exit code is 1 if the cluster can't accept changes, or a
-voter is unhealthy or unreachable. Other problems, and a degraded voter, don't change it.`,
+		Long: `Show whether the cluster works, and its worst problem with the runbook. Then show leader,
+term, failure tolerance, members, proxies and all problems. The exit code is 1 if the
+cluster can't accept changes, or a voter is unhealthy or unreachable. Other problems, and
+a degraded voter, don't change it.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			status, err := client.Call(cmd.Context(), r.Client, management.OpShowCluster)
@@ -192,7 +193,7 @@ func writeMembers(w io.Writer, members []management.Member) error {
 }
 
 func writeClusterStatus(w io.Writer, s *management.ClusterStatus) error {
-	writeWorstProblem(w, s)
+	writeSummary(w, s)
 	age := "-"
 	if s.SnapshotAgeSeconds != nil {
 		age = time.Duration(*s.SnapshotAgeSeconds * float64(time.Second)).Round(time.Second).String()

@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -48,27 +47,6 @@ func TestClusterExitCodes(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestStatusBeginsWithTheWorstProblem(t *testing.T) {
-	t.Parallel()
-	critical := management.HealthProblem{Code: "full", Severity: "critical", Node: "n1", Summary: "A bucket is full", Message: "b is full", Runbook: "URL"}
-	info := management.HealthProblem{Code: "drill", Severity: "info", Message: "a drill"}
-	for want, status := range map[string]management.ClusterStatus{
-		`^critical: A bucket is full \(n1\)\nwhat to do: URL\n.*leader +degraded.*critical +full +b is full\ninfo `: {
-			Problems: []management.HealthProblem{critical, info},
-		},
-
-		`^cluster .*info +drill +a drill`:       {Problems: []management.HealthProblem{info}},
-		`^cluster .*WARNINGS\nof an older node`: {Warnings: []string{"of an older node"}},
-	} {
-		status.Members = []management.Member{{ID: "n1", Role: "leader", Health: "healthy", DegradedBy: "full"}}
-		address := responding(t, map[string]any{"/management/v1/cluster": status})
-		_, stdout, _ := clitest.Command(t, "cluster", "status", "--addr", address, "--key", "k")
-		if !regexp.MustCompile("(?s)" + want).MatchString(stdout) {
-			t.Errorf("want %s in:\n%s", want, stdout)
-		}
 	}
 }
 

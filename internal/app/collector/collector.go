@@ -129,7 +129,8 @@ func setProblems(status *management.ClusterStatus, problems []health.Problem) {
 	degradedBy := make(map[string]string)
 	for _, p := range problems {
 		status.Problems = append(status.Problems, management.HealthProblem{
-			Code: p.Kind.Code, Severity: string(p.Kind.Severity), Node: p.Node, Summary: p.Kind.Summary, Message: p.Message, Runbook: p.Kind.RunbookURL(),
+			Code: p.Kind.Code, Severity: string(p.Kind.Severity), Node: p.Node, Warehouse: p.Warehouse,
+			Summary: p.Kind.Summary, Message: p.Message, Runbook: p.Kind.RunbookURL(),
 		})
 		if p.Kind.Severity == health.Critical || p.Kind == rotation.Left {
 			degradedBy[p.Node] = cmp.Or(degradedBy[p.Node], p.Kind.Code)
