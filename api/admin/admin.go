@@ -57,9 +57,8 @@ type Options struct {
 	Previews *maintenance.Previews
 	// Traffic is used to call traffic.Service on each cluster member. It may be nil.
 	Traffic peers.Peers
-	// StoreProblems reports which nodes can't use a warehouse's object store. The result maps each such node to the reason. StoreProblems may be
-	// nil.
-	StoreProblems func(ctx context.Context, warehouse string) map[string]string
+	// StoreProblems reports which nodes can't use a warehouse's object store. It may be nil.
+	StoreProblems func(ctx context.Context, name string) warehouse.StoreProblems
 	// Supersede stops this cluster's predecessors, which are the clusters that it was restored or recovered from. Optional.
 	Supersede func(context.Context) error
 }

@@ -56,7 +56,7 @@ var (
 	OpShowWarehouseStatus = declare[None, WarehouseStatus](Declaration{
 		ID: "showWarehouseStatus", Tag: "warehouses", Method: http.MethodGet, Path: pathWarehouse + "/status", Permission: "ManageWarehouse",
 		Summary:     "Show the use of a warehouse, and the state of its store",
-		Description: "Each node tests the store when it starts, and once a minute while it fails.",
+		Description: "Each node tests the store when it starts, when the warehouse is created or changed, and once a minute while it fails.",
 		Returns:     "The status.",
 	})
 )

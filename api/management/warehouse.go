@@ -83,6 +83,8 @@ type WarehouseStatus struct {
 	Tables     int               `json:"tables"`
 	Views      int               `json:"views"`
 	Problems   map[string]string `json:"problems" doc:"The reason for each node that can't use the store."`
+	Checking   []string          `json:"checking,omitempty" doc:"The nodes that still test a new or changed store. Missing if there are none."`
+	Unknown    []string          `json:"unknown,omitempty" doc:"The nodes that don't respond. Missing if there are none."`
 }
 
 // WarehouseCredentials are a warehouse's own credentials for its kind of store.

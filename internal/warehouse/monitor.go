@@ -2,7 +2,6 @@ package warehouse
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"maps"
@@ -23,8 +22,6 @@ const (
 	suspectPoll = 250 * time.Millisecond
 	// checksAtOnce limits how many checks and pings run concurrently. The limit applies separately to working stores and to failing stores.
 	checksAtOnce = 8
-	// problemsTimeout limits how long ProblemsOf waits for the other nodes.
-	problemsTimeout = time.Second
 )
 
 // MonitorOptions configure a Monitor. All but Alarm are required.
@@ -264,22 +261,6 @@ func (m *Monitor) Unreachable() map[string]string {
 	for name, h := range m.health {
 		if err := h.problem(); err != nil {
 			out[name] = err.Error()
-		}
-	}
-	return out
-}
-
-// Handle serves a request from the Monitor of another node.
-func (m *Monitor) Handle(context.Context, []byte) ([]byte, error) {
-	return json.Marshal(m.Unreachable())
-}
-
-// ProblemsOf returns the nodes that can't use the warehouse's store. The result maps each node's id to the reason.
-func (m *Monitor) ProblemsOf(ctx context.Context, warehouse string) map[string]string {
-	out := make(map[string]string)
-	for _, reply := range peers.Ask[map[string]string](ctx, problemsTimeout, m.opts.Peers, m.opts.Peers.Nodes(), nil) {
-		if text := reply.Response[warehouse]; text != "" {
-			out[reply.Node] = text
 		}
 	}
 	return out

@@ -64,7 +64,11 @@ func TestMonitor(t *testing.T) {
 			if strings.Contains(problems, "store-fails: node n1 can't use the store of warehouse x: ") != reported || (hint != "") != reported {
 				t.Errorf("after %s: problems %q, hint %q; want some: %v", d, problems, hint, reported)
 			}
-			if of := node.monitor.ProblemsOf(t.Context(), "x"); (of["n1"] != "") != reported || len(node.monitor.ProblemsOf(t.Context(), "y")) > 0 {
+			if reported && outages[0].Warehouse != "x" {
+				t.Errorf("the problem names the warehouse %q", outages[0].Warehouse)
+			}
+			of := node.monitor.ProblemsOf(t.Context(), "x").Failing
+			if (of["n1"] != "") != reported || len(node.monitor.ProblemsOf(t.Context(), "y").Failing) > 0 {
 				t.Errorf("after %s: problems of x: %v; want some: %v", d, of, reported)
 			}
 			if strings.Contains(hint, "x:") || strings.Contains(hint, path) {
@@ -122,7 +126,7 @@ func TestStoreThatIgnoresCaseIsOnlyAWarning(t *testing.T) {
 		}
 		return nil
 	})
-	if outage := node.monitor.ProblemsOf(t.Context(), "w"); len(outage) > 0 {
+	if outage := node.monitor.ProblemsOf(t.Context(), "w").Failing; len(outage) > 0 {
 		t.Errorf("an outage is reported: %v", outage)
 	}
 	store.mu.Lock()

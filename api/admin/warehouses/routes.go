@@ -19,7 +19,7 @@ type API struct {
 	UndoWindows   UndoWindows
 	Maintenance   *maintenance.Schedule
 	Workers       func(context.Context, *worker.Message) (*worker.Response, error)
-	StoreProblems func(ctx context.Context, warehouse string) map[string]string
+	StoreProblems func(ctx context.Context, name string) warehouse.StoreProblems
 }
 
 // Routes returns the routes of the package.

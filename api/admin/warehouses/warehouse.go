@@ -66,7 +66,8 @@ func (a *API) showWarehouseStatus(ctx context.Context, c *serve.Call, _ route.No
 	}
 	out := management.WarehouseStatus{Namespaces: counts[0], Tables: counts[1], Views: counts[2], Problems: map[string]string{}}
 	if a.StoreProblems != nil {
-		out.Problems = a.StoreProblems(ctx, name)
+		problems := a.StoreProblems(ctx, name)
+		out.Problems, out.Checking, out.Unknown = problems.Failing, problems.Checking, problems.Unknown
 	}
 	return route.JSON(0, out)
 }

@@ -84,7 +84,8 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME --root URL",
 		Short: "Create a warehouse",
-		Long: `Create a warehouse, after a test of its store.
+		Long: `Create a warehouse, after a test of its store. Then wait up to five seconds for each node's
+own test, and warn about the nodes that fail it. These warnings don't change the exit code.
 
 Without a purge delay, a drop with purge is final. At a terminal, the command asks whether to
 set a delay of seven days, unless --purge-delay, --recommended or --credentials - is given.
@@ -146,6 +147,7 @@ set a delay of seven days, unless --purge-delay, --recommended or --credentials 
 				cli.Printable(wh.Name), timetext.FormatDuration(management.RecommendedPurgeDelay))
 		}
 		warnOfFailedCommits(r, body.Properties, wh)
+		r.Warn(storeWarnings(cmd.Context(), r.Client, wh.Name))
 		return nil
 	})
 	return cmd
