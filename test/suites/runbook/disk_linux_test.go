@@ -33,6 +33,7 @@ func TestRunbookFullDisk(t *testing.T) {
 			return full.Ready(t.Context()) != nil
 		})
 		m.awaitWarning(m.Nodes[0], "no space left on device")
+		m.awaitWarning(m.Nodes[0], "almost full")
 		s := m.open(operations, "A disk is slow or full")
 		s.wantUnfinished()
 		s.asRoot(full)
