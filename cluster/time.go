@@ -19,10 +19,11 @@ func (n *Node) Calendar() calendar.Calendar { return n.clock.calendar() }
 // NowMs estimates replicated time. Until a leader has written a time into a log entry, NowMs returns this machine's time.
 func (n *Node) NowMs() uint64 { return n.Calendar().Time(n.SteadyMs()) }
 
-// ExpiryTimeMs returns the time by which credentials expire. It equals NowMs once this node has learned the time from a leader. Until then
-// it is at least this machine's time, because after a restart NowMs resumes from the last entry.
+// ExpiryTimeMs returns the time by which credentials expire. It equals NowMs once this node has applied a read index of a leader. Until then
+// it is at least this machine's time: after a restart NowMs resumes from the last entry, and only a later entry has the time of an outage.
 func (n *Node) ExpiryTimeMs() uint64 {
-	if steady := n.clock.known(); steady > 0 {
+	steady := n.clock.known()
+	if steady > 0 && !n.CurrentAt().IsZero() {
 		return n.Calendar().Time(steady)
 	}
 	return max(n.NowMs(), n.clock.read())

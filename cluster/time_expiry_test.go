@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
@@ -36,6 +37,7 @@ func TestExpiryTimeAfterARestart(t *testing.T) {
 		c.StartNode(2)
 		c.WaitReady()
 		mustPropose(t, c.Node(0), put("a", "2"))
+		await.True(t, "a read index", func() bool { return !c.Node(0).CurrentAt().IsZero() })
 		wantAhead("with a leader", c.Node(0).ExpiryTimeMs(), 0)
 	})
 }
