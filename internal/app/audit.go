@@ -87,14 +87,14 @@ var kindAuditFails = health.Register(health.Kind{
 // auditProblems returns a problem for each sink that can't be written.
 func (a *App) auditProblems() []health.Problem {
 	destinations := map[string]string{"file": a.config.Audit.File, "stdout": "stdout", "syslog": a.config.Audit.Syslog}
-	consequence := "changes go on, and this destination may miss records"
-	if len(a.audit.Blockers()) > 0 {
-		consequence = "this node refuses changes"
-	}
 	var out []health.Problem
 	for _, s := range a.audit.Status() {
 		if s.Problem == nil {
 			continue
+		}
+		consequence := "changes go on without this destination, which may miss records"
+		if s.Required {
+			consequence = "this node refuses changes"
 		}
 		problem := kindAuditFails.Problemf("node %s can't write its audit log to %s: %v; %s", a.config.NodeID, destinations[s.Sink], s.Problem, consequence)
 		out = append(out, problem.WithPublic(fmt.Sprintf("the audit log (%s) can't be written: %s", s.Sink, consequence)))

@@ -6,13 +6,16 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
+// auditFailsFor is how long the audit log must have failed before the node leaves the rotation. The log retries meanwhile.
+const auditFailsFor = time.Second
+
 // auditChecker tells the rotation whether this node can record changes. The whole audit log is one dependency with an empty name, because
 // nodes may have different destinations.
 type auditChecker struct{ log *audit.Log }
 
 // Unreachable implements rotation.Checker.
 func (c auditChecker) Unreachable() map[string]string {
-	blockers := c.log.Blockers()
+	blockers := c.log.LastingBlockers(auditFailsFor)
 	if len(blockers) == 0 {
 		return nil
 	}

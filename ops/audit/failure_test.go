@@ -60,6 +60,22 @@ func TestChangeWaitsOnlyForTheFile(t *testing.T) {
 	})
 }
 
+func TestHangingCollectorDoesNotFailTheStop(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		collector := &testSink{hold: make(chan struct{})}
+		defer close(collector.hold)
+		log, err := audit.Open(audit.Options{Node: "n1", Sinks: []audit.Sink{collector, openFile(t, t.TempDir(), newClock())}, OnFailure: audit.RefuseWithoutFile})
+		if err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		if err := log.Close(t.Context()); err != nil || time.Since(began) > 3*time.Second {
+			t.Errorf("the stop took %v of virtual time: %v", time.Since(began), err)
+		}
+	})
+}
+
 func TestWorkingCollectorDoesNotReplaceTheFile(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -87,6 +103,10 @@ func TestIdleLogIsCheckedAndRecovers(t *testing.T) {
 		if len(log.Blockers()) != 1 {
 			t.Fatal("the check found no failure")
 		}
+		if len(log.LastingBlockers(time.Second)) != 0 {
+			t.Error("a failure that has just begun counts as lasting")
+		}
+		await.True(t, "a lasting failure", func() bool { return len(log.LastingBlockers(time.Second)) == 1 })
 		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)
 		}

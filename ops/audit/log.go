@@ -280,6 +280,13 @@ func (l *Log) Problems() []error { return l.problemsOf(l.writers) }
 // Blockers returns an error for each required sink that does not work. The log refuses changes while there is one.
 func (l *Log) Blockers() []error { return l.problemsOf(l.required) }
 
+// LastingBlockers is like Blockers, but omits a sink that has failed for less than the given time. A collector behind UDP or a proxy
+// seems to work between its failures.
+func (l *Log) LastingBlockers(d time.Duration) []error {
+	now := time.Now()
+	return l.problemsOf(slices.DeleteFunc(slices.Clone(l.required), func(w *writer) bool { return w.hasJustFailed(now.Add(-d)) }))
+}
+
 func (l *Log) problemsOf(writers []*writer) []error {
 	var out []error
 	now := time.Now()
@@ -294,6 +301,8 @@ func (l *Log) problemsOf(writers []*writer) []error {
 // SinkStatus is the state of a sink.
 type SinkStatus struct {
 	Sink string
+	// Required is true if changes wait for the sink.
+	Required bool
 	// Problem is nil if the sink works.
 	Problem error
 	// Waiting is the number of records in the queue. Lost is the number of records that were never written.
@@ -306,7 +315,7 @@ func (l *Log) Status() []SinkStatus {
 	out := make([]SinkStatus, 0, len(l.writers))
 	now := time.Now()
 	for _, w := range l.writers {
-		s := SinkStatus{Sink: w.sink.Name(), Problem: w.checkHealth(now, l.opts.Timeout)}
+		s := SinkStatus{Sink: w.sink.Name(), Required: w.required, Problem: w.checkHealth(now, l.opts.Timeout)}
 		w.mu.Lock()
 		s.Waiting, s.Lost = len(w.queue), w.health.lost
 		w.mu.Unlock()
@@ -347,8 +356,21 @@ func (l *Log) Close(ctx context.Context) error {
 	errs := make([]error, len(l.writers))
 	var all sync.WaitGroup
 	for i, w := range l.writers {
-		all.Go(func() { errs[i] = w.close(ctx, last) })
+		all.Go(func() { errs[i] = l.closeWriter(ctx, w, last) })
 	}
 	all.Wait()
 	return errors.Join(errs...)
+}
+
+// closeWriter closes one writer. If changes wait only for the file, another sink's outage neither delays the stop for long nor fails it.
+func (l *Log) closeWriter(ctx context.Context, w *writer, last entry) error {
+	if isOptional := len(l.required) > 0 && !w.required; !isOptional {
+		return w.close(ctx, last)
+	}
+	ctx, cancel := context.WithTimeout(ctx, closeRetries)
+	defer cancel()
+	if err := w.close(ctx, last); err != nil {
+		w.logger.Warn("a destination of the audit log lacks the last records; the file has them", "sink", w.sink.Name(), "error", err)
+	}
+	return nil
 }

@@ -70,6 +70,8 @@ type health struct {
 	err   error     // of the last attempt; nil if it succeeded
 	since time.Time // the start of the current attempt; zero if there is none
 	lost  uint64    // in total
+	// failsSince is the start of the first attempt that has failed since the last success.
+	failsSince time.Time
 }
 
 // Mark is a position in a chain.
@@ -146,6 +148,13 @@ func (w *writer) hasFailed() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.health.err != nil
+}
+
+// hasJustFailed reports whether the sink fails, and has worked after the given time.
+func (w *writer) hasJustFailed(after time.Time) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.health.err != nil && w.health.failsSince.After(after)
 }
 
 // run writes the queued records to the sink. It returns once the log is closed and each queued record was written or dropped.
@@ -267,6 +276,9 @@ func (w *writer) attempt(do func() error) error {
 	w.mu.Lock()
 	was := w.health.err
 	w.health.err, w.health.since = err, time.Time{}
+	if was == nil {
+		w.health.failsSince = begun
+	}
 	w.mu.Unlock()
 	w.observer.wrote(w.sink.Name(), time.Since(begun), err)
 	switch {
