@@ -32,7 +32,7 @@ type VacantQuery struct {
 // ListVacantLabels returns the labels that dropped and renamed tables and views have left on their names.
 func (c *Catalog) ListVacantLabels(ctx context.Context, read ledger.Read, q VacantQuery, page ledger.Page) (*VacantNames, error) {
 	if len(q.Below) > 0 {
-		if err := CheckPath(NamespaceObject, Path(q.Below)); err != nil {
+		if err := CheckPath(NamespaceObject, q.Below); err != nil {
 			return nil, err
 		}
 	}

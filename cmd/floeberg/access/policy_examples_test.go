@@ -40,6 +40,7 @@ var examplePermissions = map[string][]string{
 		"reader load prod/sales 200", "reader load shared/rival 404", "privacy load shared/rival 200", "trino load shared/rival 200",
 		"ops load shared/rival 200", "ops label shared/rival 204",
 	},
+	"shared":  {"sales load shared/acme 200", "sales connect shared 200", "sales load shared/rival 404"},
 	"analyst": {"analyst connect prod 200", "analyst list prod sales", "analyst load prod/sales 403", "analyst load prod/hr 404"},
 }
 
@@ -65,6 +66,7 @@ func newTestServer(t *testing.T) *testServer {
 		}
 	}
 	s.Run(t, clitest.ExitDone, "table", "label", "rival.orders", "pii=yes", "--warehouse", "shared")
+	s.Run(t, clitest.ExitDone, "table", "label", "acme.orders", "share=company", "--warehouse", "shared")
 	for name, flags := range exampleKeys {
 		var key management.NewKey
 		s.RunJSON(t, &key, append([]string{"key", "create", name}, strings.Fields(flags)...)...)
