@@ -212,7 +212,8 @@ func TestAmbiguousLabelReachesOnlyItsOwnTemporaryNames(t *testing.T) {
 
 func TestNarrowShareDoesNotBecomeTheWiderOneOfAName(t *testing.T) {
 	t.Parallel()
-	f := newSharingFixture(t, permitShare+`permit (principal in Floeberg::Group::"hr", action, resource is Floeberg::Table) when { resource.labels.contains("share=hr") };`)
+	f := newSharingFixture(t, permitShare+`permit (principal in Floeberg::Group::"hr", action, resource is Floeberg::Table)
+		when { resource.labels.contains("share=hr") };`)
 	f.drop("t")
 	f.build("pay", "id")
 	f.setShare("pay", "hr")
