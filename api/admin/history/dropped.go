@@ -48,13 +48,16 @@ func (a *API) listDropped(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	if err != nil {
 		return nil, err
 	}
+	if purging && kind != catalog.TableObject {
+		return nil, serve.BadRequest("Invalid query: only tables have purges; remove kind or purging")
+	}
 	var list []*catalog.Dropped
 	var next string
 	below := serve.SplitNamespace(c.Query.Get("path"))
-	if !purging {
-		list, next, err = a.History.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, below, p, c.Permissions())
-	} else if kind == catalog.TableObject {
+	if purging {
 		list, next, err = a.History.ListHeldPurges(ctx, c.Read, c.Param("warehouse"), below, p, c.Permissions())
+	} else {
+		list, next, err = a.History.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, below, p, c.Permissions())
 	}
 	if err != nil {
 		return nil, err

@@ -38,6 +38,7 @@ func TestOwnerLearnsThatAPurgeIsHeld(t *testing.T) {
 			t.Errorf("%s prints:\n%s%s", line, stdout, stderr)
 		}
 	}
+	n.ExpectStatus(t, 400, "GET", "/management/v1/warehouses/default/dropped?kind=view&purging=true", "")
 	if list := held(stranger); len(list) > 0 {
 		t.Errorf("another team sees %+v", list)
 	}
