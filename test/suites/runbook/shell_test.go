@@ -4,10 +4,13 @@ package runbook_test
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/floeberg/floeberg/test/helpers/await"
@@ -61,7 +64,7 @@ func (m *machines) systemctl(n *cluster.Node, args string) error {
 		if n.Running() {
 			return nil
 		}
-		return n.Start()
+		return m.startAndAwaitLock(n)
 	case "stop floeberg":
 		if !n.Running() {
 			return nil
@@ -75,6 +78,21 @@ func (m *machines) systemctl(n *cluster.Node, args string) error {
 		return errors.Join(m.systemctl(n, "stop floeberg"), n.Start())
 	}
 	return fmt.Errorf("the test does not know systemctl %s", args)
+}
+
+// startAndAwaitLock starts a node, and waits until it has locked its data directory or has ended. Otherwise the next command could take the lock
+// first. The node would then exit, and unlike systemd the test would not restart it.
+func (m *machines) startAndAwaitLock(n *cluster.Node) error {
+	if err := n.Start(); err != nil {
+		return err
+	}
+	return await.Check(trial.Context(m.t), n.ID+" to lock its data directory", func(context.Context) error {
+		holder, _ := os.ReadFile(filepath.Join(n.Dir, "lock"))
+		if n.Running() && strings.TrimSpace(string(holder)) != strconv.Itoa(n.PID()) {
+			return fmt.Errorf("the lock file has %q", holder)
+		}
+		return nil
+	})
 }
 
 // mustRun runs a script of the test on the administrator's machine, and returns its output.
