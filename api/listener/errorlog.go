@@ -26,8 +26,8 @@ func (l errorLog) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// namesHealthCheck reports whether a line has the address of a connection that the client closed before its first byte. net/http
-// tells the connection of an error in no other way.
+// namesHealthCheck reports whether a line has the address of a connection that the client closed before its first byte.
+// The address is the only link between an error of net/http and its connection.
 func (l errorLog) namesHealthCheck(line string) bool {
 	for key := range l.server.fresh.Range {
 		conn := underlying(key.(net.Conn))

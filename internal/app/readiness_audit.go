@@ -9,7 +9,7 @@ import (
 // auditFailsFor is how long the audit log must have failed before the node leaves the rotation. The log retries meanwhile.
 const auditFailsFor = time.Second
 
-// auditChecker tells the rotation whether this node can record changes. The whole audit log is one dependency with an empty name, because
+// auditChecker reports to the rotation whether this node can record changes. The whole audit log is one dependency with an empty name, because
 // nodes may have different destinations.
 type auditChecker struct{ log *audit.Log }
 

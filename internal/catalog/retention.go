@@ -21,8 +21,9 @@ func (p *plan) checkRetentionChange(_ context.Context, d *draft) error {
 	return p.may.RequireRetentionChange(p.wh.Name, d.id.Path())
 }
 
-// importsRetention reports whether a register brings a table's row retention along without overriding an owner. That is so if it replaces
-// no readable table, or an import that is neither adopted nor changed. Maintenance removes no rows until an owner confirms such a rule.
+// importsRetention reports whether a register brings a table's row retention along without overriding an owner. A register overrides
+// nobody if it replaces no readable table, or replaces an import that is neither adopted nor changed.
+// Maintenance removes no rows until an owner confirms such a rule.
 func (p *plan) importsRetention(d *draft) (bool, error) {
 	switch {
 	case d.route != byRegister:

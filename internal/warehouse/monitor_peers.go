@@ -13,7 +13,7 @@ import (
 // problemsTimeout limits how long ProblemsOf waits for the other nodes.
 const problemsTimeout = time.Second
 
-// StoreProblems is what the nodes know about the store of one warehouse. A node that can use the store does not appear.
+// StoreProblems has the results of the nodes' checks of one warehouse's store. A node that can use the store does not appear.
 type StoreProblems struct {
 	// Failing has the reason for each node that can't use the store.
 	Failing map[string]string

@@ -126,7 +126,8 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 		if _, err := i.preview(ctx, &Item{Kind: old.Kind, Name: successor.Name, file: successor.file}, true); client.IsForbidden(err) {
 			return &itemError{Skipped, fmt.Sprintf("the source has renamed it to %s, which you may not import: ask an admin to repeat the command", successor.Name)}
 		}
-		// A rename is a removal and a new register, which the limit would refuse. The preview can't tell, because the directory is still taken.
+		// A rename is a removal and a new register, which the limit would refuse.
+		// The preview does not check the limit, because it fails earlier: the old entry still has the directory.
 		if limit := int(origin.MaxFormatVersion); limit != 0 && renamed.Metadata.Format > limit {
 			return &itemError{Skipped, fmt.Sprintf("the source has renamed it, and the warehouse allows no new table of format %d: "+
 				"run floeberg table rename %s %s, and repeat the command", renamed.Metadata.Format, old.Name, successor.Name)}

@@ -15,7 +15,8 @@ import (
 // vacantSuffix follows a name that no table or view has.
 const vacantSuffix = " (does not exist now)"
 
-// listedNamespace reports whether the arguments of "label" ask for a listing, and returns its namespace. That is nil for the whole warehouse.
+// listedNamespace reports whether the arguments of "label" ask for a listing, and returns its namespace.
+// The namespace is nil for the whole warehouse.
 func listedNamespace(args []string) (_ client.Name, lists bool) {
 	if len(args) == 0 {
 		return nil, true

@@ -34,7 +34,7 @@ type undoOffer struct {
 	management.UndoOffer
 	// Command is "" if no object can be brought back.
 	Command string `json:"command"`
-	// Problem says what the undo can't bring back, and why.
+	// Problem names an object that the undo can't bring back, and the reason.
 	Problem string `json:"problem,omitempty"`
 }
 

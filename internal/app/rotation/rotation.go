@@ -91,7 +91,7 @@ type dependency struct {
 	Name string `json:"Name"`
 }
 
-// remedy says what a node that lacks d must be able to do, and what the operator should check.
+// remedy returns the condition for a return to the rotation, and the operator's next step.
 func (d dependency) remedy() string {
 	if d.Kind == AuditLog {
 		return "write its audit log, as another node can: check the destination that fails"

@@ -47,7 +47,7 @@ type Problem struct {
 	Kind *Kind `json:"Kind"`
 	// Node is empty for a problem of the whole cluster.
 	Node string `json:"Node"`
-	// Warehouse is set if the problem is that the node can't use this warehouse's store.
+	// Warehouse names the warehouse whose store the node can't use. It is empty for other problems.
 	Warehouse string `json:"Warehouse,omitempty"`
 	// Message has the cause and the fix.
 	Message string `json:"Message"`
