@@ -47,15 +47,19 @@ func (c *chartCluster) checkAllPasted() {
 }
 
 func (c *chartCluster) install() {
-	blocks := c.section("Install")
-	c.paste(blocks[0], "settings:\n", "settings:\n  s3-endpoint: "+c.store.Endpoint+"\n")
-	c.run(`echo 'extraEnv: [{name: AWS_EC2_METADATA_DISABLED, value: "true"}]' >>values.yaml`)
-	c.paste(blocks[1])
+	c.writeValues(chartImage)
+	c.paste(c.section("Install")[1])
 	c.connect()
 	c.useService("keys")
 	c.awaitHealthy()
 	c.paste(c.section("Finish a new catalog")[0])
 	c.run("kubectl label namespace lake pod-security.kubernetes.io/enforce=restricted")
+}
+
+// writeValues writes the values.yaml of the section "Install", with the given image and the test's store.
+func (c *chartCluster) writeValues(image string) {
+	c.paste(c.section("Install")[0], chartImage, image, "settings:\n", "settings:\n  s3-endpoint: "+c.store.Endpoint+"\n")
+	c.run(`echo 'extraEnv: [{name: AWS_EC2_METADATA_DISABLED, value: "true"}]' >>values.yaml`)
 }
 
 // connect runs the section "Connect", which forwards a port. It then runs the given blocks against that port.

@@ -23,10 +23,7 @@ func TestChartFromTheLastRelease(t *testing.T) {
 
 	c.upgradeImage()
 
-	c.run("floeberg cluster verify; " + chartTable + "check commits 2")
-	if c.clusterID() != id {
-		t.Error("the pods have bootstrapped another cluster")
-	}
+	c.checkSameCluster(id)
 }
 
 // TestChartFromTheSixthRelease upgrades the chart and the image of release 0.6, and then does planned maintenance on all machines
@@ -55,9 +52,14 @@ func TestChartFromTheSixthRelease(t *testing.T) {
 	})
 	c.step("maintenance", func(c *chartCluster) { c.compact("narrow", "2") })
 
+	c.checkSameCluster(id)
+}
+
+// checkSameCluster checks that the pods agree, have the table's commits, and still form the cluster with the given id.
+func (c *chartCluster) checkSameCluster(id string) {
 	c.run("floeberg cluster verify; " + chartTable + "check commits 2")
 	if c.clusterID() != id {
-		t.Error("the pods have bootstrapped another cluster")
+		c.t.Error("the pods have bootstrapped another cluster")
 	}
 }
 
@@ -98,8 +100,7 @@ func (c *chartCluster) unpackRelease(release cluster.Release) (blocks []string) 
 // installLastRelease installs the last release by following its manual.
 func (c *chartCluster) installLastRelease() {
 	install := c.unpackRelease(cluster.LastRelease)[0]
-	c.paste(c.section("Install")[0], chartImage, chartOldImage, "settings:\n", "settings:\n  s3-endpoint: "+c.store.Endpoint+"\n")
-	c.run(`echo 'extraEnv: [{name: AWS_EC2_METADATA_DISABLED, value: "true"}]' >>values.yaml`)
+	c.writeValues(chartOldImage)
 	c.run("cd old; PATH=$PWD/bin:$PATH; cp ../values.yaml .\n" + install)
 	c.useService("old/keys")
 	c.awaitHealthy()
