@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -38,8 +37,6 @@ const (
 	// fasterBy is a speed ratio. If a quorum of voters has disks that are this many times faster than this node's disk, this node withdraws and
 	// leaves the work to that quorum. The ratio is large because an election needs eight sequential syncs, which take long on slow disks.
 	fasterBy = 16
-	// unknownSyncTime is the sync time assumed for a node with an older binary, which does not measure its disk.
-	unknownSyncTime = time.Second
 	// hopelessAfter limits how long a node tolerates a hanging disk. If the disk hangs for longer, the node refuses requests, even if no other
 	// nodes can take over.
 	hopelessAfter = 15 * time.Second
@@ -247,7 +244,7 @@ func (g *diskGuard) askVoters(ctx context.Context) (voters int, others []memberS
 // A member must sync more than fasterBy times as fast.
 func countFaster(members []memberStatus, own time.Duration) (n int) {
 	for _, m := range members {
-		takes := cmp.Or(time.Duration(m.status.GetDiskSyncMs())*time.Millisecond, unknownSyncTime)
+		takes := time.Duration(m.status.GetDiskSyncMs()) * time.Millisecond
 		// A node without a term has lost its data, and does not vote.
 		if m.err == nil && m.status.GetTerm() > 0 && m.status.GetState() != raft.Shutdown.String() && takes*fasterBy < own {
 			n++

@@ -48,6 +48,9 @@ var (
 	// ErrSuperseded is returned with ErrUnavailable or ErrUnknown once this cluster has learned of a successor: a cluster that
 	// was restored or recovered from this cluster's data; see Node.Keep.
 	ErrSuperseded = errors.New("this cluster takes no changes, because another one was restored or recovered from it")
+	// ErrUpgradeRequired is returned with ErrUnavailable while the cluster uses a command version below command.OldestWritten.
+	ErrUpgradeRequired = errors.New("changes are refused until the upgrade is final, because the data is from before the last release: " +
+		"run this release on all members, and remove those that are permanently lost; with --upgrade manual, then run floeberg cluster upgrade finish")
 	// ErrRefused is returned when a change of the membership was refused; see Refusal.
 	ErrRefused = errors.New("cluster: refused")
 	// ErrDisk is returned when this node's disk is full or too slow to replicate the log. Other nodes may be able to

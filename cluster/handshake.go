@@ -94,9 +94,7 @@ func (h *handshakes) call(ctx context.Context, id, address string, lacks uint64)
 	defer cancel()
 	own, peer := h.newHandshake(id), &Handshake{}
 	own.Lacks = lacks
-	if err := h.caller.Call(ctx, address, pathHandshake, own, peer); errors.Is(err, calls.ErrUnknownCall) {
-		return 0, nil
-	} else if err != nil {
+	if err := h.caller.Call(ctx, address, pathHandshake, own, peer); err != nil {
 		return 0, err
 	}
 	return h.compare(own, peer)

@@ -358,11 +358,10 @@ func TestCheckCompatible(t *testing.T) {
 		oldest, newest, inUse uint32
 		why                   string
 	}{
-		{0, 0, 1, ""}, // the earliest binaries sent no version
 		{1, 2, 1, ""},
 		{1, 3, 2, ""},
 		{2, 3, 2, ""},
-		{0, 1, 2, "n9 runs a version that is too old: the cluster uses command version 2, and it knows up to 1: upgrade it"},
+		{1, 1, 2, "n9 runs a version that is too old: the cluster uses command version 2, and it knows up to 1: upgrade it"},
 		{3, 5, 2, "n9 runs a version that is too new: the cluster uses command version 2, and it knows 3 and up: " +
 			"start it with a binary that supports 2, or upgrade the cluster first"},
 	} {

@@ -52,8 +52,8 @@ func leaderlessAdvice(members []memberStatus) string {
 	return "no leader can be elected, because too few voters have all their data: " + recovery
 }
 
-// mostEntries returns the id of the member with the newest log, by Raft's rule for comparing logs. Older binaries report only their applied
-// index. If any member reports no last log index, mostEntries therefore compares the applied indexes instead.
+// mostEntries returns the id of the member with the newest log, by Raft's rule for comparing logs. A member that still knows a leader reports
+// no last entry. If there is such a member, mostEntries compares the applied indexes instead.
 func mostEntries(members []memberStatus) string {
 	byLog := !slices.ContainsFunc(members, func(m memberStatus) bool { return m.status.GetLastIndex() == 0 })
 	return string(slices.MaxFunc(members, func(a, b memberStatus) int {

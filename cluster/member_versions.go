@@ -20,7 +20,7 @@ type memberVersion struct {
 
 // advertisedVersions returns the command versions that this node publishes in its status and in gossip. Normally, "offered" is the newest
 // version that the node supports, and "held" is 0. If the node runs with ManualUpgrade, "offered" is command.FirstVersion, and "held" is the
-// newest supported version. Offering only the first version blocks an automatic upgrade, even if the leader runs an older release.
+// newest supported version. Offering only the first version blocks an automatic upgrade.
 func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 	if manual {
 		return command.FirstVersion, newestCommand(machine)
@@ -30,7 +30,7 @@ func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 
 // memberVersionFrom builds a memberVersion from the two versions that a member publishes; see advertisedVersions.
 func memberVersionFrom(id string, offered, held uint32) memberVersion {
-	return memberVersion{id: id, newest: orFirstVersion(max(offered, held)), manual: held > 0}
+	return memberVersion{id: id, newest: max(offered, held), manual: held > 0}
 }
 
 // memberVersions returns the versions of all members, voters or not. It asks each member directly, because the member

@@ -239,7 +239,7 @@ type MembershipResponse struct {
 	Outcome MembershipResponse_Outcome `protobuf:"varint,1,opt,name=outcome,proto3,enum=floeberg.cluster.v1.MembershipResponse_Outcome" json:"outcome,omitempty"`
 	// A human-readable reason.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The leader's commit index after it has admitted a node. Older binaries send none.
+	// The leader's commit index after it has admitted a node.
 	CommitIndex   uint64 `protobuf:"varint,3,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -482,7 +482,6 @@ type OverviewResponse struct {
 	Term             uint64         `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	CommitIndex      uint64         `protobuf:"varint,3,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
 	FailureTolerance uint32         `protobuf:"varint,4,opt,name=failure_tolerance,json=failureTolerance,proto3" json:"failure_tolerance,omitempty"`
-	Warnings         []string       `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	Members          []*MemberState `protobuf:"bytes,6,rep,name=members,proto3" json:"members,omitempty"`
 	// As in StatusResponse.
 	Problems      []byte `protobuf:"bytes,7,opt,name=problems,proto3" json:"problems,omitempty"`
@@ -546,13 +545,6 @@ func (x *OverviewResponse) GetFailureTolerance() uint32 {
 		return x.FailureTolerance
 	}
 	return 0
-}
-
-func (x *OverviewResponse) GetWarnings() []string {
-	if x != nil {
-		return x.Warnings
-	}
-	return nil
 }
 
 func (x *OverviewResponse) GetMembers() []*MemberState {
@@ -756,15 +748,14 @@ const file_cluster_membership_proto_rawDesc = "" +
 	"\x05lacks\x18\x04 \x01(\x04R\x05lacks\"0\n" +
 	"\x0fOverviewRequest\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x01 \x01(\x04R\ttimeoutMs\"\x80\x02\n" +
+	"timeout_ms\x18\x01 \x01(\x04R\ttimeoutMs\"\xea\x01\n" +
 	"\x10OverviewResponse\x12\x14\n" +
 	"\x05leads\x18\x01 \x01(\bR\x05leads\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12!\n" +
 	"\fcommit_index\x18\x03 \x01(\x04R\vcommitIndex\x12+\n" +
-	"\x11failure_tolerance\x18\x04 \x01(\rR\x10failureTolerance\x12\x1a\n" +
-	"\bwarnings\x18\x05 \x03(\tR\bwarnings\x12:\n" +
+	"\x11failure_tolerance\x18\x04 \x01(\rR\x10failureTolerance\x12:\n" +
 	"\amembers\x18\x06 \x03(\v2 .floeberg.cluster.v1.MemberStateR\amembers\x12\x1a\n" +
-	"\bproblems\x18\a \x01(\fR\bproblems\"\x8b\x03\n" +
+	"\bproblems\x18\a \x01(\fR\bproblemsJ\x04\b\x05\x10\x06\"\x8b\x03\n" +
 	"\vMemberState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +

@@ -68,6 +68,7 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 		return Overview{}, err
 	}
 	o, err := n.bestOverview(ctx)
+	o.Problems = append(n.UpgradeProblems(), o.Problems...)
 	if s := n.knownSuccessor(); s != nil {
 		o.Successor = s.GetId()
 		o.Problems = append(kindSuperseded.Problems(supersededWarning(s)), o.Problems...)
@@ -120,9 +121,8 @@ func (n *Node) handleOverview(ctx context.Context, req *OverviewRequest) (*Overv
 	o, _ := n.overview(ctx)
 	resp := &OverviewResponse{
 		Leads: o.Leader == n.opts.ID, Term: o.Term, CommitIndex: o.CommitIndex,
-		FailureTolerance: uint32(o.FailureTolerance),
+		FailureTolerance: uint32(o.FailureTolerance), Problems: encodeProblems(o.Problems),
 	}
-	resp.Problems, resp.Warnings = encodeProblems(o.Problems)
 	for _, m := range o.Members {
 		s := &MemberState{
 			Id: m.ID, Role: m.Role, Health: m.Health, Reason: m.Reason, HttpAddress: m.HTTP, ClusterAddress: m.Cluster,
@@ -139,7 +139,7 @@ func (n *Node) handleOverview(ctx context.Context, req *OverviewRequest) (*Overv
 func fromOverviewResponse(clusterID, leader string, resp *OverviewResponse) Overview {
 	o := Overview{
 		ClusterID: clusterID, Leader: leader, Term: resp.GetTerm(), CommitIndex: resp.GetCommitIndex(),
-		FailureTolerance: int(resp.GetFailureTolerance()), Problems: decodeProblems(resp.GetProblems(), resp.GetWarnings()),
+		FailureTolerance: int(resp.GetFailureTolerance()), Problems: decodeProblems(resp.GetProblems()),
 	}
 	for _, s := range resp.GetMembers() {
 		m := MemberInfo{

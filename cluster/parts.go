@@ -50,7 +50,7 @@ func (n *Node) makeParts(streams *raftStreams) {
 	n.peers = &peers{
 		self: Peer{ID: o.ID, Cluster: n.port.Address(), HTTP: o.HTTPAdvertise, Version: o.Version}, servers: n.consensus.servers, gossip: n.gossip,
 	}
-	n.statusPoller = &statusPoller{consensus: n.consensus, clock: n.clock, machine: n.machine, caller: n.caller, ownStatus: n.handleStatus}
+	n.statusPoller = &statusPoller{consensus: n.consensus, clock: n.clock, caller: n.caller, ownStatus: n.handleStatus}
 	n.diskGuard = &diskGuard{
 		self: o.ID, dir: o.Dir, hangAfter: max(minHang, hangHeartbeats*o.HeartbeatTimeout), watch: o.Disk, consensus: n.consensus,
 		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, lastSync: n.store.LastSync,
@@ -87,8 +87,8 @@ func (n *Node) makeFailover(streams *raftStreams) {
 
 func (n *Node) makeReads(streams *raftStreams) {
 	n.readIndexes = &readIndexes{
-		self: n.opts.ID, life: n.life, consensus: n.consensus, machine: n.machine, clock: n.clock, caller: n.caller,
-		openStream: streams.openTerms, status: n.statusPoller.status, onRequest: n.opts.Events.ReadIndex, logger: n.logger,
+		self: n.opts.ID, life: n.life, consensus: n.consensus, clock: n.clock, caller: n.caller,
+		openStream: streams.openTerms, onRequest: n.opts.Events.ReadIndex, logger: n.logger,
 	}
 	n.readIndexes.open()
 	n.reads = &reads{
@@ -108,7 +108,7 @@ func (n *Node) makeProposals() {
 		succession: n.succession, proposed: o.Events.Proposed, logger: n.logger,
 	}
 	n.timekeeper = &timekeeper{
-		leapAfter: o.LeapAfter, clock: n.clock, machine: n.machine, statuses: n.statusPoller.statuses,
+		leapAfter: o.LeapAfter, clock: n.clock, statuses: n.statusPoller.statuses,
 		awaitApplied: n.leaderLog.awaitApplied, write: n.leaderLog.write, logger: n.logger,
 	}
 	n.proposals = &proposals{

@@ -133,9 +133,9 @@ var (
 		Summary: "An upgrade is not final after a week",
 		Runbook: "troubleshooting.md#an-upgrade-is-not-final",
 	})
-	kindOlderNode = health.Register(health.Kind{
-		Code: "older-node-warns", Severity: health.Warning,
-		Summary: "A node that is not upgraded yet reports a problem without a code",
-		Runbook: "troubleshooting.md#a-health-check-fails-or-is-missing",
+	kindUpgradeRequired = health.Register(health.Kind{
+		Code: "upgrade-required", Severity: health.Critical,
+		Summary: "Changes are refused until the upgrade is final",
+		Runbook: "troubleshooting.md#an-upgrade-is-not-final",
 	})
 )

@@ -85,7 +85,7 @@ func memberProblems(m MemberInfo, status *StatusResponse) []health.Problem {
 		}
 		out = append(out, kind.Problemf("%s is %s: %s", m.ID, m.Health, m.Reason).On(m.ID))
 	}
-	for _, p := range decodeProblems(status.GetProblems(), status.GetWarnings()) {
+	for _, p := range decodeProblems(status.GetProblems()) {
 		p.Message = m.ID + ": " + p.Message
 		out = append(out, p.On(m.ID))
 	}
@@ -117,20 +117,14 @@ func (n *Node) OtherClusterProblems() []health.Problem {
 	return []health.Problem{problem.WithPublic("nodes of another cluster respond in this cluster's network")}
 }
 
-// encodeProblems encodes problems as JSON for other nodes. It also returns the plain messages, for nodes that run a release older than 0.7.
-func encodeProblems(problems []health.Problem) (encoded []byte, warnings []string) {
-	if len(problems) == 0 {
-		return nil, nil
-	}
-	encoded, _ = json.Marshal(problems) // can't fail: problems contain only strings
-	return encoded, health.Messages(problems)
+// encodeProblems encodes problems as JSON for other nodes.
+func encodeProblems(problems []health.Problem) []byte {
+	encoded, _ := json.Marshal(problems) // can't fail: problems contain only strings
+	return encoded
 }
 
 // decodeProblems is the reverse of encodeProblems.
-func decodeProblems(encoded []byte, warnings []string) []health.Problem {
-	var problems []health.Problem
-	if err := json.Unmarshal(encoded, &problems); err != nil {
-		return kindOlderNode.Problems(warnings...)
-	}
+func decodeProblems(encoded []byte) (problems []health.Problem) {
+	_ = json.Unmarshal(encoded, &problems) // an empty field means no problems
 	return problems
 }

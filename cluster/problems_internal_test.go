@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"testing"
 	"time"
 )
@@ -24,8 +23,5 @@ func TestProblemsOfLongDuration(t *testing.T) {
 	}
 	if got := electionProblems(reconnected.known, time.Now()); got != nil {
 		t.Errorf("one leader in one term: %v", got)
-	}
-	if got := fmt.Sprint(decodeProblems(nil, []string{"slow"}), decodeProblems(nil, nil)); got != "[older-node-warns: slow] []" {
-		t.Errorf("the warnings of an older node: %s", got)
 	}
 }

@@ -53,10 +53,13 @@ type proposals struct {
 // Propose does not wait until this node has applied the result; use WaitApplied for that. The caller must not change the
 // transaction afterwards, because a delayed attempt may still be sending it.
 func (n *Node) Propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {
+	if err := n.awaitWritable(ctx); err != nil {
+		return command.Result{}, err
+	}
 	return n.proposals.propose(ctx, tx)
 }
 
-// proposeFunc is the type of Node.Propose.
+// proposeFunc is the type of proposals.propose, through which the cluster writes its own records at any command version.
 type proposeFunc func(context.Context, *command.Transaction) (command.Result, error)
 
 func (q *proposals) propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {

@@ -9,21 +9,13 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // A write through one node is immediately visible on every other node, even with many writers and readers.
 func TestLinearizableReads(t *testing.T) {
 	t.Parallel()
-	for name, newest := range map[string]uint32{"": 0, "before an upgrade is complete": command.TermStreamsVersion - 1} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			clustertest.Run(t, func(t *testing.T) {
-				testLinearizableReads(t, clustertest.Start(t, clustertest.Options{NewestCommand: func(int) uint32 { return newest }}))
-			})
-		})
-	}
+	clustertest.Run(t, func(t *testing.T) { testLinearizableReads(t, clustertest.Start(t, clustertest.Options{})) })
 }
 
 func testLinearizableReads(t *testing.T, c *clustertest.Cluster) {

@@ -22,11 +22,9 @@ type readIndexes struct {
 	self       string
 	life       *lifetime
 	consensus  *consensus
-	machine    versioned
 	clock      *clock
 	caller     *calls.Caller
 	openStream func(ctx context.Context, id, address string) (net.Conn, error)
-	status     func(ctx context.Context, id, address string) (*StatusResponse, error)
 	onRequest  func(took time.Duration, err error) // see Events.ReadIndex
 	logger     *slog.Logger
 
@@ -92,30 +90,12 @@ func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
 	}
 	ctx, end := r.caller.WhileLeadingTimed(ctx, id)
 	defer end()
-	if r.knowTermStreams() {
-		response, err := r.toLeader.ask(ctx, id, address, r.consensus.term())
-		if err == nil && response.index == 0 {
-			err = errNotLeader
-		}
-		r.clock.heard(response.nowMs)
-		return response.index, err
+	response, err := r.toLeader.ask(ctx, id, address, r.consensus.term())
+	if err == nil && response.index == 0 {
+		err = errNotLeader
 	}
-	req, resp := &ReadIndexRequest{TimeoutMs: calls.RemainingMs(ctx)}, &ReadIndexResponse{}
-	if err := r.caller.Call(ctx, address, pathReadIndex, req, resp); err != nil {
-		return 0, err
-	}
-	if !resp.GetConfirmed() {
-		return 0, errNotLeader
-	}
-	r.clock.heard(resp.GetNowMs())
-	return resp.GetIndex(), nil
-}
-
-// handleReadIndex serves a read index over HTTP. Nodes use this call until they know that all members support term streams, which are a
-// cheaper kind of connection for such requests.
-func (r *readIndexes) handleReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
-	a := r.handleTerm(ctx, "", r.consensus.term())
-	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil
+	r.clock.heard(response.nowMs)
+	return response.index, err
 }
 
 // leaderIndex returns a read index if this node leads. The askers are the nodes that have requested the index. Each of them was
@@ -165,10 +145,6 @@ func (r *readIndexes) confirmedIndex(term uint64, confirm func([]raft.Server) er
 func (r *readIndexes) termOf(s raft.Server) func(context.Context) (uint64, error) {
 	stream := &termStream{open: r.openStream}
 	return func(ctx context.Context) (uint64, error) {
-		if !r.knowTermStreams() {
-			status, err := r.status(ctx, string(s.ID), string(s.Address))
-			return status.GetTerm(), err
-		}
 		response, err := stream.ask(ctx, string(s.ID), string(s.Address), 0)
 		return response.term, err
 	}

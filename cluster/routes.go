@@ -15,7 +15,6 @@ const (
 	pathMembership  = "/cluster/v1/membership"
 	pathOverview    = "/cluster/v1/overview"
 	pathPropose     = "/cluster/v1/propose"
-	pathReadIndex   = "/cluster/v1/read-index"
 	pathService     = "/cluster/v1/service"
 	pathStatus      = "/cluster/v1/status"
 	pathVerify      = "/cluster/v1/verify"
@@ -31,7 +30,6 @@ func (n *Node) serveCalls() *calls.Server {
 	calls.Handle(s, pathHello, n.joining.handleHello)
 	calls.Handle(s, pathKeyring, n.handleKeyring)
 	calls.Handle(s, pathPropose, n.proposals.handlePropose)
-	calls.Handle(s, pathReadIndex, n.readIndexes.handleReadIndex)
 	calls.Handle(s, pathMembership, n.handleMembership)
 	calls.Handle(s, pathOverview, n.handleOverview)
 	calls.Handle(s, pathStatus, n.handleStatus)

@@ -588,122 +588,15 @@ func (x *ProposalResult) GetIndex() uint64 {
 	return 0
 }
 
-// ReadIndexRequest asks the leader for the index up to which a node must have applied the log for a read to be
-// linearizable.
-type ReadIndexRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	TimeoutMs     uint64                 `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReadIndexRequest) Reset() {
-	*x = ReadIndexRequest{}
-	mi := &file_cluster_rpc_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReadIndexRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReadIndexRequest) ProtoMessage() {}
-
-func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_rpc_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
-func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_rpc_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *ReadIndexRequest) GetTimeoutMs() uint64 {
-	if x != nil {
-		return x.TimeoutMs
-	}
-	return 0
-}
-
-type ReadIndexResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// False if the node is not the leader, or could not confirm its leadership.
-	Confirmed     bool   `protobuf:"varint,1,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
-	Index         uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
-	NowMs         uint64 `protobuf:"varint,3,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReadIndexResponse) Reset() {
-	*x = ReadIndexResponse{}
-	mi := &file_cluster_rpc_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReadIndexResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReadIndexResponse) ProtoMessage() {}
-
-func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_rpc_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
-func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_rpc_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *ReadIndexResponse) GetConfirmed() bool {
-	if x != nil {
-		return x.Confirmed
-	}
-	return false
-}
-
-func (x *ReadIndexResponse) GetIndex() uint64 {
-	if x != nil {
-		return x.Index
-	}
-	return 0
-}
-
-func (x *ReadIndexResponse) GetNowMs() uint64 {
-	if x != nil {
-		return x.NowMs
-	}
-	return 0
-}
-
 // StatusRequest asks a node for its status.
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The commit index of the leader; 0 if the sender is not the leader or runs an older binary.
+	// The commit index of the leader; 0 if the sender is not the leader.
 	LeaderCommit uint64 `protobuf:"varint,1,opt,name=leader_commit,json=leaderCommit,proto3" json:"leader_commit,omitempty"`
 	// The latest time that the clocks of a majority of voters have reached, in milliseconds. It is 0 if it is unknown, or
-	// if the sender is not the leader or runs an older binary.
+	// if the sender is not the leader.
 	MajorityMs uint64 `protobuf:"varint,2,opt,name=majority_ms,json=majorityMs,proto3" json:"majority_ms,omitempty"`
-	// Steady time; 0 if the sender is not the leader or runs an older binary.
+	// Steady time; 0 if the sender is not the leader.
 	NowMs uint64 `protobuf:"varint,3,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
 	// The time of the clocks of most voters if they have jumped away from replicated time; otherwise 0.
 	LeapMs        uint64 `protobuf:"varint,4,opt,name=leap_ms,json=leapMs,proto3" json:"leap_ms,omitempty"`
@@ -713,7 +606,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_cluster_rpc_proto_msgTypes[9]
+	mi := &file_cluster_rpc_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -725,7 +618,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_rpc_proto_msgTypes[9]
+	mi := &file_cluster_rpc_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -738,7 +631,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_rpc_proto_rawDescGZIP(), []int{9}
+	return file_cluster_rpc_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StatusRequest) GetLeaderCommit() uint64 {
@@ -790,15 +683,13 @@ type StatusResponse struct {
 	Nonvoter bool `protobuf:"varint,14,opt,name=nonvoter,proto3" json:"nonvoter,omitempty"`
 	// As in NodeMeta.
 	NewestCommand uint32 `protobuf:"varint,15,opt,name=newest_command,json=newestCommand,proto3" json:"newest_command,omitempty"`
-	// Warnings about the node for operators, one line each.
-	Warnings []string `protobuf:"bytes,16,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The warnings with their kinds, as a JSON list of health.Problem. Empty before release 0.7.
+	// The node's problems, as a JSON list of health.Problem.
 	Problems []byte `protobuf:"bytes,50,opt,name=problems,proto3" json:"problems,omitempty"`
-	// The time on the node's clock, which may be wrong; 0 if it runs an older binary.
+	// The time on the node's clock, which may be wrong.
 	ClockMs uint64 `protobuf:"varint,17,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
 	// Space that is left for its data; 0 if unknown.
 	DiskFreeBytes uint64 `protobuf:"varint,18,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
-	// How long its disk needs for a write, at least 1; 0 if it runs an older binary.
+	// How long its disk needs for a write, at least 1.
 	DiskSyncMs uint32 `protobuf:"varint,20,opt,name=disk_sync_ms,json=diskSyncMs,proto3" json:"disk_sync_ms,omitempty"`
 	// Describes a disk that hangs; empty while it works.
 	DiskProblem string `protobuf:"bytes,21,opt,name=disk_problem,json=diskProblem,proto3" json:"disk_problem,omitempty"`
@@ -806,9 +697,9 @@ type StatusResponse struct {
 	CannotCallLeader bool `protobuf:"varint,19,opt,name=cannot_call_leader,json=cannotCallLeader,proto3" json:"cannot_call_leader,omitempty"`
 	// As in NodeMeta.
 	HeldCommand uint32 `protobuf:"varint,30,opt,name=held_command,json=heldCommand,proto3" json:"held_command,omitempty"`
-	// Steady time; 0 if the node has heard from no leader since its start, or runs an older binary.
+	// Steady time; 0 if the node has heard from no leader since its start.
 	NowMs uint64 `protobuf:"varint,40,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
-	// The last entry of its log; 0 while it knows a leader, or if it runs an older binary.
+	// The last entry of its log; 0 while it knows a leader.
 	LastIndex uint64 `protobuf:"varint,41,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	LastTerm  uint64 `protobuf:"varint,42,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
 	// The node has no data or an old copy of it, and so does not vote.
@@ -825,7 +716,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_cluster_rpc_proto_msgTypes[10]
+	mi := &file_cluster_rpc_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +728,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_rpc_proto_msgTypes[10]
+	mi := &file_cluster_rpc_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +741,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_rpc_proto_rawDescGZIP(), []int{10}
+	return file_cluster_rpc_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StatusResponse) GetId() string {
@@ -956,13 +847,6 @@ func (x *StatusResponse) GetNewestCommand() uint32 {
 		return x.NewestCommand
 	}
 	return 0
-}
-
-func (x *StatusResponse) GetWarnings() []string {
-	if x != nil {
-		return x.Warnings
-	}
-	return nil
 }
 
 func (x *StatusResponse) GetProblems() []byte {
@@ -1115,20 +999,13 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\vSTATUS_BUSY\x10\x03\x12\x12\n" +
 	"\x0eSTATUS_UNKNOWN\x10\x04\x12\x0f\n" +
 	"\vSTATUS_LATE\x10\x05\x12\x12\n" +
-	"\x0eSTATUS_INVALID\x10\x06\"7\n" +
-	"\x10ReadIndexRequest\x12\x1d\n" +
-	"\n" +
-	"timeout_ms\x18\x01 \x01(\x04R\ttimeoutMsJ\x04\b\x02\x10\x03\"d\n" +
-	"\x11ReadIndexResponse\x12\x1c\n" +
-	"\tconfirmed\x18\x01 \x01(\bR\tconfirmed\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x15\n" +
-	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMsJ\x04\b\x04\x10\x05\"\x85\x01\n" +
+	"\x0eSTATUS_INVALID\x10\x06\"\x85\x01\n" +
 	"\rStatusRequest\x12#\n" +
 	"\rleader_commit\x18\x01 \x01(\x04R\fleaderCommit\x12\x1f\n" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
 	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\x12\x17\n" +
-	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xc9\a\n" +
+	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xb3\a\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1147,7 +1024,6 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\x0egossip_address\x18\r \x01(\tR\rgossipAddress\x12\x1a\n" +
 	"\bnonvoter\x18\x0e \x01(\bR\bnonvoter\x12%\n" +
 	"\x0enewest_command\x18\x0f \x01(\rR\rnewestCommand\x12\x1a\n" +
-	"\bwarnings\x18\x10 \x03(\tR\bwarnings\x12\x1a\n" +
 	"\bproblems\x182 \x01(\fR\bproblems\x12\x19\n" +
 	"\bclock_ms\x18\x11 \x01(\x04R\aclockMs\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x12 \x01(\x04R\rdiskFreeBytes\x12 \n" +
@@ -1163,7 +1039,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\babstains\x18+ \x01(\bR\babstains\x12'\n" +
 	"\x0flacks_committed\x18, \x01(\bR\x0elacksCommitted\x12'\n" +
 	"\x0foffers_takeover\x18- \x01(\bR\x0eoffersTakeover\x12\x12\n" +
-	"\x04host\x183 \x01(\tR\x04hostB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
+	"\x04host\x183 \x01(\tR\x04hostJ\x04\b\x10\x10\x11B&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (
 	file_cluster_rpc_proto_rawDescOnce sync.Once
@@ -1178,7 +1054,7 @@ func file_cluster_rpc_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_cluster_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_cluster_rpc_proto_goTypes = []any{
 	(ProposalResult_Status)(0),  // 0: floeberg.cluster.v1.ProposalResult.Status
 	(*HelloRequest)(nil),        // 1: floeberg.cluster.v1.HelloRequest
@@ -1188,17 +1064,15 @@ var file_cluster_rpc_proto_goTypes = []any{
 	(*Proposal)(nil),            // 5: floeberg.cluster.v1.Proposal
 	(*ProposeResponse)(nil),     // 6: floeberg.cluster.v1.ProposeResponse
 	(*ProposalResult)(nil),      // 7: floeberg.cluster.v1.ProposalResult
-	(*ReadIndexRequest)(nil),    // 8: floeberg.cluster.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),   // 9: floeberg.cluster.v1.ReadIndexResponse
-	(*StatusRequest)(nil),       // 10: floeberg.cluster.v1.StatusRequest
-	(*StatusResponse)(nil),      // 11: floeberg.cluster.v1.StatusResponse
-	(*command.Transaction)(nil), // 12: floeberg.command.v1.Transaction
+	(*StatusRequest)(nil),       // 8: floeberg.cluster.v1.StatusRequest
+	(*StatusResponse)(nil),      // 9: floeberg.cluster.v1.StatusResponse
+	(*command.Transaction)(nil), // 10: floeberg.command.v1.Transaction
 }
 var file_cluster_rpc_proto_depIdxs = []int32{
 	3,  // 0: floeberg.cluster.v1.HelloRequest.founding:type_name -> floeberg.cluster.v1.Founder
 	3,  // 1: floeberg.cluster.v1.HelloResponse.founders:type_name -> floeberg.cluster.v1.Founder
 	5,  // 2: floeberg.cluster.v1.ProposeRequest.proposals:type_name -> floeberg.cluster.v1.Proposal
-	12, // 3: floeberg.cluster.v1.Proposal.transaction:type_name -> floeberg.command.v1.Transaction
+	10, // 3: floeberg.cluster.v1.Proposal.transaction:type_name -> floeberg.command.v1.Transaction
 	7,  // 4: floeberg.cluster.v1.ProposeResponse.results:type_name -> floeberg.cluster.v1.ProposalResult
 	0,  // 5: floeberg.cluster.v1.ProposalResult.status:type_name -> floeberg.cluster.v1.ProposalResult.Status
 	6,  // [6:6] is the sub-list for method output_type
@@ -1219,7 +1093,7 @@ func file_cluster_rpc_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_rpc_proto_rawDesc), len(file_cluster_rpc_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   11,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

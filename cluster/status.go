@@ -146,7 +146,7 @@ func (n *Node) handleStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	}
 	lost := kindChangesLost.Problems(n.handshakes.divergence.warnings()...)
 	resp.LacksCommitted = len(lost) > 0
-	resp.Problems, resp.Warnings = encodeProblems(slices.Concat(wrongClock, lost, n.machineProblems()))
+	resp.Problems = encodeProblems(slices.Concat(wrongClock, lost, n.machineProblems()))
 	return resp, nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/cluster/calls"
-	"github.com/floeberg/floeberg/fsm/command"
 )
 
 // statusPoller asks members for their status. If this node leads, each request also carries this node's commit index and time.
@@ -17,9 +16,8 @@ type statusPoller struct {
 		leads() bool
 		commitIndex() uint64
 	}
-	clock   *clock
-	machine versioned
-	caller  *calls.Caller
+	clock  *clock
+	caller *calls.Caller
 	// ownStatus handles a status request that is addressed to this node itself.
 	ownStatus func(context.Context, *StatusRequest) (*StatusResponse, error)
 }
@@ -41,9 +39,6 @@ func (s *statusPoller) statuses(ctx context.Context, servers []raft.Server) []me
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	majorityMs := s.clock.announce()
-	if commandVersion(s.machine) < command.SetTimeVersion && s.clock.leap() > 0 {
-		majorityMs = 0 // An older binary would follow the clock jump permanently.
-	}
 	return fromEach(servers, func(server raft.Server) memberStatus {
 		status, err := s.statusWith(ctx, string(server.ID), string(server.Address), majorityMs)
 		return memberStatus{server, status, err, reading{status.GetClockMs(), time.Now()}}

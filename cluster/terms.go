@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster/port"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
@@ -69,11 +68,6 @@ func (s *termStream) close() {
 		_ = s.conn.Close() // a failure to close is harmless
 		s.conn = nil
 	}
-}
-
-// knowTermStreams reports whether all members run binaries with term streams.
-func (r *readIndexes) knowTermStreams() bool {
-	return commandVersion(r.machine) >= command.TermStreamsVersion
 }
 
 // handleTermStreams serves the requests of other nodes until the port is closed.

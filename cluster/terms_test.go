@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
@@ -81,14 +80,6 @@ func TestReadIndexNeedsQuorum(t *testing.T) {
 		want := voters("n1", "n2", "n3")
 		want["n4"] = cluster.RoleNonvoter
 		awaitRoles(t, c, 3, want)
-		c.Await("term streams", func() string {
-			for i := range c.Len() {
-				if c.Node(i).Status().CommandVersion < command.TermStreamsVersion {
-					return clustertest.ID(i) + " does not know that all nodes have them"
-				}
-			}
-			return ""
-		})
 		leader := c.Leader()
 		at, node, term := c.Address(leader), clustertest.ID(leader), c.Node(leader).Status().Term
 		voter := clustertest.ID((leader + 1) % 3)

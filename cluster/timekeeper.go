@@ -23,7 +23,6 @@ import (
 type timekeeper struct {
 	leapAfter    time.Duration // see Options
 	clock        *clock
-	machine      versioned
 	statuses     func(context.Context, []raft.Server) []memberStatus
 	awaitApplied func() error
 	write        func(*command.Command) error
@@ -58,7 +57,7 @@ func (k *timekeeper) begin(ctx context.Context, servers []raft.Server) error {
 		return err
 	}
 	steady, _ := k.clock.machine.SteadyMs()
-	if now := k.clock.calendar().Time(k.clock.now()); steady > 0 && k.canSet() && clocks.now() > now && isLeap(now, clocks.now()) {
+	if now := k.clock.calendar().Time(k.clock.now()); steady > 0 && clocks.now() > now && isLeap(now, clocks.now()) {
 		if err := k.set(clocks, true); err != nil {
 			return err
 		}
@@ -93,8 +92,6 @@ func (k *timekeeper) observe(term uint64, members []memberStatus) {
 func (k *timekeeper) timeout(clocksMs uint64) time.Duration {
 	dates := k.clock.calendar()
 	switch now := dates.Time(k.clock.now()); {
-	case !k.canSet():
-		return 0
 	case clocksMs > now:
 		return k.leapAfter
 	case dates.Gaps.TakenBack(now, clocksMs):
@@ -102,8 +99,6 @@ func (k *timekeeper) timeout(clocksMs uint64) time.Duration {
 	}
 	return 0
 }
-
-func (k *timekeeper) canSet() bool { return commandVersion(k.machine) >= command.SetTimeVersion }
 
 func (k *timekeeper) compare(ctx context.Context, servers []raft.Server) error {
 	if k.clock.compare(k.statuses(ctx, servers)) == 0 {
@@ -117,22 +112,20 @@ func (k *timekeeper) setNow(ctx context.Context, servers []raft.Server) error {
 	if err := k.compare(ctx, servers); err != nil {
 		return err
 	}
-	switch clocks := (reading{k.clock.leap(), time.Now()}); {
-	case clocks.ms == 0:
+	clocks := reading{k.clock.leap(), time.Now()}
+	if clocks.ms == 0 {
 		return nil
-	case k.canSet():
-		// Write in a goroutine, because the write blocks while a disk hangs. The transaction's deadline prevents a
-		// delayed write from being applied.
-		done := make(chan error, 1)
-		go func() { done <- k.set(clocks, false) }()
-		select {
-		case err := <-done:
-			return err
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
 	}
-	return refuse("the time can be set from command version %d on: upgrade all nodes, and finish the upgrade", command.SetTimeVersion)
+	// Write in a goroutine, because the write blocks while a disk hangs. The transaction's deadline prevents a
+	// delayed write from being applied.
+	done := make(chan error, 1)
+	go func() { done <- k.set(clocks, false) }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }
 
 // set sets replicated time to the clocks. If time moves back, existing records may have timestamps in the future, so

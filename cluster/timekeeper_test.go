@@ -1,12 +1,10 @@
 package cluster_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
@@ -31,12 +29,6 @@ func inLeaping(t *testing.T, test func(*testing.T, *leaping)) {
 			c.off.adjust(i, o)
 			o.StatusInterval, o.LeapAfter = time.Second, leapAfter
 		}})
-		c.Await("the newest commands", func() string {
-			if v := c.Node(c.Leader()).Status().CommandVersion; v < command.SetTimeVersion {
-				return fmt.Sprint("version ", v)
-			}
-			return ""
-		})
 		test(t, c)
 	})
 }

@@ -110,7 +110,12 @@ func (u *upgrades) raiseIfBehind(ctx context.Context, rule versionRule) error {
 // raise raises the command version to the one that rule chooses. The caller holds u.changes, so no node can join
 // meanwhile.
 func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
-	inUse, to, err := u.decide(ctx, rule)
+	versions, err := u.memberVersions(ctx)
+	if err != nil {
+		return err
+	}
+	inUse := commandVersion(u.machine)
+	to, err := rule(versions, inUse)
 	if err != nil || to <= inUse {
 		return err
 	}
@@ -123,29 +128,10 @@ func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
 	return nil
 }
 
-// decide returns the command version in use, and the version that rule chooses based on the members' versions.
-func (u *upgrades) decide(ctx context.Context, rule versionRule) (inUse, to uint32, err error) {
-	versions, err := u.memberVersions(ctx)
-	if err != nil {
-		return 0, 0, err
-	}
-	inUse = commandVersion(u.machine)
-	to, err = rule(versions, inUse)
-	return inUse, to, err
-}
-
 // FinishUpgrade raises the command version to the newest one that the members' binaries support, even if some members have
 // ManualUpgrade. It returns the version that is then in use. It succeeds if there is nothing to raise. It returns the same errors
 // as the methods of Membership. A refusal names the members that are too old or don't respond.
 func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
-	if err := n.CatchUp(ctx); err != nil {
-		return 0, err
-	}
-	// Check the members' versions on this node first, although the leader checks them again. A leader of an older release does not know this
-	// request, so its error would not name the members that are too old.
-	if inUse, to, err := n.upgrades.decide(ctx, finalVersion); err != nil || to == inUse {
-		return inUse, err
-	}
 	if err := n.Membership.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_FINISH_UPGRADE}); err != nil {
 		return 0, err
 	}
@@ -155,13 +141,10 @@ func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 	return commandVersion(n.machine), nil
 }
 
-// orFirstVersion returns the command version that a node has sent, but replaces 0 with command.FirstVersion. The earliest binaries send 0.
-func orFirstVersion(version uint32) uint32 { return max(version, command.FirstVersion) }
-
 // checkCompatible refuses a node if the node's binary does not support the command version in use. Such a node would stop at the first log
 // entry.
 func checkCompatible(hello *HelloResponse, inUse uint32) error {
-	oldest, newest := orFirstVersion(hello.GetOldestCommand()), orFirstVersion(hello.GetNewestCommand())
+	oldest, newest := hello.GetOldestCommand(), hello.GetNewestCommand()
 	switch {
 	case newest < inUse:
 		return refuse("%s runs a version that is too old: the cluster uses command version %d, and it knows up to %d: upgrade it",

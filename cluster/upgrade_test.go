@@ -18,9 +18,13 @@ import (
 )
 
 const (
-	older = command.FirstVersion
-	newer = command.FirstVersion + 1
+	older = command.OldestWritten
+	newer = older + 1
 )
+
+func tooOld(node string) string {
+	return fmt.Sprintf("%s knows command versions up to %d: upgrade it", node, older)
+}
 
 // binaries holds, for each node, the newest command version that its binary supports.
 type binaries []atomic.Uint32
@@ -93,11 +97,11 @@ func TestRollingUpgrade(t *testing.T) {
 		p.replace(c, 0, newer)
 		p.replace(c, 1, newer)
 		p.replace(c, 2, older) // so that another node leads
-		awaitWaits(t, c, "n3 knows command versions up to 1")
+		awaitWaits(t, c, tooOld("n3"))
 		write("b")
 		c.StopNode(2)
 		// For a stopped node, the leader uses the version that the node last gossiped.
-		awaitWaits(t, c, "n3 knows command versions up to 1")
+		awaitWaits(t, c, tooOld("n3"))
 		awaitVersion(c, older)
 		p[2].Store(newer)
 		c.StartNode(2)
@@ -117,7 +121,7 @@ func TestRollingUpgrade(t *testing.T) {
 			}
 			p[i].Store(older)
 			err := c.TryStartNode(i)
-			if !errors.Is(err, want) || !strings.Contains(err.Error(), "version 2") || strings.Contains(err.Error(), "\n") {
+			if !errors.Is(err, want) || !strings.Contains(err.Error(), fmt.Sprint("version ", newer)) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("an older program on a newer folder: %v; want %v", err, want)
 			}
 			p[i].Store(newer)
@@ -203,7 +207,7 @@ func TestManualUpgrade(t *testing.T) {
 		}
 		const waits = `waits for "floeberg cluster upgrade finish", because --upgrade is manual on n3;`
 		p.replace(c, 0, newer)
-		refused("n2 knows command versions up to 1: upgrade it; n3 knows command versions up to 1")
+		refused(tooOld("n2") + "; " + tooOld("n3"))
 		p.replace(c, 1, newer)
 		p.replace(c, 2, newer)
 		for _, leader := range []int{2, 1} {
@@ -274,7 +278,7 @@ func TestUpgradeWithNonvoters(t *testing.T) {
 		c.StartNode(1)
 		c.WaitReady()
 		p.replace(c, 0, newer)
-		awaitWaits(t, c, "n2 knows command versions up to 1")
+		awaitWaits(t, c, tooOld("n2"))
 		if err := c.Node(0).Remove(t.Context(), "n2"); err != nil {
 			t.Fatal(err)
 		}
@@ -291,7 +295,7 @@ func TestUpgradeWithNonvoters(t *testing.T) {
 			if err == nil {
 				t.Fatal("it was let in")
 			}
-			if !strings.Contains(err.Error(), "too old: the cluster uses command version 2, and it knows up to 1") {
+			if !strings.Contains(err.Error(), fmt.Sprintf("too old: the cluster uses command version %d, and it knows up to %d", newer, older)) {
 				return err.Error()
 			}
 			return ""

@@ -50,9 +50,6 @@ func callProtocols() *http.Protocols {
 // ErrNotDialled is returned when a request has certainly not reached the other node.
 var ErrNotDialled = errors.New("no connection")
 
-// ErrUnknownCall is returned when the other node's binary is too old for a call.
-var ErrUnknownCall = errors.New("404 Not Found")
-
 // ErrRefused is returned when the other node has responded with an error, for example because that node lacks the called service.
 var ErrRefused = errors.New("503 Service Unavailable")
 
@@ -141,8 +138,6 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 			return fmt.Errorf("response from %s: %w", address, err)
 		}
 		return nil
-	case http.StatusNotFound:
-		return fmt.Errorf("response from %s: %w", address, ErrUnknownCall)
 	case http.StatusServiceUnavailable:
 		return fmt.Errorf("response from %s: %w: %s", address, ErrRefused, bytes.TrimSpace(data))
 	case http.StatusMisdirectedRequest:

@@ -62,6 +62,10 @@ const (
 	// NameLabelsVersion is the first version in which labels remain attached to a name after its table is gone, and
 	// identify columns by path.
 	NameLabelsVersion uint32 = 8
+
+	// OldestWritten is the oldest version at which this binary changes data: the version of the release before. On older data a node serves
+	// reads and refuses changes, until the version is raised.
+	OldestWritten = NameLabelsVersion
 	// NewestVersion is the newest version that this binary supports. fsm/DESIGN.md lists the changes of each version.
 	NewestVersion = NameLabelsVersion + versionsAhead
 

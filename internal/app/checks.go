@@ -70,7 +70,8 @@ func (a *services) startCollector(keys *identity.Keys) {
 		NodeChecks:    a.nodeChecks(),
 		ClusterChecks: a.clusterChecks(keys),
 		ProbeChecks: []func() []health.Problem{
-			a.backupProblems, a.auditProblems, a.secrets.Problems, a.storeProblems, a.watch.WarehouseProblems, a.settings.LastProblems, a.node.OtherClusterProblems,
+			a.backupProblems, a.auditProblems, a.secrets.Problems, a.storeProblems, a.watch.WarehouseProblems, a.settings.LastProblems,
+			a.node.OtherClusterProblems, a.node.UpgradeProblems,
 		},
 		Proxy:           a.probeProxy,
 		BackupAge:       a.backupAge,

@@ -178,6 +178,14 @@ func (l *Ledger) Propose(ctx context.Context, tx *command.Transaction) (command.
 	return res, Refuse(KindCommitUnknown, "The change was proposed, and its outcome was forgotten")
 }
 
+// RequireWritable refuses a change while the view's data is too old for this release; see command.OldestWritten.
+func RequireWritable(v *state.View) error {
+	if err := cluster.CheckWritable(v); err != nil {
+		return notApplied(err)
+	}
+	return nil
+}
+
 // Apply proposes a transaction that is safe to repeat, and waits until this node has
 // applied it. It returns the revision of the written records, or 0 if a precondition
 // did not hold. Every error is of KindUnavailable: try again.
@@ -185,7 +193,7 @@ func (l *Ledger) Apply(ctx context.Context, tx *command.Transaction) (revision u
 	res, err := l.Propose(ctx, tx)
 	if err == nil {
 		revision = res.Revision
-	} else if KindOf(err) == KindUnavailable && errors.Is(err, cluster.ErrSuperseded) {
+	} else if KindOf(err) == KindUnavailable && refusesChanges(err) {
 		return 0, err
 	} else if res.Outcome != command.Rejected || res.Failed == command.Malformed {
 		return 0, RefuseBecause(KindUnavailable, err, "The log did not confirm the change in time; try again")
@@ -194,6 +202,11 @@ func (l *Ledger) Apply(ctx context.Context, tx *command.Transaction) (revision u
 		return 0, RefuseBecause(KindUnavailable, err, "This node is behind the log; try again")
 	}
 	return revision, nil
+}
+
+// refusesChanges reports whether the cluster takes no changes until an operator acts.
+func refusesChanges(err error) bool {
+	return errors.Is(err, cluster.ErrSuperseded) || errors.Is(err, cluster.ErrUpgradeRequired)
 }
 
 const supersededText = "This cluster takes no changes, because another cluster was restored from its backup or recovered from one of its nodes; nothing was changed. " +
@@ -212,6 +225,8 @@ func notApplied(err error) error {
 		return RefuseBecause(KindUnavailable, err, "This node's disk is full or too slow and nothing was changed; ask another node")
 	case errors.Is(err, cluster.ErrUnavailable) && errors.Is(err, cluster.ErrSuperseded):
 		return RefuseBecause(KindUnavailable, err, supersededText)
+	case errors.Is(err, cluster.ErrUpgradeRequired):
+		return RefuseBecause(KindUnavailable, err, "Nothing was changed: %s", cluster.ErrUpgradeRequired)
 	case errors.Is(err, cluster.ErrBusy):
 		return RefuseBecause(KindBusy, err, "Too many changes are waiting; nothing was changed, try again")
 	case errors.Is(err, cluster.ErrUnavailable), errors.Is(err, cluster.ErrInvalidTransaction):

@@ -133,6 +133,29 @@ func TestNoChangeWithoutItsRecord(t *testing.T) {
 	}
 }
 
+// On data from before the last release, no change is even planned, because a plan may write files.
+func TestNoChangeOfOldData(t *testing.T) {
+	t.Parallel()
+	log := &failingLog{Log: fsmtest.NewLogAt(t, command.OldestWritten-1)}
+	log.Put(t, state.ClusterKey(), &state.Cluster{Id: "c1"})
+	l, planned := New(log, Options{}), 0
+	change := func() error {
+		_, err := l.Transact(t.Context(), Change{Key: "k"}, func(_ context.Context, p *Plan) error {
+			planned++
+			p.Write(command.PutValue(state.KeysChangedKey(), nil))
+			return nil
+		})
+		return err
+	}
+	if err := change(); KindOf(err) != KindUnavailable || !errors.Is(err, cluster.ErrUpgradeRequired) || planned != 0 {
+		t.Errorf("got %v after %d plans", err, planned)
+	}
+	log.RaiseVersion(t)
+	if err := change(); err != nil || planned != 1 {
+		t.Errorf("after the upgrade: %v after %d plans", err, planned)
+	}
+}
+
 // A node whose own state is old must not refuse a change that the current state allows.
 func TestRefusalsComeFromCurrentState(t *testing.T) {
 	t.Parallel()

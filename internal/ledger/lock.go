@@ -93,7 +93,7 @@ func (h *heldLocks) take(ctx context.Context) bool {
 			continue
 		}
 		e.lockID, e.keepUntil = rand.Text(), time.Time{}
-		// The leader may be gone or run an older binary. The change goes on without a lock then.
+		// The leader may be gone. The change goes on without a lock then.
 		_ = h.locks.send(ctx, lockRequest{Name: e.name, ID: e.lockID, LeaseMs: h.lease.Milliseconds()})
 	}
 	return true

@@ -204,6 +204,12 @@ const (
 // try makes one attempt at the change, based on the view v. It closes v.
 func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, current bool, attempt func(context.Context, *Plan) error) (Result, next, error) {
 	defer v.Close()
+	if err := RequireWritable(v); err != nil {
+		if !current {
+			return Result{}, retryOnCurrent, nil
+		}
+		return Result{}, finished, err
+	}
 	// Check the guards first: nothing may be written for a caller that lacks the permission.
 	ch.updateGuards()
 	err := checkGuards(v, ch)
