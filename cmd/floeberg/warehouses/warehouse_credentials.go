@@ -33,11 +33,13 @@ func parseCredentials(raw []byte) (*management.WarehouseCredentials, error) {
 type awsKey struct{ AccessKeyID, SecretAccessKey, SessionToken string }
 
 func credentialsOfJSON(raw []byte) (*management.WarehouseCredentials, error) {
-	if !json.Valid(raw) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(raw, new(any))); ok {
 		if err := usertext.Lookalike(string(raw)); err != nil {
 			return nil, fmt.Errorf("the JSON %w", err)
 		}
-		return nil, errors.New("expected one JSON object, such as one with access_key_id and secret_access_key (see --help)")
+		// Omit the parser's message, because it may quote a secret.
+		line := 1 + bytes.Count(raw[:syntax.Offset], []byte("\n"))
+		return nil, fmt.Errorf("the JSON has a syntax error in line %d: it must be one object, without comments or a comma before }", line)
 	}
 	var file struct {
 		Type                   string // of Google's key files

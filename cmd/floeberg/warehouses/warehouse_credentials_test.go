@@ -38,7 +38,9 @@ func TestKeyFilesOfAWSAndMinIO(t *testing.T) {
 		"User name,Password,Console sign-in URL\netl,$S,https://example.com\n":                 "Access key ID",
 		`{"Credentials": {"AccessKeyId": "$I", "SecretAccessKey": "$S", "SessionToken": "t"}}`: "expires",
 		`{"accessKey": "$I", "secretKey": "$S", "sessionToken": "t"}`:                          "expires",
-		`{"accessKey": 7, "secretKey": "$S"}`:                                                  "access_key_id",
+		"{\n\"accessKey\": \"$I\",\n\"secretKey\": \"$S\",\n}":                                 "line 4: it must be one object, without comments or a comma",
+		"{\n// $S\n}":                         "line 2",
+		`{"accessKey": 7, "secretKey": "$S"}`: "access_key_id",
 	} {
 		if _, err := parseCredentials([]byte(file(text))); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush") {
 			t.Errorf("%q: %v", text, err)
