@@ -162,10 +162,6 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 	warehouse, out := q.On.Warehouse, &Result{}
 	res, err := g.Ledger.Transact(ctx, ch.In(warehouse).On(state.GrantCountKey(warehouse)), func(_ context.Context, p *ledger.Plan) error {
 		v := p.View
-		if v.CommandVersion < command.GrantsVersion {
-			return ledger.Refuse(ledger.KindUnavailable, "Grants need this release on all nodes: upgrade the others (floeberg cluster status names them), "+
-				"and with --upgrade manual run floeberg cluster upgrade finish; nothing was changed")
-		}
 		generation, err := p.RequireUnchanged(state.WarehouseKey(warehouse))
 		if err != nil {
 			return err

@@ -14,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/admintest"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -267,13 +266,4 @@ func TestGrantsHaveALimit(t *testing.T) {
 	m.revoke(200, "", "read group:a")
 	m.revoke(200, "", "write group:a")
 	m.Grant(200, "", "read group:b")
-}
-
-func TestGrantsWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	h := admintest.Node(apitest.NewSiteAt(t, command.GrantsVersion-1), "n1")
-	got := admintest.JSONRequest(t, "", "POST", admintest.GrantsPath, admintest.GrantOf("read group:g")).Want(t, h, 503).Body.String()
-	if !strings.Contains(got, "upgrade") {
-		t.Error(got)
-	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -142,9 +141,6 @@ func (g *Grants) findUser(v *state.View, by authz.Principal, id string) (_ Holde
 func (g *Grants) checkNewHolder(v *state.View, by authz.Principal, h Holder) error {
 	if issuer, _, ok := h.atProvider(); ok && !slices.Contains(g.Issuers, issuer) {
 		return invalidHolder("%q is no --oidc-issuer of this node%s", ledger.Brief(issuer), spelling.Suggest(issuer, g.Issuers))
-	}
-	if h.Kind == KindUser && strings.HasPrefix(h.ID, authz.NamePrefix) {
-		return ledger.RequireRelease(v, command.HoldsVersion, "Naming a user without user:oidc:ISSUER#SUBJECT")
 	}
 	if h.Kind != KindKey {
 		return nil

@@ -9,7 +9,6 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -42,11 +41,10 @@ func people(v *state.View, by authz.Principal, id string) (out []*state.Person, 
 	return out, nil
 }
 
-// personID resolves a plain name or subject to a full id. There must be exactly one identity provider. Release 0.4 does not support
-// names, so the text is always treated as a subject while nodes of that release may run.
+// personID resolves a plain name or subject to a full id. There must be exactly one identity provider.
 func (g *Grants) personID(v *state.View, by authz.Principal, text string) (string, error) {
 	subject, name := authz.SubjectPrefix+g.Issuers[0]+"#"+text, authz.NameID(g.Issuers[0], text)
-	if !authz.IsPersonName(text, g.NameClaim) || v.CommandVersion < command.HoldsVersion {
+	if !authz.IsPersonName(text, g.NameClaim) {
 		return subject, nil
 	}
 	p, seen, err := v.Person(subject)
@@ -107,7 +105,7 @@ func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]
 	var ids []string
 	if authz.IsPersonName(name, g.NameClaim) {
 		// Also try the name as a subject, both case-folded and as typed. A subject can be a name for two reasons: Trino users have
-		// their name as their subject, and releases before 0.5 stored every name as a subject, without folding its case.
+		// their name as their subject, and a stored grant may have a name as its subject, without a folded case.
 		subject := authz.SubjectPrefix + issuer + "#"
 		ids = []string{authz.NameID(issuer, name), subject + name, subject + text[len(text)-len(name):]}
 	}
@@ -158,11 +156,7 @@ func claimsAddress(p *state.Person, h Holder) bool {
 // unseenWarnings returns warnings if h is a user of an identity provider and has no recorded sign-in.
 func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
 	_, name, ok := h.atProvider()
-	recordsPeople := v.CommandVersion >= command.HoldsVersion
-	if ok && !recordsPeople && authz.IsPersonName(name, g.NameClaim) {
-		return []string{name + " matches only the subject of a token: to match a verified name, repeat this once the upgrade from 0.4 is final"}, nil
-	}
-	if !ok || !recordsPeople {
+	if !ok {
 		return nil, nil
 	}
 	all, err := people(v, by, "")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/login"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -63,7 +62,7 @@ func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, ware
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		if by.Knows(p.GetTenant()) && v.CommandVersion >= command.HoldsVersion {
+		if by.Knows(p.GetTenant()) {
 			out.TokenIDs, out.Groups = append(out.TokenIDs, h.ID), append(out.Groups, p.GetGroups()...)
 		}
 	}

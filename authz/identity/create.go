@@ -40,9 +40,6 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 	secret := k.mint()
 	made := &Minted{Secret: secret}
 	_, err = k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
-		if err := checkGroupless(p.View, groups); err != nil {
-			return err
-		}
 		now := k.now(p.View)
 		rec := &state.APIKey{
 			Id: authn.KeyID(secret), Name: q.Name, Groups: groups, Tenant: q.Tenant, CreatedMs: now, ExpiresMs: endOf(now, q.Lifetime), Creator: creatorRecord(by),

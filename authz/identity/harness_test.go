@@ -12,7 +12,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -46,12 +45,7 @@ type harness struct {
 
 func newHarness(t *testing.T) *harness {
 	t.Helper()
-	return newHarnessAt(t, command.NewestVersion)
-}
-
-func newHarnessAt(t *testing.T, version uint32) *harness {
-	t.Helper()
-	site := apitest.NewSiteAt(t, version)
+	site := apitest.NewSite(t)
 	v := &harness{t: t, site: site, clock: &shiftedClock{Log: site.Log}}
 	var err error
 	if v.Keys, err = identity.NewKeys(v.ledger(), authn.MintKey); err != nil {

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -63,10 +62,8 @@ func (d *People) store(ctx context.Context, rec *state.Person) error {
 			return ledger.Unreadable(err)
 		}
 		next := updated(old, rec)
-		if p.View.CommandVersion < command.ClaimsVersion {
-			next.Email = ""
-		}
-		if p.Nothing = proto.Equal(old, next) || p.View.CommandVersion < command.HoldsVersion; p.Nothing {
+		p.Nothing = proto.Equal(old, next)
+		if p.Nothing {
 			return nil
 		}
 		if _, err := p.RequireUnchanged(key); err != nil {

@@ -60,13 +60,3 @@ func checkNoGrants(p *ledger.Plan, rec *state.APIKey) error {
 	}
 	return nil
 }
-
-// checkGroupless refuses an API key that has no group, as long as nodes of an older release may run. Those nodes lack
-// checkTakeover, so they would let a non-admin take over the key.
-func checkGroupless(v *state.View, groups []string) error {
-	if len(groups) > 0 || v.CommandVersion >= command.GrantsVersion {
-		return nil
-	}
-	return ledger.Refuse(ledger.KindKeyRefused, "Refused: a key without a group needs this release on all nodes: upgrade the others "+
-		"(floeberg cluster status names them), and with --upgrade manual run floeberg cluster upgrade finish; or give the key a group")
-}

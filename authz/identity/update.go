@@ -44,7 +44,7 @@ func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal,
 			return err
 		}
 		key := keys[0]
-		groups, warnings, err := q.apply(p.View, key.Groups)
+		groups, warnings, err := q.apply(key.Groups)
 		if err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (q Update) check() error {
 }
 
 // apply returns the groups of a key after the update.
-func (q Update) apply(v *state.View, old []string) (groups, warnings []string, err error) {
+func (q Update) apply(old []string) (groups, warnings []string, err error) {
 	if groups = q.Groups; groups == nil {
 		groups = slices.DeleteFunc(slices.Concat(old, q.Add), func(group string) bool { return slices.Contains(q.Remove, group) })
 	}
@@ -143,5 +143,5 @@ func (q Update) apply(v *state.View, old []string) (groups, warnings []string, e
 	if len(groups) == 0 {
 		warnings = append(warnings, "the key is in no group: it has only the permissions that grants and policies give to the key itself")
 	}
-	return groups, warnings, checkGroupless(v, groups)
+	return groups, warnings, nil
 }

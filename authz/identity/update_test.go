@@ -9,7 +9,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -139,17 +138,4 @@ func (v *harness) wantOnlyAdmins(name string) {
 		checkRefusal(v.t, err, ledger.KindKeyForbidden, "only admins")
 	}
 	v.rotate(name, 0)
-}
-
-func TestKeysNeedAGroupBesideOlderNodes(t *testing.T) {
-	t.Parallel()
-	v := newHarnessAt(t, command.GrantsVersion-1)
-	key := v.create(readerKey("etl"))
-	if err := v.update(admin, "etl", only("writer")); err != nil {
-		t.Error(err)
-	}
-	checkRefusal(t, v.update(admin, "etl", only()), ledger.KindKeyRefused, "upgrade")
-	v.wantGroups(key.Secret, "writer")
-	_, err := v.Create(t.Context(), change(), admin, identity.NewKey{Name: "groupless"})
-	checkRefusal(t, err, ledger.KindKeyRefused, "upgrade")
 }

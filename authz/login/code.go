@@ -1,7 +1,6 @@
 package login
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -59,7 +58,7 @@ func (l *Logins) Start(ctx context.Context, source, network string) (deviceCode,
 	}
 	_, err = l.Ledger.Transact(ctx, ledger.Change{}.On(state.LoginCodeKey("")), func(_ context.Context, p *ledger.Plan) error {
 		now := l.Ledger.NowIn(p.View)
-		if err := cmp.Or(requireRelease(p.View), checkLimits(p.View, network, now)); err != nil {
+		if err := checkLimits(p.View, network, now); err != nil {
 			return err
 		}
 		deviceCode = rand.Text()

@@ -23,11 +23,9 @@ import (
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/login"
 	"github.com/floeberg/floeberg/authz/policy"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
@@ -320,14 +318,10 @@ func TestLoginRecordsAreBounded(t *testing.T) {
 	s.call(200, next, "GET", "/whoami")
 }
 
-func TestLoginNeedsSingleSignOnAndTheRelease(t *testing.T) {
+func TestLoginNeedsSingleSignOn(t *testing.T) {
 	t.Parallel()
 	if w := startLogin.Want(t, newTestServer(t, false).h, 406); !strings.Contains(w.Body.String(), "floeberg login URL --key") {
 		t.Errorf("the refusal is %s", w.Body)
-	}
-	old := login.Logins{Ledger: apitest.NewSiteAt(t, command.HoldsVersion-1).Ledger(), SingleSignOn: true}
-	if _, _, err := old.Start(t.Context(), "", ""); err == nil || !strings.Contains(err.Error(), "upgrade") {
-		t.Errorf("before the upgrade is final: %v", err)
 	}
 }
 
@@ -338,23 +332,5 @@ func TestLoginTokenNeedsItsIssuer(t *testing.T) {
 		if _, err := keys.Authenticate(t.Context(), authn.Credentials{Key: s.token("ann")}); !errors.Is(err, authn.ErrRevokedKey) {
 			t.Errorf("got %v", err)
 		}
-	}
-}
-
-func TestAnAddressIsASubjectUntilTheUpgradeIsFinal(t *testing.T) {
-	t.Parallel()
-	s := apitest.NewSiteAt(t, command.HoldsVersion-1)
-	v, err := s.Log.State()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.Close()
-	grants := &grant.Grants{Ledger: s.Ledger(), Issuers: []string{loginIssuer}}
-	h, err := grants.FindHolder(v, authz.Principal{}, "user:Ann@lake.test")
-	if err != nil || h.ID != "oidc:"+loginIssuer+"#Ann@lake.test" {
-		t.Fatalf("got %+v, %v", h, err)
-	}
-	if warning, err := grants.CheckHolder(v, authz.Principal{}, h, true); err != nil || !strings.Contains(warning, "upgrade") {
-		t.Errorf("got %q, %v", warning, err)
 	}
 }

@@ -73,10 +73,6 @@ func (l *Logins) requireSignIn(v *state.View, by authz.Principal) error {
 	return nil
 }
 
-func requireRelease(v *state.View) error {
-	return ledger.RequireRelease(v, command.HoldsVersion, "A login token")
-}
-
 func personOf(p authz.Principal) *state.LoginPerson {
 	return &state.LoginPerson{Id: p.ID, Name: p.Name, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: p.Groups}
 }
@@ -110,7 +106,7 @@ func (l *Logins) Create(ctx context.Context, ch ledger.Change, by authz.Principa
 
 func (l *Logins) issue(p *ledger.Plan, person *state.LoginPerson, issuesFor time.Duration) (*Token, error) {
 	older, err := tokensOf(p.View, person.Id)
-	if err := cmp.Or(err, requireRelease(p.View)); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	for ; len(older) >= maxTokens; older = older[1:] {
@@ -159,7 +155,7 @@ func (l *Logins) Logout(ctx context.Context, ch ledger.Change, by authz.Principa
 func EndTokens(l *ledger.Ledger, p *ledger.Plan, ids ...string) (int, error) {
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" })
 	tokens, err := tokensOf(p.View, ids...)
-	if err := cmp.Or(err, ledger.RequireRelease(p.View, command.HoldsVersion, "Revoking a person's tokens")); err != nil {
+	if err != nil {
 		return 0, err
 	}
 	for _, e := range tokens {

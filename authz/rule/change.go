@@ -127,7 +127,7 @@ func noSuchPlace(on authz.Resource) error {
 
 // Create adds a mask or filter to a resource. It never replaces a different rule, because that could reveal data. If the same rule
 // already exists, Create makes at most two changes. It updates whether the rule allows definer views (views that run as their
-// creator). If the rule is a mask from an older release, Create also extends the mask to nested fields.
+// creator). If the rule is a mask without Nested, Create also extends the mask to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
 	// Compute the result before the commit. If this step ran after the commit and failed, Create would return an error for a successful change.
 	out, wanted, err := s.report(ctx, &q)
@@ -155,11 +155,10 @@ func (s *Rules) report(ctx context.Context, q *Change) (*Result, *state.Rule, er
 	}
 	defer v.Close()
 	wanted, err := s.toCreate(v, q)
-	if err = cmp.Or(err, requireRules(v)); err != nil {
+	if err != nil {
 		return nil, nil, err
 	}
-	// Cover nested fields only once all nodes are upgraded, because older nodes would leave these fields readable.
-	wanted.Record.Nested = q.Type == Mask && v.CommandVersion >= command.ClaimsVersion
+	wanted.Record.Nested = q.Type == Mask
 	rec, _, err := v.Rules(q.On.RuleScope())
 	if err != nil {
 		return nil, nil, ledger.Unreadable(err)
@@ -206,10 +205,6 @@ func (q *Change) addTo(rec *state.Rules, wanted *state.Rule, out *Result) error 
 		return q.invalid("%s can have at most %d masks and filters, with %d KiB in all; drop some, or put them on names below it", q.On, maxRules, maxRecordBytes>>10)
 	}
 	return nil
-}
-
-func requireRules(v *state.View) error {
-	return ledger.RequireRelease(v, command.HoldsVersion, "A mask or filter")
 }
 
 // Drop removes the one rule that a request describes. The object that the rule is attached to need not exist any more.
@@ -262,9 +257,6 @@ func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rul
 func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, change func(*state.View, *state.Rules) error) (uint64, error) {
 	scope := on.RuleScope()
 	res, err := s.Grants.Ledger.Transact(ctx, ch.In(on.Warehouse).On(scope.Key()), func(_ context.Context, p *ledger.Plan) error {
-		if err := requireRules(p.View); err != nil {
-			return err
-		}
 		generation, err := p.RequireUnchanged(state.WarehouseKey(on.Warehouse))
 		if err != nil {
 			return err

@@ -32,7 +32,7 @@ type Coverage struct {
 	// be read because the rule can't be applied to it. OwnerViews are the Uncovered views that run as their owner.
 	Covered, Uncovered, Denied, OwnerViews Sample
 	// NestedFields are the nested fields that a mask covers. MissedFields are the nested fields that stay readable, because the
-	// mask was created by an older release.
+	// mask's record lacks Nested.
 	NestedFields, MissedFields Sample
 	// StoppedViews and BypassingViews list the definer views that read a restricted object. A definer view runs as its creator. If the rule
 	// denies definer views, the views are in StoppedViews. Otherwise they are in BypassingViews. Only Create and Preview fill in these fields.

@@ -9,7 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/admintest"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -117,19 +116,9 @@ func TestOlderMasksMissNestedFieldsUntilCreatedAgain(t *testing.T) {
 		t.Errorf("the list still warns: %s", got)
 	}
 
-	// The destination has the same mask, but in the form of an older release, which misses nested fields. So the rename must still warn.
+	// The destination has the same mask, but without Nested, so it misses nested fields. So the rename must still warn.
 	m.PutRules("hr", &state.Rule{Column: "email", Mask: "show-last-4", For: []string{"group:others"}})
 	m.Has(m.Want(200, "", "GET", admintest.GrantsPath+"/rename?path=sales%1Fleads&to=hr%1Fnew", nil), "mask of column email")
-}
-
-func TestMasksMissNestedFieldsUntilTheUpgradeIsFinal(t *testing.T) {
-	t.Parallel()
-	s := apitest.NewSiteAt(t, command.ClaimsVersion-1)
-	m := fixture{admintest.Fixture{Site: s, Node: admintest.Node(s, "n1")}}
-	m.Want(200, "", "POST", "/v1/default/namespaces", client.Object{"namespace": []string{"sales"}})
-	m.Want(200, "", "POST", admintest.NamespaceAt("sales")+"/tables", json.RawMessage(`{"name":"leads","schema":`+leadsSchema+`}`))
-	m.Has(m.Want(200, "", "POST", restrictionsPath, management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: "email"}),
-		`"nested":false`, "contact.email in sales.leads", "once the upgrade to 0.6 is final")
 }
 
 func TestPreviewNamesTheViewsThatStopWorking(t *testing.T) {

@@ -162,7 +162,7 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 	for i := range out.Rules {
 		r := &out.Rules[i]
 		if r.Coverage = scan.cover(ctx, r, scanned[i]...); r.Coverage.MissedFields.Count > 0 {
-			out.Warnings = append(out.Warnings, missedFieldsWarning(v, r))
+			out.Warnings = append(out.Warnings, missedFieldsWarning(r))
 		}
 	}
 	return out, scan.err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
@@ -46,7 +45,7 @@ func (s *coverageScan) creationWarnings(ctx context.Context, r *Rule) ([]string,
 	warnIf(c.Revealing.Count > 0, "readers can infer a masked column that partitions, sorts or filters a table, from the order of rows or the filter's values: use another column for that")
 	warnIf(!s.Grants.SharedTrino, "there is no shared Trino through which restricted users could read (--trino-access-control is off), "+
 		"and PyIceberg and Spark are refused: set one up with floeberg trino config")
-	warnIf(c.MissedFields.Count > 0, "%s", missedFieldsWarning(v, r))
+	warnIf(c.MissedFields.Count > 0, "%s", missedFieldsWarning(r))
 	warnIf(c.StoppedViews.Count > 0, "views that run as their creator may not read the covered tables, so they fail for all other users: "+
 		"recreate them with SECURITY INVOKER (dbt: view_security: invoker), or accept that they can reveal the data with --allow-definer-views")
 	warnIf(c.OwnerViews.Count+c.BypassingViews.Count > 0 && c.StoppedViews.Count == 0, "a view that runs as its owner can show the hidden data under other column names: recreate it with SECURITY INVOKER (dbt: view_security: invoker)")
@@ -56,17 +55,14 @@ func (s *coverageScan) creationWarnings(ctx context.Context, r *Rule) ([]string,
 	return warnings, nil
 }
 
-// missedFieldsWarning returns the warning for an old mask that leaves nested fields readable. It includes the command that extends the mask.
-func missedFieldsWarning(v *state.View, r *Rule) string {
+// missedFieldsWarning returns the warning for a mask that leaves nested fields readable. It includes the command that extends the mask.
+func missedFieldsWarning(r *Rule) string {
 	path := r.On.Namespace
 	if r.On.Name != "" {
 		path = append(slices.Clip(path), r.On.Name)
 	}
 	fix := fmt.Sprintf("floeberg mask create %s --warehouse %s --id %s", usertext.ShellWord(usertext.Dotted(path)), usertext.ShellWord(r.On.Warehouse), r.ID)
-	if v.CommandVersion < command.ClaimsVersion {
-		fix += " once the upgrade to 0.6 is final"
-	}
-	return fmt.Sprintf("mask %s leaves nested fields named %s readable, as in release 0.5: cover them with %s", r.ID, r.Record.Column, fix)
+	return fmt.Sprintf("mask %s leaves nested fields named %s readable: cover them with %s", r.ID, r.Record.Column, fix)
 }
 
 func (s *Rules) listsKeys() bool {

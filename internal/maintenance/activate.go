@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -15,9 +14,6 @@ func (s *Schedule) Activate(ctx context.Context, ch ledger.Change) (uint64, erro
 	key, historyKey := state.MaintenanceSettingsKey(), state.HistorySettingsKey()
 	res, err := s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
 		v := p.View
-		if err := ledger.RequireRelease(v, command.HistoryVersion, "Activation"); err != nil {
-			return err
-		}
 		if err := ledger.RefuseInDrill(v); err != nil {
 			return err
 		}

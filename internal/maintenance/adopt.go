@@ -51,9 +51,6 @@ func (m *maintained) adopt() {
 
 // requestedTable returns the table with the given name. It adds the precondition that the name still exists when the transaction commits.
 func requestedTable(tx *catalog.Tx, id catalog.Identifier) (m *maintained, err error) {
-	if err := requireMaintenance(tx.View); err != nil {
-		return nil, err
-	}
 	m = &maintained{tx: tx}
 	if m.StoredTable, err = tx.Table(id); err != nil {
 		return nil, err

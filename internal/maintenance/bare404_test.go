@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/test/helpers/bare404"
 	"github.com/floeberg/floeberg/test/helpers/long"
@@ -79,7 +78,7 @@ func TestOneBare404LeavesTheSameFiles(t *testing.T) {
 			t.Parallel()
 			bare404.InTurn(t, func(t *testing.T, b *bare404.Bucket) {
 				synctest.Test(t, func(t *testing.T) {
-					l := newLake(newSiteIn(t, command.NewestVersion, b.Root+"/wh", b.Config), nil)
+					l := newLake(newSiteIn(t, b.Root+"/wh", b.Config), nil)
 					l.withoutDelay()
 					test(l, b.Begin)
 				})

@@ -9,9 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -30,9 +28,23 @@ type asTrino struct{ permit.Writer }
 
 func (asTrino) DropsToUnregister() bool { return true }
 
-// inOlderLake is like inLake, for a cluster whose command version does not support claims yet.
-func inOlderLake(t *testing.T, test func(*testing.T, *lake)) {
-	synctest.Test(t, func(t *testing.T) { test(t, newLake(newSiteAt(t, command.ClaimsVersion-1), nil)) })
+// storeWithoutTombstones rewrites the drops that have a tombstone in the stored form that has none.
+func (l *lake) storeWithoutTombstones() {
+	l.t.Helper()
+	v, err := l.log.State()
+	l.check(err)
+	defer v.Close()
+	for e, err := range state.All[state.Tombstone](v, state.SpaceRange(state.SpaceTombstone)) {
+		l.check(err)
+		l.log.Delete(l.t, e.Key)
+	}
+	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
+		l.check(err)
+		if e.Record.HasTombstone {
+			e.Record.HasTombstone = false
+			l.log.Put(l.t, e.Key, e.Record)
+		}
+	}
 }
 
 // hooked is a store that calls a hook before each read.
@@ -79,10 +91,10 @@ func (l *lake) addBorrower(warehouse, location, file string) {
 
 func TestReclaimSparesWhatTrinoUnregisteredBeforeTheUpgrade(t *testing.T) {
 	t.Parallel()
-	inOlderLake(t, func(t *testing.T, l *lake) {
+	inLake(t, func(t *testing.T, l *lake) {
 		s := l.overwrite("")
 		l.try(l.cat.DropTable(t.Context(), ledger.Change{Principal: "trino", Permissions: asTrino{}}, "", ident("t"), false))
-		l.log.RaiseVersion(t)
+		l.storeWithoutTombstones()
 		l.trimAfter(30 * day)
 		if l.reclaimAll(); !l.exists(s.data) {
 			t.Error("reclaim has deleted the files of a table that Trino has unregistered")
@@ -92,13 +104,14 @@ func TestReclaimSparesWhatTrinoUnregisteredBeforeTheUpgrade(t *testing.T) {
 
 func TestReclaimSparesAnEarlierDropOfATableThatLeftBeforeTheUpgrade(t *testing.T) {
 	t.Parallel()
-	inOlderLake(t, func(t *testing.T, l *lake) {
+	inLake(t, func(t *testing.T, l *lake) {
 		s := l.overwrite("")
 		last, _ := l.load()
 		l.dropPlainly()
+		l.storeWithoutTombstones()
 		l.try(l.cat.RegisterTable(t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident("t"), MetadataLocation: last.MetadataLocation}))
 		l.try(l.cat.UnregisterTable(t.Context(), ledger.Change{}, "", ident("t")))
-		l.log.RaiseVersion(t)
+		l.storeWithoutTombstones()
 		l.trimAfter(30 * day)
 		if l.reclaimAll(); !l.exists(s.data) {
 			t.Error("reclaim has deleted the files of an unregistered table")

@@ -148,19 +148,14 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
-	return newSiteAt(t, command.NewestVersion)
-}
-
-func newSiteAt(t *testing.T, version uint32) *site {
-	t.Helper()
 	config := storage.Config{S3: storage.S3Config{AccessKeyID: "id", SecretAccessKey: "secret"}}
-	return newSiteIn(t, version, "file://"+filepath.Join(t.TempDir(), "wh"), config)
+	return newSiteIn(t, "file://"+filepath.Join(t.TempDir(), "wh"), config)
 }
 
 // newSiteIn returns a site whose root is a directory, or is in a bare404.Bucket.
-func newSiteIn(t *testing.T, version uint32, root string, config storage.Config) *site {
+func newSiteIn(t *testing.T, root string, config storage.Config) *site {
 	t.Helper()
-	s := &site{t: t, log: &sharedLog{Log: ledgertest.NewLogAt(t, version)}, dir: path(root), root: root, config: config}
+	s := &site{t: t, log: &sharedLog{Log: ledgertest.NewLog(t)}, dir: path(root), root: root, config: config}
 	s.log.Clock = s.log.now
 	var err error
 	s.store, err = provider.Open(s.root, s.config)

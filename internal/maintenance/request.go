@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -59,13 +58,8 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) er
 			req.Parts = slices.Insert(req.Parts, 0, worker.Retain)
 		}
 	}
-	if req.Rewrite {
-		if !slices.Contains(req.Parts, worker.Compact) {
-			return ledger.Refuse(ledger.KindInvalid, "A rewrite needs the part compact; add it to the parts")
-		}
-		if err := ledger.RequireRelease(tx.View, command.HoldsVersion, "A rewrite"); err != nil {
-			return err
-		}
+	if req.Rewrite && !slices.Contains(req.Parts, worker.Compact) {
+		return ledger.Refuse(ledger.KindInvalid, "A rewrite needs the part compact; add it to the parts")
 	}
 	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force, Rewrite: req.Rewrite, Ignore: slices.Compact(slices.Sorted(slices.Values(req.Ignore)))}
 	for _, part := range req.Parts {

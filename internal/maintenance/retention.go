@@ -1,11 +1,9 @@
 package maintenance
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/deletion"
@@ -28,8 +26,8 @@ type retention struct {
 // retention evaluates the table's row retention rule at the present time. It returns a refusal if the table has no valid rule.
 func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	rule, err := t.Retention()
-	if err = cmp.Or(metadata.Refusal(err), ledger.RequireRelease(m.tx.View, command.RetentionVersion, "Row retention")); err != nil {
-		return nil, skipAs(worker.CodeRule, ledger.MessageOf(err))
+	if err != nil {
+		return nil, skipAs(worker.CodeRule, ledger.MessageOf(metadata.Refusal(err)))
 	}
 	if rule.Days == 0 {
 		return nil, skip("the table has no property %s", iceberg.PropRetainRows)

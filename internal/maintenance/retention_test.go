@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -112,14 +111,6 @@ func TestRetentionWithoutItsColumnRaisesAnAlert(t *testing.T) {
 		l.wantLive(files)
 		l.wantProblems(0, 1, "floeberg.retain-by")
 		l.contains(l.retention().Problem, "floeberg.retain-by")
-	})
-}
-
-func TestRetentionWaitsForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		l := newLake(newSiteAt(t, command.RetentionVersion-1), nil)
-		l.wantRefused(l.request(ruleUpdates("1d", "at")), ledger.KindUnsupported, "upgrade")
 	})
 }
 

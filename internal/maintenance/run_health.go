@@ -28,9 +28,6 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 		return
 	}
 	err := r.read(ctx, func(m *maintained) error {
-		if m.tx.View.CommandVersion < command.HoldsVersion {
-			return nil
-		}
 		mayLackFile := func(result *state.JobResult) bool {
 			return result.Outcome != worker.Done && (codeOf(result) == worker.CodeFile || result.Code == string(deletion.Damaged))
 		}

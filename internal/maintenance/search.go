@@ -225,14 +225,13 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	if err != nil {
 		return nil, err
 	}
-	var replaced, waitsForOlderNodes bool
+	var replaced bool
 	err = readIn(ctx, w.ledger, w.catalog, ledger.Read{}, w.name, func(tx *catalog.Tx) (err error) {
 		replaced, err = anyHasEnded(tx, slices.Concat(unreadable, failed))
 		if err != nil {
 			return err
 		}
 		holders, err = catalog.UnreadableTables(tx.View, w.name)
-		waitsForOlderNodes = len(holders) > 0 && mayIgnoreHolds(tx.View)
 		return err
 	})
 	if err != nil {
@@ -242,7 +241,7 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 		return w.searchChanged(ctx, logger, false, needsStore)
 	}
 	isIdle := len(backlog.Tables)+len(backlog.Obsolete) == 0 && now-backlog.Since < maxSearchLag
-	if isIdle || waitsForOlderNodes {
+	if isIdle {
 		return holders, nil
 	}
 	clear(w.done)
@@ -255,10 +254,6 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 		return tx.Put(state.ClaimSearchKey(w.name), &state.ClaimSearch{Revision: now})
 	})
 }
-
-// mayIgnoreHolds reports whether a node may run release 0.6, which does not know that an unreadable table holds deletion. In such a cluster, a
-// warehouse with a hold has no stored revision. So that node reads the table itself, and stops if the store fails.
-func mayIgnoreHolds(v *state.View) bool { return v.CommandVersion < command.NameLabelsVersion }
 
 // anyHasEnded reports whether any of the given tables has left the catalog for good, for example because it was unregistered or overwritten.
 // It ignores tables that had already left the catalog when UnsearchedTables returned them.

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion"
@@ -361,25 +360,6 @@ func (l *lake) inTx(read func(*catalog.Tx)) {
 	tx, err := l.cat.Begin(&ledger.Plan{View: v}, "default")
 	l.check(err)
 	read(tx)
-}
-
-// A node of release 0.6 reads the tables that have changed since the stored revision, and ignores the hold.
-func TestOlderNodesStillSearchAHolder(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		l := newLake(newSiteAt(t, command.NameLabelsVersion-1), nil)
-		l.measure()
-		store := l.withFaultyStore()
-		old, current := l.twoOldSnapshots()
-		store.unavailable.Store(old.list, true)
-		l.expect(worker.Expire, "expire failed")
-		l.wantSnapshots(old.id, current.id)
-		l.inTx(func(tx *catalog.Tx) {
-			if backlog, err := tx.UnsearchedTables(false); err != nil || backlog.Since != 0 || len(backlog.Tables) != 1 {
-				t.Errorf("the backlog is %+v: %v", backlog, err)
-			}
-		})
-	})
 }
 
 func TestSearchFindsABorrowerAfterEachKindOfChange(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 // missingFileHolds reports whether a table of the catalog holds deletion although it only lacks a manifest or a manifest list. It does if it
 // may have taken files with add_files, and somebody is likely to repair it.
 func (s *search) missingFileHolds(ctx context.Context, found *usedFiles, outline *iceberg.Table) (bool, error) {
-	if found.Failure.GetLegacy() { // An upgrade must not start a purge that the older release has held.
+	if found.Failure.GetLegacy() { // A failure stored without its cause may have held a purge, which an upgrade must not start.
 		return true, nil
 	}
 	if _, hasNameMapping := outline.Property(iceberg.PropNameMapping); !hasNameMapping {

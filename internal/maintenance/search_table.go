@@ -206,9 +206,6 @@ func (u *usedFiles) storeOutcome(tx *catalog.Tx) error {
 	if isRecorded {
 		return nil
 	}
-	if stored == nil && mayIgnoreHolds(tx.View) {
-		tx.Write(command.DeleteKey(state.ClaimSearchKey(u.warehouse)))
-	}
 	tx.Require(command.KeyUnchanged(key, value.Revision))
 	return tx.Put(key, next)
 }

@@ -58,11 +58,6 @@ func checkPaused(v *state.View) ([]health.Problem, error) {
 	return []health.Problem{kindPaused.Problemf("%s", settings.paused)}, nil
 }
 
-// requireMaintenance refuses a request unless all members of the cluster support maintenance.
-func requireMaintenance(v *state.View) error {
-	return ledger.RequireRelease(v, command.HistoryVersion, "Maintenance")
-}
-
 // SettingsChange changes the settings of maintenance. Zero values change nothing.
 type SettingsChange struct {
 	// Paused begins or ends an operator's pause. It ends no hold of a restore, a recovery or a revert.
@@ -77,9 +72,6 @@ type SettingsChange struct {
 func (s *Schedule) Configure(ctx context.Context, ch ledger.Change, req SettingsChange) (uint64, error) {
 	key := state.MaintenanceSettingsKey()
 	res, err := s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
-		if err := requireMaintenance(p.View); err != nil {
-			return err
-		}
 		rec, revision, err := p.View.MaintenanceSettings()
 		if err != nil {
 			return ledger.Unreadable(err)

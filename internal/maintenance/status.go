@@ -62,9 +62,6 @@ func (s *Schedule) Status(ctx context.Context, read ledger.Read, only *Selection
 		return nil, err
 	}
 	defer v.Close()
-	if err := requireMaintenance(v); err != nil {
-		return nil, err
-	}
 	settings, err := readSettings(v)
 	if err != nil {
 		return nil, err

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/claims"
@@ -97,9 +96,6 @@ func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, ac
 		return err
 	}
 	return changeIn(ctx, attempt, m.Ledger, m.Catalog, attempt.Task.Warehouse, func(tx *catalog.Tx) error {
-		if tx.View.CommandVersion < command.HoldsVersion { // An older node would leave this record behind when it deletes the warehouse.
-			return nil
-		}
 		found.MeasuredMs = tx.NowMs()
 		return tx.Put(state.UnownedFilesKey(attempt.Task.Warehouse), found)
 	})

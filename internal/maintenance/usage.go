@@ -176,9 +176,6 @@ func (s *Schedule) Measure(ctx context.Context, ch ledger.Change, warehouse stri
 		if err != nil {
 			return err
 		}
-		if err := requireMaintenance(p.View); err != nil {
-			return err
-		}
 		if err := tx.CheckNamespace(below); err != nil {
 			return err
 		}

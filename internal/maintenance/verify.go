@@ -207,9 +207,6 @@ func (c *fileCheck) record(ctx context.Context, l *ledger.Ledger) error {
 	if err != nil || recorded.Damage == next.Damage {
 		return err
 	}
-	if err := ledger.RequireRelease(c.tx.View, command.HoldsVersion, "The list of damaged tables"); err != nil {
-		return err
-	}
 	p, key := &ledger.Plan{View: c.tx.View}, state.TableProblemKey(state.ProblemDamaged, c.table.Record.Id)
 	p.Require(command.KeyUnchanged(key, revision))
 	if next.Damage == "" {

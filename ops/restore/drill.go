@@ -10,13 +10,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// checkDrill refuses an ordinary restore into a cluster that runs a restore drill, because that restore would end the drill. It
-// also refuses to start a drill unless all nodes support drills.
+// checkDrill refuses an ordinary restore into a cluster that runs a restore drill, because that restore would end the drill.
 func checkDrill(v *state.View, q Request) error {
-	if !q.Drill {
-		return ledger.RefuseInDrill(v)
+	if q.Drill {
+		return nil
 	}
-	return ledger.RequireRelease(v, command.HoldsVersion, "A restore drill")
+	return ledger.RefuseInDrill(v)
 }
 
 // checkDrillTarget refuses a drill in the cluster that wrote the backup. It also refuses a drill in a recovered cluster. A recovered cluster

@@ -60,10 +60,8 @@ func preserve(v *state.View, restored map[string]*state.Warehouse) ([]*command.W
 	err = eachRecord(v, state.SpaceWarehouse, func(key []byte, value state.Value) error {
 		name, err := state.WarehouseName(key)
 		if err == nil && restored[name] == nil {
-			writes = append(writes, command.PutValue(key, value.Data))
-			if v.CommandVersion >= command.HistoryVersion { // The restored history may have another warehouse of the name.
-				writes = append(writes, command.PutValue(state.WarehouseCreatedKey(name), nil))
-			}
+			// The restored history may have another warehouse of the name, so mark this one as created now.
+			writes = append(writes, command.PutValue(key, value.Data), command.PutValue(state.WarehouseCreatedKey(name), nil))
 		}
 		return err
 	})

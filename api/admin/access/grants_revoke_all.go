@@ -94,7 +94,7 @@ func (a *API) revocable(ctx context.Context, c *serve.Call, holder string) (*gra
 		held.TokenIDs = nil
 		held.Warnings = append(held.Warnings, "the user's tokens still work: revoking them needs the permission ManageKeys")
 	case len(held.TokenIDs) == 0:
-		held.Warnings = append(held.Warnings, "no tokens were revoked: the upgrade from 0.4 is not final, or the user has not signed in to your tenant")
+		held.Warnings = append(held.Warnings, "no tokens were revoked: the user has not signed in to your tenant")
 	}
 	remaining, err := leftovers(ctx, c, v, held, warehouses)
 	if err != nil { // a failure to compute the warnings must not block the revocation

@@ -67,13 +67,12 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 		// Rewrite the cluster's record with the same value, to change its revision. Deletions that are already planned have that
 		// revision as a precondition, so they will fail.
 		Writes:        []*command.Write{command.PutValue(key, value), command.PutValue(state.ClusterKey(), append([]byte(nil), own.Data...))},
-		SkipRevisions: v.CommandVersion >= command.SkipVersion,
+		SkipRevisions: true,
 	}, settings.Revert, err
 }
 
 // revertIn returns this cluster's revert record from settings. If there is no such record, or if an operator has activated the cluster after the
-// revert, it returns nil. Older releases ended the hold without deleting the record, so revertIn also checks that maintenance is still
-// paused.
+// revert, it returns nil. A stored record may have outlived its hold, so revertIn also checks that maintenance is still paused.
 func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
 	if revert := settings.GetRevert(); settings.GetPaused() && revert.GetClusterId() == s.opts.Node.ClusterID() {
 		return revert

@@ -122,7 +122,7 @@ func (s *Settings) write(ctx context.Context, ch ledger.Change, base, next *stat
 	key := state.SettingsKey(next.Version)
 	ch.Key = "" // no idempotency key is needed, because a retry finds nothing left to change
 	_, err := s.opts.Ledger.Transact(ctx, ch.On(key), func(ctx context.Context, p *ledger.Plan) error {
-		if err := requireWritable(p.View); err != nil {
+		if err := ledger.RefuseInDrill(p.View); err != nil {
 			return err
 		}
 		switch current, err := newest(p.View); {
@@ -151,13 +151,6 @@ func (s *Settings) write(ctx context.Context, ch ledger.Change, base, next *stat
 	})
 	s.kick()
 	return err
-}
-
-func requireWritable(v *state.View) error {
-	if err := ledger.RequireRelease(v, command.ClaimsVersion, "A cluster setting"); err != nil {
-		return err
-	}
-	return ledger.RefuseInDrill(v)
 }
 
 // differing returns the names whose values differ, in order.

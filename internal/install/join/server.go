@@ -51,7 +51,7 @@ func (s *Server) Create(ctx context.Context, ch ledger.Change, ttl time.Duration
 	key := state.JoinTokenKey(rec.Id)
 	_, err = s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
 		others, err := s.valid(p.View)
-		if err := cmp.Or(err, ledger.RequireRelease(p.View, command.HoldsVersion, "A join token"), ledger.RefuseInDrill(p.View)); err != nil {
+		if err := cmp.Or(err, ledger.RefuseInDrill(p.View)); err != nil {
 			return err
 		}
 		if len(others) >= maxTokens {
