@@ -25,7 +25,7 @@ import (
 //
 // The journal's file exists while raft runs, and after a crash. Opening the store moves the remaining entries to bolt and removes the file.
 
-// journalFile is the name of the journal file. Package internal/datadir has its own copy of this name, so change both together.
+// journalFile is the name of the journal file.
 const journalFile = "journal"
 
 // moveInterval is the longest time that entries stay in the journal, unless bolt can't be written. There is no hurry: the

@@ -16,9 +16,8 @@ import (
 	"github.com/floeberg/floeberg/ops"
 )
 
-// appendService is the name of the service by which the leader combines the appends to a table. Binaries that support command
-// versions up to 2 call oldAppendService instead.
-const appendService, oldAppendService = "append/2", "append"
+// appendService is the name of the service by which the leader combines the appends to a table.
+const appendService = "append/2"
 
 // openCatalog opens the catalog, and the queue of its tasks.
 func (a *services) openCatalog(context.Context) error {
@@ -49,7 +48,6 @@ func (a *services) openCatalog(context.Context) error {
 	a.cleanup.background("recording the directories of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
 	a.cleanup.background("limiting history", a.logger, a.afterComparison(cat.History.KeepTrimming))
 	a.node.HandleService(appendService, cat.Appends.Handle)
-	a.node.HandleService(oldAppendService, cat.Appends.HandleJSON)
 	return nil
 }
 

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -79,20 +78,6 @@ func (a *services) startCollector(keys *identity.Keys) {
 		CompareSettings: a.settings.Compare,
 	})
 	a.node.HandleService(collector.Service, a.collector.Handle)
-	a.serveOlderNodes()
-}
-
-// serveOlderNodes registers the services that only releases before 0.7 call. Nodes of those releases use the services to build the cluster
-// status.
-func (a *services) serveOlderNodes() {
-	a.node.HandleService(proxy.Service, func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(a.probeProxy(ctx)) })
-	a.node.HandleService("purges", func(ctx context.Context, _ []byte) ([]byte, error) {
-		problems, err := a.catalog.History.HeldPurges(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(health.Messages(problems))
-	})
 }
 
 func (a *services) probeProxy(ctx context.Context) *management.Proxy {

@@ -18,25 +18,21 @@ func TestClusterSettingsCopyIsEncrypted(t *testing.T) {
 		n.set[setting] = value
 		n = startReady(t, n.dir, n.set)
 	}
-	awaitCopy := func(when string, wantPlain bool) {
+	awaitCopy := func(when string) {
 		await.True(t, "the copy "+when, func() bool {
 			text, err := os.ReadFile(filepath.Join(n.dir, "settings", "current.json"))
 			nextStart := settings(t, n.dir, flags{"secret-key": n.set["secret-key"]})
-			return err == nil && strings.Contains(string(text), "planted") == wantPlain && nextStart.S3.SecretAccessKey == "planted"
+			return err == nil && !strings.Contains(string(text), "planted") && nextStart.S3.SecretAccessKey == "planted"
 		})
 	}
 	newKey := func() string { return withSecretKey(t, nil)["secret-key"] }
 	n.applyConfig(t, 1, `{"set":{"token-lifetime":"2h"}}`)
 	n.applyConfig(t, 2, change)
-	awaitCopy("after a change", false)
-	restart("upgrade", "manual")
-	awaitCopy("before a downgrade", true)
-	restart("upgrade", "automatic")
-	awaitCopy("after an upgrade", false)
+	awaitCopy("after a change")
 
 	n.set["secret-key-previous"] = n.set["secret-key"]
 	restart("secret-key", newKey())
-	awaitCopy("during a rotation", false)
+	awaitCopy("during a rotation")
 
 	delete(n.set, "secret-key-previous")
 	restart("secret-key", newKey())
@@ -47,6 +43,6 @@ func TestClusterSettingsCopyIsEncrypted(t *testing.T) {
 	if response := n.applyConfig(t, 3, change); !strings.Contains(response, "this version lacks them") {
 		t.Errorf("no warning of the lost secrets in %s", response)
 	}
-	awaitCopy("after the loss of the key", false)
+	awaitCopy("after the loss of the key")
 	wantValues(t, n.awaitConfig(t, 1, 3, "token-lifetime"), "cluster: 2h")
 }

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"math"
 	"slices"
@@ -15,13 +14,8 @@ import (
 	"github.com/floeberg/floeberg/ops"
 )
 
-const (
-	// providerService is the name of a service that lists the identity providers that this node can't reach. Nodes older than release 0.7 call
-	// this service.
-	providerService = "providers"
-	// providerInterval is the time between two tests of an identity provider.
-	providerInterval = 15 * time.Second
-)
+// providerInterval is the time between two tests of an identity provider.
+const providerInterval = 15 * time.Second
 
 var kindProviderDown = health.Register(health.Kind{
 	Code: "identity-provider-down", Severity: health.Warning, Alert: "FloebergIdentityProviderDown",
@@ -31,7 +25,6 @@ var kindProviderDown = health.Register(health.Kind{
 
 func (a *services) watchProviders(tokens *oidc.Tokens) {
 	a.tokens = tokens
-	a.node.HandleService(providerService, func(context.Context, []byte) ([]byte, error) { return json.Marshal(tokens.Unreachable()) })
 	a.cleanup.background("checking the identity providers", a.logger, func(ctx context.Context) { tokens.Watch(ctx, providerInterval) })
 }
 

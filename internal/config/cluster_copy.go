@@ -15,8 +15,8 @@ const incompleteID = "without-secrets"
 
 // storedCopy is the format of a node's copy of the cluster settings.
 type storedCopy struct {
-	// ClusterSettings is the unencrypted part. If Encrypted is set, this part lacks the secrets. Release 0.6 reads only this part. A node also
-	// falls back to this part if it can't decrypt Encrypted.
+	// ClusterSettings is the unencrypted part. If Encrypted is set, this part lacks the secrets. A node falls back to this part
+	// if it can't decrypt Encrypted.
 	ClusterSettings
 	// Encrypted has the complete ClusterSettings.
 	Encrypted []byte `json:"encrypted,omitempty"`
@@ -74,13 +74,12 @@ func (s ClusterSettings) plainValues() map[string]string {
 }
 
 // SaveCluster writes the node's copy of its cluster settings, unless the file is up to date. It encrypts the secrets only if the secret key
-// comes from a file or an environment variable, because the next start must decrypt them without a network. If ManualUpgrade is set, the
-// secrets stay unencrypted, because the operator may downgrade to a release that can't decrypt them.
+// comes from a file or an environment variable, because the next start must decrypt them without a network.
 func (c *Config) SaveCluster() error {
 	directory := ClusterDirectory(c.DataDir)
 	plain := c.cluster.plainValues()
 	hasSecrets := len(plain) < len(c.cluster.Values)
-	encrypts := hasSecrets && secret.IsLocal(c.SecretKey) && !c.ManualUpgrade
+	encrypts := hasSecrets && secret.IsLocal(c.SecretKey)
 
 	stored := readCopy(directory)
 	saved := stored.decrypt(c.SecretKey)

@@ -37,9 +37,6 @@ const (
 	// LostAndFound is the directory that a new ext4 volume has.
 	LostAndFound = "lost+found"
 
-	// journalFile has the newest entries of the Raft log while a node runs, and after a crash.
-	journalFile = Raft + "/journal"
-
 	// settingsCopy is the copy of the cluster settings, which an installation writes before the first start.
 	settingsCopy = "settings/current.json"
 
@@ -58,9 +55,6 @@ var (
 type Dir struct {
 	path string
 	lock *os.File // nil if the directory is only read and has no lock file
-	// version is the binary's version, which goes on the second line of the format file. It is "" if this process does not write that
-	// file.
-	version string
 }
 
 // Open locks a data directory until Close and checks its format. It creates the directory if it is missing and removes
@@ -218,11 +212,6 @@ func (d *Dir) IsNew() (bool, error) {
 func (d *Dir) Close() error {
 	if d.lock == nil {
 		return nil
-	}
-	if _, err := os.Lstat(d.Join(journalFile)); errors.Is(err, fs.ErrNotExist) && d.version != "" {
-		// Ignore an error, for example from a full disk. The directory then keeps the newer format, which only prevents a downgrade to
-		// the previous release.
-		_ = disk.Replace(d.Join(formatFile), d.format(withoutJournal))
 	}
 	return d.lock.Close()
 }

@@ -15,12 +15,8 @@ import (
 // Format is the newest format of data directories that this binary knows. A format defines the names and the layout of the directory's
 // contents. The state, snapshots and log entries have formats of their own.
 //
-// In format 2 the Raft log may have entries in journalFile. If that file is gone at shutdown, Close relabels the directory as format 1, so
-// that an operator can downgrade to the previous release.
-const (
-	Format         = 2
-	withoutJournal = 1
-)
+// In format 2 the Raft log may have entries in a journal file.
+const Format = 2
 
 // The first line of the format file is formatMagic and the format's number. The second line is the version of the
 // binary that last used the directory. An older binary quotes that version when it refuses the directory.
@@ -38,7 +34,7 @@ var (
 )
 
 // checkFormat refuses a directory of an unknown format before anything in it is read. A directory without the format
-// file has format 1: the first binaries did not write it.
+// file has format 1.
 func checkFormat(dir, version string) error {
 	raw, err := os.ReadFile(filepath.Join(dir, formatFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -55,20 +51,14 @@ func (d *Dir) updateFormat(version string) error {
 	if err := checkFormat(d.path, version); err != nil {
 		return err
 	}
-	d.version = writtenBy + version
-	path := d.Join(formatFile)
-	if raw, _ := os.ReadFile(path); string(raw) == d.format(Format) {
+	path, text := d.Join(formatFile), fmt.Sprintf("%s%d\n%s%s\n", formatMagic, Format, writtenBy, version)
+	if raw, _ := os.ReadFile(path); string(raw) == text {
 		return nil
 	}
-	if err := disk.Replace(path, d.format(Format)); err != nil {
+	if err := disk.Replace(path, text); err != nil {
 		return fmt.Errorf("data-dir: recording the directory's format: %w", err)
 	}
 	return nil
-}
-
-// format returns the content of the format file.
-func (d *Dir) format(number int) string {
-	return fmt.Sprintf("%s%d\n%s\n", formatMagic, number, d.version)
 }
 
 // readFormat returns an error if this binary does not know the format in text. A newer format may add lines below the

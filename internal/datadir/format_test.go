@@ -50,7 +50,7 @@ func TestDataFolderFormat(t *testing.T) {
 	}
 
 	dir := filepath.Join(t.TempDir(), "data")
-	if err := open(dir, "v1.0.0"); err != nil || read(dir) != "floeberg data 1\nwritten by v1.0.0\n" {
+	if err := open(dir, "v1.0.0"); err != nil || read(dir) != "floeberg data 2\nwritten by v1.0.0\n" {
 		t.Errorf("a new folder: %v, %q", err, read(dir))
 	}
 	if err := open(dir, "v1.1.0"); err != nil || !strings.Contains(read(dir), "v1.1.0") {
@@ -82,7 +82,7 @@ func TestDataFolderFormat(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, Raft), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := open(dir, "v1.1.0"); err != nil || !strings.HasPrefix(read(dir), "floeberg data 1\n") {
+	if err := open(dir, "v1.1.0"); err != nil || !strings.HasPrefix(read(dir), "floeberg data 2\n") {
 		t.Errorf("a folder from before: %v, %q", err, read(dir))
 	}
 }

@@ -112,7 +112,7 @@ func TestPagesOfFilesThatTakeLong(t *testing.T) {
 	}
 	slices.Reverse(want)
 	trail := &Trail{Peers: nodes, Timeout: time.Minute}
-	q := Query{Principal: "p1", Since: now().Add(-109 * time.Millisecond)}
+	q := Query{Caller: "p1", Since: now().Add(-109 * time.Millisecond)}
 	for _, most := range []int{1, 7, 1000} {
 		var got []string
 		after := Position{}

@@ -287,7 +287,7 @@ func TestOlderRecordsAreInTheFiles(t *testing.T) {
 	for range 50 {
 		more()
 	}
-	if found := find(t, log, audit.Query{Principal: "p"}, audit.Position{}, 1000); len(found) != 50 {
+	if found := find(t, log, audit.Query{Caller: "p"}, audit.Position{}, 1000); len(found) != 50 {
 		t.Errorf("%d of 50 of the first life", len(found))
 	}
 	for _, size := range []int{1, 7, 1000} {

@@ -10,11 +10,8 @@ import (
 	"time"
 )
 
-// Query selects records. An empty field matches all records. A node with an older binary ignores unknown fields, so Trail.Find filters that
-// node's response again. Filtering can only remove records, so each new field must narrow the selection.
+// Query selects records. An empty field matches all records.
 type Query struct {
-	// Principal selects records by the id of their principal. Older binaries use this field instead of Caller.
-	Principal string `json:"principal,omitempty"`
 	// Caller is the id or the name of a principal, or the id of an API key. If Caller is the id of an API key, KeyOwner holds the key's
 	// principal. In that case, a record without a KeyID matches if the record's principal equals KeyOwner.
 	Caller   string `json:"caller,omitempty"`
@@ -42,7 +39,7 @@ type Query struct {
 // matches reports whether the query selects a record.
 func (q *Query) matches(r *Record) bool {
 	for _, f := range [...]struct{ want, is string }{
-		{q.Principal, r.Principal}, {q.Tenant, r.Tenant}, {string(q.Decision), string(r.Decision)},
+		{q.Tenant, r.Tenant}, {string(q.Decision), string(r.Decision)},
 		{string(q.Event), string(r.Event)}, {q.RequestID, r.RequestID}, {q.Node, r.Node},
 	} {
 		if f.want != "" && f.want != f.is {
@@ -76,8 +73,8 @@ func (q *Query) matchesResource(r *Record) bool {
 
 func (r *Record) hasAction(name string) bool { return name == r.Action || name == r.Operation }
 
-// isChange reports whether a record is the outcome or the denial of a change. A denial with neither Operation nor KeyID may be from
-// an older binary, so isChange classifies such a denial by its action. A few reads need the same action as a change, so their
+// isChange reports whether a record is the outcome or the denial of a change. A stored denial may have neither Operation
+// nor KeyID, so isChange classifies such a denial by its action. A few reads need the same action as a change, so their
 // denials are counted as changes too.
 func (r *Record) isChange() bool {
 	return r.Event == Outcome || r.Decision == Deny && (r.Operation != "" || r.KeyID == "" && slices.Contains(changeActions, r.Action))

@@ -24,7 +24,7 @@ func (q *Query) requiredTexts() (required requiredTexts) {
 		}
 		required = append(required, texts)
 	}
-	for _, value := range []string{q.RequestID, q.Principal, q.Tenant, q.Action, string(q.Decision)} {
+	for _, value := range []string{q.RequestID, q.Tenant, q.Action, string(q.Decision)} {
 		oneOf(value)
 	}
 	if q.KeyOwner == "" {

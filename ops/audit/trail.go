@@ -40,8 +40,6 @@ type request struct {
 	Find  *Query   `json:"find,omitempty"`
 	After Position `json:"after"`
 	Most  int      `json:"most,omitempty"`
-	// Trouble requests the problems of the node's sinks.
-	Trouble bool `json:"trouble,omitempty"`
 	// Verify asks the node to check its audit files against these hash chain positions. The positions come from the replicated state.
 	Verify *[]Head `json:"verify,omitempty"`
 }
@@ -51,7 +49,6 @@ type response struct {
 	// Stopped is set only if the search ended because it reached the limit of bytes to search. It is the position of the last record that was
 	// searched.
 	Stopped *Position `json:"stopped,omitempty"`
-	Trouble []string  `json:"trouble,omitempty"`
 
 	Verification *Verification `json:"verification,omitempty"`
 }
@@ -72,12 +69,6 @@ func (l *Log) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 			return nil, err
 		}
 		return json.Marshal(response{Records: found.Records, Stopped: found.Stopped})
-	case q.Trouble:
-		var a response
-		for _, err := range l.Problems() {
-			a.Trouble = append(a.Trouble, err.Error())
-		}
-		return json.Marshal(a)
 	case q.Verify != nil:
 		v, err := l.verify(ctx, *q.Verify)
 		if err != nil {
@@ -104,8 +95,7 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 			last := PositionOf(&records[len(records)-1])
 			stopped = &last
 		}
-		// Filter the records again, because an older binary ignores parts of the query.
-		page.Records = append(page.Records, slices.DeleteFunc(records, func(r Record) bool { return !q.matches(&r) })...)
+		page.Records = append(page.Records, records...)
 		if stopped != nil && (page.Next == nil || page.Next.after(*stopped)) {
 			page.Next = stopped
 		}

@@ -27,18 +27,15 @@ type request struct {
 
 // The kinds of requests.
 const (
-	askCreate    = "create"
-	askOperation = "operation"
-	// askOperations is unknown to older binaries.
+	askCreate     = "create"
+	askOperation  = "operation"
 	askOperations = "operations"
-	askStatus     = "status"
 )
 
 // response is a Scheduler's reply to another node. Only one of its fields is set.
 type response struct {
 	Operation  *Operation  `json:"operation,omitempty"`
 	Operations []Operation `json:"operations,omitempty"`
-	Status     *Status     `json:"status,omitempty"`
 	// The remaining fields carry errors.
 	NotNow      string `json:"not_now,omitempty"`
 	NoOperation string `json:"no_operation,omitempty"`
@@ -97,9 +94,6 @@ func (k *Scheduler) Handle(_ context.Context, data []byte) ([]byte, error) {
 		a.Operation = &op
 	case askOperations:
 		a.Operations = k.ops.list()
-	case askStatus:
-		s := k.Status()
-		a.Status = &s
 	default:
 		return nil, fmt.Errorf("this binary does not support the request %q", q.Do)
 	}

@@ -173,7 +173,7 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 			s = c.schedulers["b"].Status()
 			return s.Newest != nil && s.Newest.ID == newest.ID
 		})
-		if s.AgeSeconds == nil || *s.AgeSeconds != 0 || len(s.Warnings) != 0 {
+		if s.AgeSeconds == nil || *s.AgeSeconds != 0 || len(s.Problems) != 0 {
 			t.Errorf("status %+v", s)
 		}
 		c.addRows(1)
@@ -202,7 +202,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 		c.pass(2 * time.Hour)
 		await.True(t, "three failures", func() bool { return c.failed.Load() >= 3 })
 		s := c.schedulers["a"].Status()
-		if s.Failures == 0 || s.LastError == nil || *s.AgeSeconds < 7000 || s.Newest.ID != first.ID {
+		if *s.AgeSeconds < 7000 || s.Newest.ID != first.ID {
 			t.Errorf("status %+v", s)
 		}
 		warned := fmt.Sprint(s.Problems)
@@ -225,10 +225,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 
 		c.store.set(func(f *faultyStore) { f.down = false })
 		await.True(t, "the second snapshot", func() bool { return len(c.list()) == 2 })
-		await.True(t, "an end of warnings", func() bool { return len(c.schedulers["a"].Status().Warnings) == 0 })
-		if s := c.schedulers["a"].Status(); s.Failures != 0 || s.LastError != nil {
-			t.Errorf("status %+v", s)
-		}
+		await.True(t, "an end of warnings", func() bool { return len(c.schedulers["a"].Status().Problems) == 0 })
 		for _, name := range c.files() {
 			if strings.HasPrefix(name, ".") {
 				t.Errorf("a leftover: %s", name)
@@ -417,7 +414,7 @@ func TestFailureEndsWithAnothersSuccess(t *testing.T) {
 		m := c.create(c.repository())
 		// The node lists the store again, at the latest when it becomes the leader again.
 		c.elect("a")
-		await.True(t, "an end of warnings", func() bool { return len(c.schedulers["a"].Status().Warnings) == 0 })
+		await.True(t, "an end of warnings", func() bool { return len(c.schedulers["a"].Status().Problems) == 0 })
 		if !slices.ContainsFunc(c.list(), func(o *backup.Manifest) bool { return o.ID == m.ID }) {
 			t.Error("it is gone")
 		}
@@ -496,7 +493,7 @@ func TestFailuresEnd(t *testing.T) {
 		c.addRows(1)
 		c.pass(2 * time.Hour)
 		c.start("c")
-		await.True(t, "a failed snapshot", func() bool { return c.schedulers["a"].Status().Failures > 0 })
+		await.True(t, "a failed snapshot", func() bool { return c.failed.Load() > 0 })
 		reported := func(node string) string { return healthtest.Public(c.schedulers[node].Status().Problems) }
 		await.True(t, "a failed listing", func() bool { return strings.Contains(reported("c"), "can't be read") })
 		c.elect("b")

@@ -27,20 +27,14 @@ var (
 
 // Status is one node's view of the cluster's snapshots.
 type Status struct {
-	// Store is the location of the snapshots.
-	Store string `json:"store"`
 	// Newest is nil if there is no snapshot or the store has not been listed yet.
-	Newest *Manifest `json:"newest"`
+	Newest *Manifest
 	// AgeSeconds is the age of the newest snapshot. It is 0 if nothing has changed since that snapshot, and nil if there is no snapshot.
-	AgeSeconds *float64 `json:"age_seconds"`
+	AgeSeconds *float64
 	// Writing is true while this node writes a snapshot.
-	Writing bool `json:"writing"`
-	// Failures is the number of consecutive failed uploads of this node. LastError is the last upload's error.
-	Failures  int     `json:"failures"`
-	LastError *string `json:"last_error"`
-	// Problems lists the backup problems that this node sees. Warnings repeats their messages for nodes older than release 0.7.
-	Problems []health.Problem `json:"-"`
-	Warnings []string         `json:"warnings"`
+	Writing bool
+	// Problems lists the backup problems that this node sees.
+	Problems []health.Problem
 }
 
 // overdue returns the age at which a snapshot counts as too old. The result exceeds the backup interval, because writing the next
@@ -53,14 +47,12 @@ func (k *Scheduler) overdue() time.Duration {
 func (k *Scheduler) Status() Status {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	s := Status{Store: k.opts.Root, Newest: k.newest, Writing: k.writing, Failures: k.failures}
+	s := Status{Newest: k.newest, Writing: k.writing}
 	warn := func(kind *health.Kind, public, detail string) {
 		s.Problems = append(s.Problems, kind.Problemf("%s%s", public, detail).WithPublic(public))
 	}
 	if k.failed != nil {
-		text := k.failed.Error()
-		s.LastError = &text
-		warn(kindFails, "backups can't be written to the backup store", fmt.Sprintf(" (%d attempts): %s", k.failures, text))
+		warn(kindFails, "backups can't be written to the backup store", fmt.Sprintf(" (%d attempts): %s", k.failures, k.failed))
 	}
 	if k.listFailed != nil {
 		warn(kindFails, "the backup store can't be read", ": "+k.listFailed.Error())
@@ -85,6 +77,5 @@ func (k *Scheduler) Status() Status {
 	if k.opts.ExtraProblems != nil {
 		s.Problems = append(s.Problems, k.opts.ExtraProblems()...)
 	}
-	s.Warnings = health.Messages(s.Problems)
 	return s
 }

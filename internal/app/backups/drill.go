@@ -21,7 +21,7 @@ func (s *Store) Create(ctx context.Context, key string) (*backup.Operation, erro
 // Status returns this node's view of the backups. A restore drill has no backups, and does not warn about that.
 func (s *Store) Status() backup.Status {
 	if s.opts.Drill() {
-		return backup.Status{Store: s.Place.Root, Warnings: []string{}}
+		return backup.Status{}
 	}
 	return s.Scheduler.Status()
 }

@@ -39,8 +39,6 @@ type Watch struct {
 type watchResponse struct {
 	// Root is empty if the node has no --warehouse.
 	Root string `json:"Root"`
-	// Problems is read only by nodes older than release 0.7.
-	Problems []string `json:"Problems"`
 }
 
 // misplaced reports whether --warehouse is set, and is not the root of rec.
@@ -111,12 +109,6 @@ func (w *Watch) Handle(context.Context, []byte) ([]byte, error) {
 	var response watchResponse
 	if w.Setup.Config.HasWarehouse() {
 		response.Root = w.Setup.root
-	}
-	if problem := w.Misplaced(); problem != "" {
-		response.Problems = append(response.Problems, problem)
-	}
-	if found := check.Certificate(w.Setup.Config, check.HAProxyFile); check.Failed(found) {
-		response.Problems = append(response.Problems, found[0].String())
 	}
 	return json.Marshal(response)
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
-// Service is the name of the service that Collector.Handle serves. Releases before 0.7 don't have it.
+// Service is the name of the service that Collector.Handle serves.
 const Service = "health"
 
 const (

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Service is the name of the service that Rotation.Handle serves. Releases before 0.7 don't have it.
+// Service is the name of the service that Rotation.Handle serves.
 const Service = "rotation"
 
 // askTimeout limits a request to the other nodes.

@@ -219,11 +219,6 @@ func (s *Settings) check(ctx context.Context, p *proposal, a *response) error {
 	}
 	a.Breakages = clients.breakages
 	a.Warnings = append(a.Warnings, clients.warnings...)
-	if !p.ReadsBreakages {
-		for _, b := range clients.breakages {
-			a.Warnings = append(a.Warnings, b.String())
-		}
-	}
 	return nil
 }
 

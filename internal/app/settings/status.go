@@ -29,7 +29,7 @@ type proposal struct {
 	Names []string `json:"names"`
 	// Author is the ID of the principal that makes the change.
 	Author string `json:"author"`
-	// ReadsBreakages is false if the requesting node runs release 0.6. The response then reports the breakages as warnings.
+	// ReadsBreakages is always true. Without it, a node of the last release repeats the breakages as warnings.
 	ReadsBreakages bool `json:"reads_breakages"`
 }
 

@@ -10,9 +10,6 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Service is the service name under which nodes before release 0.7 ask for the result of Probe.
-const Service = "proxy"
-
 var (
 	kindFails = health.Register(health.Kind{
 		Code: "proxy-fails", Severity: health.Warning, Alert: "FloebergProxyFails",
@@ -48,7 +45,7 @@ func (m Machine) AddToStatus(ctx context.Context, probes []peers.Reply[*manageme
 	serving := 0
 	for _, reply := range probes {
 		switch p := reply.Response; {
-		case reply.Err != nil: // an older version, whose proxy is assumed to work
+		case reply.Err != nil: // the node is starting or slow, so assume that its proxy works
 			serving++
 		case p != nil:
 			s.Proxies = append(s.Proxies, *p)
