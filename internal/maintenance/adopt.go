@@ -46,7 +46,7 @@ func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string
 
 func (m *maintained) adopt() {
 	m.schedule.Adopted = true
-	m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return codeOf(r) == string(deletion.NotAdopted) })
+	m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return r.Code == string(deletion.NotAdopted) })
 }
 
 // requestedTable returns the table with the given name. It adds the precondition that the name still exists when the transaction commits.

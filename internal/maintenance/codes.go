@@ -2,9 +2,7 @@ package maintenance
 
 import (
 	"errors"
-	"strings"
 
-	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
@@ -25,38 +23,6 @@ func skipAs[C ~string](code C, reason string) error {
 func refusalCode(err error) string {
 	if r, ok := errors.AsType[codedRefusal](err); ok {
 		return r.code
-	}
-	return worker.CodeOther
-}
-
-// partResult is a state.JobResult or a state.UnfinishedPart.
-type partResult interface {
-	GetCode() string
-	GetOutcome() string
-	GetMessage() string
-}
-
-// codeOf returns the code of a result. Release 0.5 neither sends nor stores codes, so codeOf derives a missing code from the message. No other
-// function may classify messages.
-func codeOf(r partResult) string {
-	has := func(text string) bool { return strings.Contains(r.GetMessage(), text) }
-	if r.GetCode() != "" {
-		return r.GetCode()
-	}
-	for _, g := range worker.AllGuards() {
-		if has("--ignore " + string(g)) {
-			return string(g)
-		}
-	}
-	switch {
-	case has("floeberg table maintain --adopt"):
-		return string(deletion.NotAdopted)
-	case r.GetOutcome() == worker.Done && has("backups"):
-		return worker.CodeBackups
-	case has(":/"):
-		return worker.CodeFile
-	case has("floeberg.maintenance.ignore-summary-keys"):
-		return worker.CodeSummaryKeys
 	}
 	return worker.CodeOther
 }

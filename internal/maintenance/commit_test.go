@@ -187,9 +187,8 @@ func (l *lake) replaceNode(change func(*worker.Reply)) {
 	l.runner = l.start(l.node)
 }
 
-// An older worker does not compare the schemas. To simulate one, each load returns the table version that the worker
-// planned with.
-func TestNodeChecksTheSchemaForAnOlderWorker(t *testing.T) {
+// The node does not rely on the worker to compare the schemas. Here each load returns the table version that the worker planned with.
+func TestNodeChecksTheSchemaItself(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		l.appendRows(5)
@@ -272,22 +271,6 @@ func TestBranchChangesBeforeTheCommit(t *testing.T) {
 		if commits != 1 || l.head("audit") != l.head("main") || l.head("main") == l.lastID {
 			t.Errorf("after %d commits, the refs are %+v", commits, l.document().Refs)
 		}
-	})
-}
-
-// An older node would commit a compaction to main without moving a branch that points to the same snapshot. So the worker of such a node must
-// skip the compaction.
-func TestBranchThatEqualsMainStopsWorkerOfAnOlderNode(t *testing.T) {
-	t.Parallel()
-	inLake(t, func(_ *testing.T, l *lake) {
-		l.appendRows(5)
-		l.setRef("audit", "branch", 5)
-		l.replaceNode(func(reply *worker.Reply) {
-			if reply.Order != nil {
-				reply.Order.MovesBranches = false
-			}
-		})
-		l.expect(worker.Compact, "compact skipped", `fast-forward to the branch "audit"`)
 	})
 }
 

@@ -217,7 +217,7 @@ func (m *maintained) roundBlocker(t *iceberg.Table, unused *unusedFiles, overdue
 	expiry, err := t.Expiry(int64(now), unused.gaps.End)
 	heldSnapshots := round.ExpiredMs == 0 && err == nil && expiry.Held > 0
 	for _, r := range m.schedule.Results {
-		if r.Job == string(worker.Expire) && (r.Outcome != worker.Done || heldSnapshots || codeOf(r) == worker.CodeBackups) {
+		if r.Job == string(worker.Expire) && (r.Outcome != worker.Done || heldSnapshots || r.Code == worker.CodeBackups) {
 			return "expiry is incomplete: " + r.Message
 		}
 	}

@@ -266,31 +266,24 @@ func TestSafetyChecksAreReportedAtOnceAndSettingsNever(t *testing.T) {
 	})
 }
 
-func TestCodesDecideAndOnlyResultsWithoutOneAreRead(t *testing.T) {
+func TestCodesDecideAndNotMessages(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*state.JobResult){
-		"reworded":    func(r *state.JobResult) { r.Message = "other words" },
-		"release 0.5": func(r *state.JobResult) { r.Code = "" },
-	} {
-		t.Run(name, func(t *testing.T) {
-			inReviewedLake(t, func(_ *testing.T, l *lake) {
-				l.before.Store(new(func(c *worker.Call) error {
-					if c.Result != nil {
-						change(c.Result)
-					}
-					return nil
-				}))
-				data := l.intact().data
-				l.write(l.location+"/metadata/"+strings.Repeat("a", 32)+"-00000-0-1-00001.avro", []byte("checkpoint"))
-				l.pass(4 * day)
-				l.expect(worker.Orphans, "skipped")
-				l.wantProblems(0, 1)
-				l.check(os.Remove(path(data)))
-				l.expect(worker.Orphans, "skipped")
-				l.wantProblems(1, 0)
-			})
-		})
-	}
+	inReviewedLake(t, func(_ *testing.T, l *lake) {
+		l.before.Store(new(func(c *worker.Call) error {
+			if c.Result != nil {
+				c.Result.Message = "other words"
+			}
+			return nil
+		}))
+		data := l.intact().data
+		l.write(l.location+"/metadata/"+strings.Repeat("a", 32)+"-00000-0-1-00001.avro", []byte("checkpoint"))
+		l.pass(4 * day)
+		l.expect(worker.Orphans, "skipped")
+		l.wantProblems(0, 1)
+		l.check(os.Remove(path(data)))
+		l.expect(worker.Orphans, "skipped")
+		l.wantProblems(1, 0)
+	})
 }
 
 func TestStatusReadsABoundedNumberOfProblems(t *testing.T) {

@@ -86,9 +86,6 @@ func (s *measurement) startWorker(ctx context.Context, workers *Workers) error {
 	}
 	s.begun = time.Time{}
 	err := workers.work(ctx, s.do, remote)
-	if err == nil && len(s.left) == left && workers.local != nil { // An older remote worker ends without a result.
-		err = workers.work(ctx, s.do, nil)
-	}
 	switch died := errors.Is(err, worker.ErrDied); {
 	case died && (len(s.left) == left || !s.begun.IsZero()):
 		return s.accept(ctx, &state.TableUsage{Problem: err.Error()})

@@ -209,7 +209,7 @@ func (l *lake) purgeLender(lent snapshot) {
 	}
 }
 
-func TestOlderWorkerDeletesNoFileOfABorrower(t *testing.T) {
+func TestNodeDeletesNoFileOfABorrowerThatTheWorkerNames(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		l.withoutDelay()

@@ -60,7 +60,6 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return nil })
 	case worker.OpOrphans:
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue, &r.order) })
-	case "borrowed": // Ignored: a 0.5 worker reports files that the search for claims finds too.
 	case worker.OpRewritten, worker.OpRounds, worker.OpErased:
 		err = r.doErasure(ctx, c, reply)
 	case worker.OpUsage:

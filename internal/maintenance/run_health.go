@@ -29,7 +29,7 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 	}
 	err := r.read(ctx, func(m *maintained) error {
 		mayLackFile := func(result *state.JobResult) bool {
-			return result.Outcome != worker.Done && (codeOf(result) == worker.CodeFile || result.Code == string(deletion.Damaged))
+			return result.Outcome != worker.Done && (result.Code == worker.CodeFile || result.Code == string(deletion.Damaged))
 		}
 		// If a maintenance part has stopped because a file is lost, don't count the part as unfinished. A lost file raises its own alert, which
 		// ends when the table is repaired. The alert for an unfinished part would outlast the repair, because the broken snapshot stays until it
@@ -37,7 +37,7 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 		lacksFile := slices.ContainsFunc(results, mayLackFile) && r.findsDefect(ctx, m)
 		err := m.changeUnfinished(func(parts []*state.UnfinishedPart) []*state.UnfinishedPart {
 			for _, result := range results {
-				part := &state.UnfinishedPart{Job: result.Job, Runs: 1, Outcome: result.Outcome, Code: codeOf(result), Message: result.Message}
+				part := &state.UnfinishedPart{Job: result.Job, Runs: 1, Outcome: result.Outcome, Code: result.Code, Message: result.Message}
 				if i := slices.IndexFunc(parts, func(p *state.UnfinishedPart) bool { return p.Job == result.Job }); i >= 0 {
 					part.Runs += parts[i].Runs
 					parts = slices.Delete(parts, i, i+1)
@@ -73,10 +73,10 @@ func (r *run) findsDefect(ctx context.Context, m *maintained) bool {
 	return len(older) > 0
 }
 
-// needsOperator reports whether a part was stopped by a guard that an operator must resolve. Two guards don't count: GuardBranchAhead stops
+// needsOperator reports whether a part's code is a guard that an operator must resolve. Two guards don't count: GuardBranchAhead stops
 // blocking by itself, and GuardFilterChanges blocks only because of a setting.
-func needsOperator(r partResult) bool {
-	g := worker.Guard(codeOf(r))
+func needsOperator(code string) bool {
+	g := worker.Guard(code)
 	return slices.Contains(worker.AllGuards(), g) && g != worker.GuardBranchAhead && g != worker.GuardFilterChanges
 }
 
@@ -86,16 +86,16 @@ func isUnfinished(result *state.JobResult) bool {
 	if result.Outcome == worker.Done {
 		return false
 	}
-	code, deletes := codeOf(result), isCleanup(worker.Part(result.Job))
+	code, deletes := result.Code, isCleanup(worker.Part(result.Job))
 	if result.Job == string(worker.Retain) && code != worker.CodeOther { // Users rely on it, so a branch must not stop it silently.
 		return true
 	}
 	stoppedByFile := code == worker.CodeFile || code == string(deletion.NotOwnFile)
-	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || needsOperator(result) || (deletes && stoppedByFile)
+	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || needsOperator(code) || (deletes && stoppedByFile)
 }
 
 func isStuck(p *state.UnfinishedPart) bool {
-	return p.Runs >= stuckAfterRuns || needsOperator(p)
+	return p.Runs >= stuckAfterRuns || needsOperator(p.Code)
 }
 
 // isRetentionBlocker reports whether p records that the table's state blocks row retention. Such a record does not come from the result of a

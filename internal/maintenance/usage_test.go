@@ -239,34 +239,31 @@ func TestOneWorkerMeasuresManyTables(t *testing.T) {
 	})
 }
 
-// A worker of an older release ignores Order.Measure, and only runs the listed maintenance parts. The table must still get measured, by the
-// node's own worker.
-func TestMeasurementBesideAnOlderWorker(t *testing.T) {
+func TestMeasurementByARemoteWorker(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		orders := 0
-		older := worker.Remote{Logger: slog.New(slog.DiscardHandler), Exchange: l.node.workers.Exchange, Work: func(ctx context.Context, node worker.Node) error {
+		remote := worker.Remote{Logger: slog.New(slog.DiscardHandler), Exchange: l.node.workers.Exchange, Work: func(ctx context.Context, node worker.Node) error {
 			return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 				reply, err := node(ctx, c)
 				if err == nil && reply.Order != nil {
 					if orders++; strings.Contains(fmt.Sprint(reply.Order), "secret") {
 						t.Error("the worker has got the node's credentials")
 					}
-					reply.Order.Measure = false
 				}
 				return reply, err
 			})
 		}}
 		ctx, stop := context.WithCancel(t.Context())
 		stopped := make(chan struct{})
-		go func() { older.Serve(ctx); close(stopped) }()
+		go func() { remote.Serve(ctx); close(stopped) }()
 		settle()
 		l.expect(worker.Expire, "expire done")
 		settle()
 		u := l.measure()["t"]
 		stop()
 		<-stopped
-		if u.Stats.LiveBytes != l.sizeOf(l.files()) || orders != 2 || l.runs.Load() != 1 {
+		if u.Stats.LiveBytes != l.sizeOf(l.files()) || orders != 2 || l.runs.Load() != 0 {
 			t.Errorf("after %d remote and %d local orders, the figures are %v", orders, l.runs.Load(), u.Stats)
 		}
 	})

@@ -79,9 +79,6 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	}
 	defer w.reportMisplaced(ctx, misplaced, result)
 	groups, err := rewrite.PlanCompaction(ctx, w.inputs(), t, w.ignores(GuardEqualityDeletes), misplaced.Add)
-	if !w.ConvertsDeletes {
-		groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.KeepsFiles })
-	}
 	all := len(groups)
 	if groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.CanWait(w.ActiveUpdates) }); len(groups) < all {
 		report(result, "left %s of files that jobs still update", wording.Counted(all-len(groups), "group"))

@@ -89,8 +89,7 @@ type Reply struct {
 	Expired  int    `json:"Expired,omitempty"`
 	Order    *Order `json:"Order,omitempty"`
 	Table    *Table `json:"Table,omitempty"`
-	// RefusedCode is the result code for a part that is skipped because the node refused the call. Nodes of release 0.5
-	// leave it empty.
+	// RefusedCode is the result code for a part that is skipped because the node refused the call.
 	RefusedCode string `json:"RefusedCode,omitempty"`
 	// Postponed is set, in addition to Conflict, if the commit must wait for a later run.
 	Postponed bool `json:"Postponed,omitempty"`
@@ -114,13 +113,11 @@ type Order struct {
 	// the property is not set, both are false.
 	AllowFilterChanges bool `json:"AllowFilterChanges"`
 	KeepFilters        bool `json:"KeepFilters,omitempty"`
-	// MovesBranches is true if OpCommit also moves the branches that point at the same snapshot as main. Older nodes move only main.
-	MovesBranches bool `json:"MovesBranches"`
-	// ConvertsDeletes is true if OpCommit accepts an "overwrite" snapshot that replaces equality deletes with position deletes; see
-	// iceberg.DeletesWork. Older nodes refuse such a snapshot.
+	// MovesBranches and ConvertsDeletes are always true. Without them, a worker of the last release does less work.
+	MovesBranches   bool `json:"MovesBranches"`
 	ConvertsDeletes bool `json:"ConvertsDeletes,omitempty"`
 	// Measure asks the worker to measure the table's storage after it has run Parts. Forecast adds a prediction of the files that a maintenance
-	// run would delete and write. Forecast has an effect only together with Measure and DryRun. Older workers ignore both fields.
+	// run would delete and write. Forecast has an effect only together with Measure and DryRun.
 	Measure  bool `json:"Measure,omitempty"`
 	Forecast bool `json:"Forecast,omitempty"`
 	// If Brief is set, the worker skips all work that grows with the number of snapshots. A later run does that work.
@@ -130,7 +127,6 @@ type Order struct {
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string `json:"Engine"`
 	// Rewrite asks the worker to begin a round of erasure before it compacts. Erases is set while any round is open.
-	// Older workers ignore both fields.
 	Rewrite bool `json:"Rewrite,omitempty"`
 	Erases  bool `json:"Erases,omitempty"`
 	// Retention is nil unless the table has a valid row retention rule. If it is set and Parts is empty, the worker
@@ -149,7 +145,7 @@ type Table struct {
 	MetadataLocation string          `json:"MetadataLocation"`
 	// Dropped is true if the table has been dropped. Only runs that measure usage load such tables.
 	Dropped bool `json:"Dropped,omitempty"`
-	// Own identifies the metadata files that this catalog has written. An older node leaves it empty.
+	// Own identifies the metadata files that this catalog has written.
 	Own provenance.Own `json:"Own"`
 	// Folders are the directories that belong only to this table, in canonical form. The first one is the table's location.
 	Folders []string `json:"Folders"`

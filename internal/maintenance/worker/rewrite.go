@@ -55,10 +55,7 @@ func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 	if name := t.BranchAheadOfMain(); name != "" {
 		return w.guarded(GuardBranchAhead, "a commit to main would prevent a fast-forward to the branch %.200q; publish or drop that branch, or", name)
 	}
-	if w.MovesBranches {
-		return nil
-	}
-	return w.RequireNoBranchAtMain(t, "an older node")
+	return nil
 }
 
 // RequireNoBranchAtMain returns a skipError if another branch points at the head of main. Call it before a commit that would advance only
