@@ -68,7 +68,7 @@ func entryColumns(kind client.Kind) sortable[management.Overview] {
 	count := func(of func(*client.Summary) client.Count) func(*entry) int64 {
 		return func(e *entry) int64 {
 			n := of(client.SummaryOf(e.Counts))
-			if e.CountsHidden() || !n.Known && e.Counts != nil {
+			if e.Filtered || !n.Known && e.Counts != nil {
 				return -1
 			}
 			return int64(n.N)

@@ -791,7 +791,7 @@ func entryList(r *request, at place, l *listing) templ.Component {
 
 func rowsAndSize(table *management.Overview) (rows, size string) {
 	switch {
-	case table.CountsHidden():
+	case table.Filtered:
 		return hidden, hidden
 	case table.Counts == nil:
 		return "0", none

@@ -63,7 +63,7 @@ func trafficTotals(t *management.Traffic) string {
 // trafficGaps returns a sentence for each reason why requests are missing from the plots.
 func trafficGaps(t *management.Traffic) (gaps []string) {
 	for _, m := range t.Missing {
-		gaps = append(gaps, "The requests of "+m.Node+" are missing: it does not respond, or runs an older release.")
+		gaps = append(gaps, "The requests of "+m.Node+" are missing: it does not respond.")
 	}
 	// Skip the current interval. The nodes' clocks differ a little, so a node may not have begun that interval yet.
 	for i := len(t.Intervals) - 2; i > 0; i-- {

@@ -79,9 +79,6 @@ func (c *console) newKey(r *request) (templ.Component, error) {
 		return newKeyForm(r, "", false), nil
 	}
 	form, err := uuid.Parse(r.PostFormValue("form"))
-	if !r.PostForm.Has("form") { // from a node of an older version
-		form, err = uuid.NewV7()
-	}
 	if usable := err == nil && time.Since(time.Unix(form.Time().UnixTime())) <= keyFormLifetime; !usable {
 		const expired = "This form has expired. If you have sent it before, the key may be in the list already. Otherwise send it again."
 		return newKeyForm(r, expired, false), nil

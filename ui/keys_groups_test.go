@@ -4,12 +4,17 @@ import (
 	"net/http"
 	"net/url"
 	"testing"
+
+	"github.com/google/uuid"
 )
+
+// newFormID returns the hidden field of a form for a new key.
+func newFormID() []string { return []string{uuid.Must(uuid.NewV7()).String()} }
 
 func TestKeyWithoutGroups(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	wantWords(t, n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}}), "Copy the new key now", "Groups: –")
+	wantWords(t, n.submit("admin", "/ui/keys/new", url.Values{"form": newFormID(), "name": {"etl"}}), "Copy the new key now", "Groups: –")
 }
 
 func TestGroupsOfKeyChange(t *testing.T) {
@@ -30,10 +35,10 @@ func TestKeyFormOffersForceOnlyForSimilarGroups(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	const checkbox = "The groups are correct"
-	wantWords(t, n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}, "groups": {"raeder"}}), checkbox)
+	wantWords(t, n.submit("admin", "/ui/keys/new", url.Values{"form": newFormID(), "name": {"etl"}, "groups": {"raeder"}}), checkbox)
 
 	// This error quotes the invalid group, so its text contains the word "force". The form must still not offer the checkbox.
-	refused := n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}, "groups": {"sales\x01force"}})
+	refused := n.submit("admin", "/ui/keys/new", url.Values{"form": newFormID(), "name": {"etl"}, "groups": {"sales\x01force"}})
 	wantWords(t, refused, "Invalid key")
 	wantNoText(t, refused, checkbox)
 }

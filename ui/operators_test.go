@@ -76,14 +76,14 @@ func TestKeyPages(t *testing.T) {
 
 	const made = `{"id":"key-4","name":"etl","key":"fb_secret","groups":["reader"],"warnings":["group x is not built in"]}`
 	a.responses["POST /management/v1/keys"] = made
-	form := url.Values{"name": {"etl"}, "groups": {"reader, x,y,"}, "days": {"2"}}
+	form := url.Values{"form": newFormID(), "name": {"etl"}, "groups": {"reader, x,y,"}, "days": {"2"}}
 	w := post(t, a, "/ui/keys/new", form)
 	wantText(t, w, http.StatusOK, "fb_secret", "group x is not built in")
 	wantSent(t, a, "POST", `{"name":"etl","groups":["reader","x","y"],"expires_in_seconds":172800}`)
 	if got := w.Header().Get("Cache-Control"); got != "no-store" {
 		t.Errorf("the page with the key has Cache-Control %q", got)
 	}
-	post(t, a, "/ui/keys/new", url.Values{"name": {"etl"}, "days": {"0.5"}})
+	post(t, a, "/ui/keys/new", url.Values{"form": newFormID(), "name": {"etl"}, "days": {"0.5"}})
 	wantSent(t, a, "POST", `{"name":"etl","expires_in_seconds":0}`)
 	a.responses["POST /management/v1/keys"] = "cut off"
 	wantText(t, post(t, a, "/ui/keys/new", form), http.StatusOK, "A key may have been created that nobody has")

@@ -59,15 +59,14 @@ func TestLongHistory(t *testing.T) {
 	const page = "/ui/catalog/table?in=a&in=it%27s"
 	wantWords(t, get(t, a, page), "Rows: 10,000,000 Size: 10 GB", "Many small files: 10,000, of 1 MB on average",
 		"Maintain now", "column_0 | string", "Show all 3,000 columns")
-	wantWords(t, get(t, a, page+"&refs=0"), "main | branch | 10000 |")
+	wantWords(t, get(t, a, page+"&tab=details&refs=0"), "main | branch | 10000 |")
 	w := get(t, a, page+"&tab=snapshots")
 	wantWords(t, w, "Many snapshots: 10,000", "Maintain now", "10,000 snapshots", "10000 current")
 	wantText(t, w, http.StatusOK, "Size: last 10 GB, highest 10 GB.")
 	wantText(t, get(t, a, nextPage(w)), http.StatusOK, "<code>9975</code>")
-	wantText(t, get(t, a, page+"&snapshots=25"), http.StatusOK, "<code>9975</code>") // a link from an older release
 	wantWords(t, get(t, a, page+"&tab=snapshots&snapshot=10"), "Snapshot 10", "tag tag-with-a-long-name-10", "Parent: 9", "total-data-files: 10", "FROM floeberg.a.`it's` VERSION AS OF 10")
 	wantWords(t, get(t, a, page+"&tab=snapshots&snapshot=x"), "no such snapshot")
-	for _, odd := range []string{"&snapshots=10000", "&columns=-1", "&refs=x"} {
+	for _, odd := range []string{"&tab=snapshots&snapshots=10000", "&tab=columns&columns=-1", "&tab=details&refs=x"} {
 		wantText(t, get(t, a, page+odd), http.StatusOK)
 	}
 }

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -25,9 +24,6 @@ func (c *console) table(r *request) (templ.Component, error) {
 	t, err := r.api.TableWithoutHistory(r.Context(), at.name)
 	if err != nil {
 		return nil, err
-	}
-	if r.FormValue("tab") == "" && (r.Form.Has("refs") || r.Form.Has("properties")) { // older releases had these lists in the overview
-		r.Form.Set("tab", "details")
 	}
 	r.rememberOpened(at)
 	return tabbed(r, at,
@@ -66,11 +62,6 @@ type panel struct {
 // panels in the second list are grouped under the History tab. tabbed itself adds the panels for audit records and access.
 func tabbed(r *request, at place, present, past []panel) (templ.Component, error) {
 	wanted := r.FormValue("tab")
-	for _, p := range slices.Concat(present[1:], past) {
-		if wanted == "" && r.Form.Has(p.key) { // support links from releases without tabs, such as ?snapshots=25
-			wanted = p.key
-		}
-	}
 	if wanted == "changes" || r.may(authz.ActionReadAudit) {
 		past = append(past, panel{"changes", "Audit records", changesPanel(r, at)})
 	}

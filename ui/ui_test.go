@@ -273,7 +273,7 @@ func TestCatalogPages(t *testing.T) {
 	a.responses["GET /v1/default/namespaces/a.b"] = `{"properties":{"owner":"<b>"}}`
 	a.responses["GET /management/v1/warehouses/default/namespaces/a.b/tables"] = `{"entries":[
 		{"name":"x&y","comment":"<u>Orders","labels":{"team":"<s>"},"counts":{"total-records":"1234","total-files-size":"5000"}},
-		{"name":"salaries","restricted":true}]}`
+		{"name":"salaries","restricted":true,"filtered":true}]}`
 	a.responses["GET /management/v1/warehouses/default/namespaces/a.b/views"] = `{"entries":[]}`
 	a.responses["GET /v1/default/namespaces/a.b/tables/x&y"] = `{"metadata-location":"m","metadata":{"format-version":2,"location":"s3://b/<i>","current-schema-id":0,
 		"schemas":[{"schema-id":0,"fields":[{"id":1,"name":"id","type":"long","required":true},{"id":2,"name":"at","type":"date","doc":"<u>"}]}],

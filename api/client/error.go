@@ -70,12 +70,6 @@ func IsNotFound(err error) bool {
 	return errors.As(err, &e) && e.Status == http.StatusNotFound && e.Type != ""
 }
 
-// IsNoEndpoint reports whether a node does not know the path of a request.
-func IsNoEndpoint(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && e.Type == typeNoEndpoint
-}
-
 // IsUnauthenticated reports whether a server has refused the credentials.
 func IsUnauthenticated(err error) bool {
 	var e *Error

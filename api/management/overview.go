@@ -20,7 +20,3 @@ type Overview struct {
 	UpdatedAt  *time.Time        `json:"updated_at" doc:"The last change of the metadata."`
 	Counts     map[string]string `json:"counts" nullable:"true" doc:"The numbers whose names begin with total- or added- in the summary of a table's current snapshot. Null if it has none. If the summary has no size, the totals are counted from the manifests."`
 }
-
-// CountsHidden reports whether the counts are hidden from the caller. A row filter hides them. Older nodes also hide them under any other
-// restriction; a response from such a node has no UpdatedAt.
-func (o *Overview) CountsHidden() bool { return o.Filtered || o.Restricted && o.UpdatedAt == nil }

@@ -14,6 +14,6 @@ type EffectiveProperty struct {
 	Value     string   `json:"value"`
 	Origin    string   `json:"origin" schema:"enum: [table, namespace, warehouse, default]"`
 	Namespace []string `json:"namespace,omitempty" doc:"The namespace that is the origin."`
-	Ignored   []string `json:"ignored_namespace,omitempty" doc:"A namespace whose value was set before release 0.5, and has no effect until it is set again."`
+	Ignored   []string `json:"ignored_namespace,omitempty" doc:"A namespace whose value is not marked as inherited, and has no effect until it is set again."`
 	Exemption string   `json:"exemption,omitempty" doc:"Why the value is false although the origin sets it to true."`
 }

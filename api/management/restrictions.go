@@ -49,7 +49,7 @@ type Restriction struct {
 	Coverage  *Coverage     `json:"coverage,omitempty" doc:"Missing after a drop."`
 
 	AllowDefinerViews bool `json:"allow_definer_views" doc:"Views that Trino runs as their creator may read the covered tables."`
-	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. It is false for masks from before release 0.6."`
+	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. If it is false, create the mask again."`
 }
 
 // LiftRestrictionsHeader with the value "true" allows a rename even if masks and filters would stop applying to the table or view. The
@@ -66,7 +66,7 @@ type Coverage struct {
 	Incomplete bool       `json:"incomplete" doc:"Some objects or keys were not checked."`
 
 	NestedFields   NameSample `json:"nested_fields" doc:"The nested fields that a mask covers, each with its table or view."`
-	MissedFields   NameSample `json:"missed_fields" doc:"The nested fields of the column's name that a mask from before release 0.6 leaves readable."`
+	MissedFields   NameSample `json:"missed_fields" doc:"The nested fields of the column's name that the mask leaves readable, because nested is false."`
 	StoppedViews   NameSample `json:"stopped_views" doc:"The views of the warehouse that run as their creator and whose query names a covered object or such a view. Trino denies them to other users. Only a create and its preview look for them."`
 	BypassingViews NameSample `json:"bypassing_views" doc:"The same views, if the restriction allows them."`
 	Revealing      NameSample `json:"revealing" doc:"The covered objects that are partitioned, sorted or filtered by a masked column. The cause follows each name."`

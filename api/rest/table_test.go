@@ -217,7 +217,6 @@ func TestNotModified(t *testing.T) {
 	h := s.node("n1")
 	createNamespace(t, h, "a")
 	tag := ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200).Header().Get("ETag")
-	bare := strings.Trim(tag, `"`)
 	for _, tc := range []struct {
 		as     string
 		values []string
@@ -226,7 +225,6 @@ func TestNotModified(t *testing.T) {
 	}{
 		{values: []string{tag}, status: 304},
 		{values: []string{"W/" + tag}, status: 304},
-		{values: []string{bare}, status: 304},
 		{values: []string{"*"}, status: 304},
 		{values: []string{`"x", ` + tag}, status: 304},
 		{values: []string{`"x"`, tag}, status: 304},

@@ -17,8 +17,7 @@ func MatchesETag(h http.Header, etag string) bool {
 	return ok
 }
 
-// heldTag searches If-None-Match for the given ETag, in any content encoding. It returns the ETag of the encoding that matched. ETags without
-// quotes match too, because older servers sent unquoted ETags, and clients send those back.
+// heldTag searches If-None-Match for the given ETag, in any content encoding. It returns the ETag of the encoding that matched.
 func heldTag(h http.Header, etag string) (held string, ok bool) {
 	for _, line := range h.Values("If-None-Match") {
 		for item := range strings.SplitSeq(line, ",") {
@@ -27,7 +26,7 @@ func heldTag(h http.Header, etag string) (held string, ok bool) {
 				return etag, true
 			}
 			for _, e := range []encoding{encodingNone, encodingGzip, encodingZstd} {
-				if tag := encodedTag(etag, e); item == tag || item == strings.Trim(tag, `"`) {
+				if tag := encodedTag(etag, e); item == tag {
 					return tag, true
 				}
 			}

@@ -37,7 +37,7 @@ func printAccess(cmd *cobra.Command, r *cli.Remote, args []string, kind string) 
 	if err != nil && !client.IsNotFound(err) {
 		return err
 	}
-	if !list.WithPolicies { // an older node, or a hidden name
+	if !list.WithPolicies { // the name is hidden, or the caller lacks the permission
 		fmt.Fprintln(r.Err, "access by built-in groups and policies is not shown")
 		return nil
 	}

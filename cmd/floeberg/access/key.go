@@ -186,9 +186,6 @@ func keyListCommand(connect cli.Connect) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if query.Has("created_by") && slices.ContainsFunc(list, func(k management.Key) bool { return k.CreatedBy == nil }) {
-			return errors.New("--created-by: the node runs an older version, which ignores this filter; ask an upgraded node with --addr")
-		}
 		for _, k := range list {
 			if k.ExpiresSoon {
 				warnings = append(warnings, fmt.Sprintf("key %s expires soon: run floeberg key rotate %s", k.Name, k.ID))

@@ -173,9 +173,7 @@ func restrictionListCommand(connect cli.Connect, noun string) *cobra.Command {
 			return err
 		}
 		renames, err := listRecordedRenames(cmd.Context(), r, noun, query)
-		if client.IsNoEndpoint(err) {
-			warnings = append(warnings, "the list lacks the recorded renames of columns, because the node runs an older version: upgrade it")
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 		defer r.Warn(warnings)

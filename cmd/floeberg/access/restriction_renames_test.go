@@ -1,8 +1,6 @@
 package access_test
 
 import (
-	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -47,13 +45,4 @@ func TestRecordedRenamesAtATerminal(t *testing.T) {
 	if stdout, _ := n.RunLine(t, clitest.ExitDone, "mask list"); stdout != "no masks\n" {
 		t.Errorf("mask list prints %s", stdout)
 	}
-
-	older := n.StartProxy(t, func(w http.ResponseWriter, r *http.Request) bool {
-		if !strings.HasSuffix(r.URL.Path, "/restrictions/renames") {
-			return false
-		}
-		http.Error(w, `{"error":{"type":"NoSuchEndpointException","message":"No such endpoint","code":404}}`, http.StatusNotFound)
-		return true
-	})
-	clitest.Expect(t, clitest.ExitDone, "no masks", "mask", "list", "--addr", older, "--key", clitest.AdminKey)
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"iter"
 	"net/url"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -56,8 +55,6 @@ func (r *Remote) Dropped(ctx context.Context, kind client.Kind, below client.Nam
 
 // HeldPurges returns the tables whose names begin with a name, and whose purge has begun but waits for another table or fails.
 func (r *Remote) HeldPurges(ctx context.Context, below client.Name) ([]management.Dropped, error) {
-	list, err := AllItems(ctx, r.Client, management.OpListDropped.With(url.Values{"purging": {"true"}, "path": {PathParam(below)}}),
+	return AllItems(ctx, r.Client, management.OpListDropped.With(url.Values{"purging": {"true"}, "path": {PathParam(below)}}),
 		func(page *management.DroppedList) []management.Dropped { return page.Dropped })
-	// An older node ignores the parameter.
-	return slices.DeleteFunc(list, func(d management.Dropped) bool { return !d.Purging }), err
 }

@@ -3,9 +3,7 @@ package importer
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/floeberg/floeberg/api/client"
@@ -22,16 +20,10 @@ type fileLocations struct {
 }
 
 // preview asks a node for a dry run of registering the source's metadata file. It returns the metadata, or the error
-// that the registration would fail with. It returns nil, nil if the node is too old to support previews.
+// that the registration would fail with.
 func (i *Import) preview(ctx context.Context, it *Item, overwrite bool) (json.RawMessage, error) {
 	var found management.RegisterPreview
 	err := i.Target.PreviewRegister(ctx, it.Name, it.file, client.PreviewOptions{Overwrite: overwrite, FindLater: it.mayHaveLeft()}, &found)
-	if isUnknownRoute(err) {
-		i.oldNode.Do(func() {
-			i.warn("a node runs an older version, so the import can't look for files outside of the tables' directories: upgrade the nodes, and repeat the command")
-		})
-		return nil, nil
-	}
 	if err != nil {
 		if m := refusedLocation.FindStringSubmatch(err.Error()); m != nil {
 			i.need(m[1])
@@ -44,11 +36,6 @@ func (i *Import) preview(ctx context.Context, it *Item, overwrite bool) (json.Ra
 	err = json.Unmarshal(found.Metadata, &table)
 	it.keepsFiles = table.keepsFiles()
 	return found.Metadata, err
-}
-
-func isUnknownRoute(err error) bool {
-	refusal, ok := errors.AsType[*client.Error](err)
-	return ok && (refusal.Type == "NoSuchEndpointException" || refusal.Status == http.StatusMethodNotAllowed)
 }
 
 // locatePresent finds the file locations of a table that is already in the warehouse. If the locations are already known for the table's
@@ -64,7 +51,7 @@ func (i *Import) locatePresent(ctx context.Context, it *Item) error {
 		folders = own.Folders
 		err = i.Target.Verify(ctx, it.Name, &verified)
 	}
-	if client.IsForbidden(err) || isUnknownRoute(err) {
+	if client.IsForbidden(err) {
 		verified.Warning, err = "its files were not checked: "+err.Error(), nil
 	}
 	if err == nil {

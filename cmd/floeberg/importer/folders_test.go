@@ -2,7 +2,6 @@ package importer_test
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -111,20 +110,4 @@ func TestImportOfAList(t *testing.T) {
 	if _, stderr := f.Run(t, clitest.ExitUsage, "import", "--list", faulty); !strings.Contains(stderr, "faulty.csv: line 2: expected") {
 		t.Errorf("a faulty list: %s", stderr)
 	}
-}
-
-// The proxy imitates an older node, which can neither preview a register nor adopt a table.
-func TestImportThroughAnOlderNode(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	orders := f.table("orders")
-	older := f.StartProxy(t, func(w http.ResponseWriter, r *http.Request) bool {
-		isNew := strings.HasPrefix(r.URL.Path, "/management/") && (strings.HasSuffix(r.URL.Path, "/register") || strings.HasSuffix(r.URL.Path, "/adopt"))
-		return isNew && reply(w, http.StatusNotFound, refusal("NoSuchEndpointException", "no such path"))
-	})
-	f.want(importResults{"orders": "skipped: can't be adopted"}, "--fence", "--addr", older)
-	if _, stderr := f.want(importResults{"orders": "registered"}, "--addr", older); !strings.Contains(stderr, "warning: a node runs an older version") {
-		t.Errorf("no warning: %s", stderr)
-	}
-	orders.wantMoved(false)
 }

@@ -122,10 +122,9 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 	return fmt.Errorf("%w. Keep this view with --exclude, or drop the view here and repeat the command", errForked)
 }
 
-// origin asks a node for an item's import state, which says for example whether the item has had commits in the warehouse. If the node is too
-// old to support this request, origin reports the item as changed.
+// origin asks a node for an item's import state, which says for example whether the item has had commits in the warehouse.
 func (i *Import) origin(ctx context.Context, it *Item) (origin management.ImportState, err error) {
-	if err := i.Target.Origin(ctx, it.Kind, it.Name, &origin); !isUnknownRoute(err) && err != nil {
+	if err := i.Target.Origin(ctx, it.Kind, it.Name, &origin); err != nil {
 		return origin, err
 	}
 	origin.Unchanged = origin.Unchanged && origin.MetadataLocation == it.here

@@ -102,12 +102,11 @@ type Import struct {
 	// Warn is called with each warning, one call at a time.
 	Warn func(text string)
 
-	mu      sync.Mutex
-	items   []*Item
-	absent  []*Item // objects in the warehouse that the source lacks
-	warned  []string
-	needed  map[string]bool // locations that the warehouse lacks
-	oldNode sync.Once
+	mu     sync.Mutex
+	items  []*Item
+	absent []*Item // objects in the warehouse that the source lacks
+	warned []string
+	needed map[string]bool // locations that the warehouse lacks
 	// dropped caches the dropped tables of the warehouse. It is loaded on first use.
 	dropped struct {
 		once   sync.Once

@@ -102,16 +102,14 @@ func (i *Import) create(ctx context.Context, it *Item, e *entry) error {
 		return i.createView(ctx, it, e.metadata)
 	}
 	it.Status = Registered
-	if folders := i.foldersToAdd(it); it.Kind == client.KindTable {
-		req := management.RegisterTable{MetadataLocation: e.file, AddFolders: folders}
-		if !it.Fenced { // After a fence, takeOver opens the table.
-			req.Fenced = new(false)
-		}
-		if err := i.Target.ImportTableWith(ctx, it.Name, req, it.here); !isUnknownRoute(err) || len(folders) > 0 {
-			return err
-		}
+	if it.Kind != client.KindTable {
+		return i.Target.Register(ctx, it.Kind, it.Name, e.file, false)
 	}
-	return i.Target.Register(ctx, it.Kind, it.Name, e.file, false)
+	req := management.RegisterTable{MetadataLocation: e.file, AddFolders: i.foldersToAdd(it)}
+	if !it.Fenced { // After a fence, takeOver opens the table.
+		req.Fenced = new(false)
+	}
+	return i.Target.ImportTableWith(ctx, it.Name, req, it.here)
 }
 
 func (i *Import) createView(ctx context.Context, it *Item, raw json.RawMessage) error {

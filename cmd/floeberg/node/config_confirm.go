@@ -15,7 +15,6 @@ import (
 type sendChange func(force bool) (*management.ConfigChanged, error)
 
 // confirmBreakingChanges adds --yes. The returned function sends a change, and asks for confirmation if it would break clients.
-// The first request is never forced, because nodes of release 0.6 don't know that field.
 func confirmBreakingChanges(cmd *cobra.Command) func(sendChange) (*management.ConfigChanged, error) {
 	confirm := cli.YesFlag(cmd)
 	cmd.Flag("yes").Usage = "make the change even if it breaks clients or reveals data"

@@ -227,9 +227,6 @@ func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequ
 	if now.Error != nil {
 		return nil, &failedRestore{now}
 	}
-	if body.Drill && !now.Drill {
-		return nil, errors.New("a node of an older release has ignored --drill, so this copy can change production's files: stop it, and repeat the drill with this release")
-	}
 	now.ArchivedIndex = archivedIndex
 	return now, nil
 }

@@ -12,9 +12,6 @@ import (
 
 // writeSummary prints the state of the cluster in one sentence. If a problem needs an operator, it also prints the most severe one and its runbook.
 func writeSummary(w io.Writer, s *management.ClusterStatus) {
-	if s.Problems == nil { // a node before 0.7 sends no severities, so it is unknown whether the cluster works
-		return
-	}
 	worst := s.WorstProblem()
 	if worst == nil {
 		fmt.Fprintf(w, "%s\n\n", s.Summary())
@@ -40,9 +37,6 @@ func runbookText(url string) string {
 }
 
 func writeProblems(w io.Writer, s *management.ClusterStatus) error {
-	if s.Problems == nil { // the node runs a release before 0.7
-		return cli.WriteSection(w, []string{"WARNINGS"}, cli.RowsOf(s.Warnings, func(warning *string) []string { return []string{*warning} }))
-	}
 	var rows [][]string
 	for _, group := range groupProblems(s.Problems) {
 		rows = append(rows, []string{group.first.Severity, group.first.Code, group.message(s)})
@@ -61,8 +55,7 @@ func groupProblems(problems []management.HealthProblem) []*problemGroup {
 	var groups []*problemGroup
 	byWarehouse := make(map[string]*problemGroup)
 	for _, p := range problems {
-		// Nodes before 0.8 don't name the warehouse.
-		mergeable := p.Code == "store-fails" && p.Warehouse != ""
+		mergeable := p.Code == "store-fails"
 		if mergeable && byWarehouse[p.Warehouse] != nil {
 			group := byWarehouse[p.Warehouse]
 			group.nodes = append(group.nodes, p.Node)

@@ -43,7 +43,6 @@ func TestStatusBeginsWithTheSummaryAndTheWorstProblem(t *testing.T) {
 	leaderless := threeNodes(critical)
 	leaderless.Leader = nil
 	wantStatusText(t, leaderless, `^No leader: the cluster accepts no changes\ncritical: A bucket is full`)
-	wantStatusText(t, management.ClusterStatus{Warnings: []string{"of an older node"}}, `^cluster .*WARNINGS\nof an older node`)
 }
 
 func TestStatusHasOneLineForEachFailingStore(t *testing.T) {

@@ -162,7 +162,7 @@ func hasErasureDeadline(ctx context.Context, r *cli.Remote, name client.Name) bo
 }
 
 // previewRename describes the effect of a rename on grants, labels, masks and filters. It returns an empty preview if the request
-// fails, because older nodes and other catalogs have no grants.
+// fails, because other catalogs have no grants.
 func previewRename(ctx context.Context, r *cli.Remote, from, to client.Name, dropped bool) *management.RenamePreview {
 	query := url.Values{"path": {cli.PathParam(from)}, "to": {cli.PathParam(to)}}
 	if dropped {

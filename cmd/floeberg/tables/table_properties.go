@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// effectiveProperties asks the node for the properties that are in effect for a table. The result is empty for other catalogs,
-// older nodes and past points in time.
+// effectiveProperties asks the node for the properties that are in effect for a table. The result is empty for other catalogs
+// and past points in time.
 func effectiveProperties(ctx context.Context, c *client.Client, name client.Name) (management.EffectiveProperties, error) {
 	found, err := client.Call(ctx, c, management.OpShowEffectiveProperties.Of(name))
 	switch {
@@ -37,7 +37,7 @@ func writeEffectiveProperties(w io.Writer, properties []management.EffectiveProp
 			from += " sets true, but " + p.Exemption
 		}
 		if p.Ignored != nil {
-			from += " (namespace " + client.Name(p.Ignored).String() + " has a value from before 0.5; set it again to apply it)"
+			from += " (namespace " + client.Name(p.Ignored).String() + " has a value that is not inherited; set it again to apply it)"
 		}
 		return []string{p.Name, p.Value, from}
 	}))

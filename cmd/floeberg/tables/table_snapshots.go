@@ -77,7 +77,7 @@ func newestSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit
 			return newest, total, nil
 		}
 	}
-	// Fall back to loading the table, which also works with an older node and for an earlier point in time.
+	// Fall back to loading the table, which also works with other catalogs and for an earlier point in time.
 	newest, err = r.History(ctx, name, 0)
 	if total = len(newest); limit > 0 {
 		newest = newest[:min(limit, uint(total))]

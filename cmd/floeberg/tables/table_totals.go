@@ -143,7 +143,7 @@ func addTotals(ctx context.Context, r *cli.Remote, namespace client.Name, tables
 		for _, found := range page.Entries {
 			switch t := tables[found.Name]; {
 			case t == nil:
-			case found.CountsHidden():
+			case found.Filtered:
 				t.totals = hiddenTotals
 			default:
 				t.totals = currentTotals(found.Counts)

@@ -86,7 +86,7 @@ an unreadable table that holds the deletion of files; after its repair, this com
 	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")
 	all := cmd.Flags().Bool("all", false, "verify all tables of one warehouse, and name the warehouses that were left out")
 	allWarehouses := cmd.Flags().Bool("all-warehouses", false, "verify all tables of each warehouse that you may see")
-	files := cmd.Flags().Bool("files", true, "look for each file in the store; --files=false is faster, and works with nodes before 0.5")
+	files := cmd.Flags().Bool("files", true, "look for each file in the store; --files=false is faster")
 	cmd.RunE = cli.Connected(connect.WithTimeout(RegisterTimeout), func(cmd *cobra.Command, node *cli.Remote, args []string) error {
 		r, given := verifier{node, *files}, len(args)
 		if *in != "" {
@@ -303,9 +303,6 @@ func (r verifier) verify(ctx context.Context, name client.Name) (*Verification, 
 	}
 	v := newVerification(name)
 	v.Verification = *result
-	if r.files && v.Matches && v.Files == nil {
-		return nil, errors.New("the node runs an older version that does not check files: upgrade it, or pass --files=false")
-	}
 	return v, nil
 }
 

@@ -107,9 +107,6 @@ func (c *reclaim) find(cmd *cobra.Command, r *cli.Remote, below client.Name) err
 	all, err := cli.AllItems(cmd.Context(), r.Client, management.OpListReclaimable.With(url.Values{"namespace": {cli.PathParam(below)}}), func(page *management.ReclaimableList) []management.Reclaimable {
 		return page.Tables
 	})
-	if client.IsNoEndpoint(err) {
-		return errors.New("the node runs a version without reclaim: upgrade all nodes to the version of this command")
-	}
 	slices.SortFunc(all, func(a, b management.Reclaimable) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), slices.Compare(a.Path, b.Path), a.DroppedAt.Compare(b.DroppedAt))
 	})
