@@ -59,6 +59,12 @@ func (n *Node) Propose(ctx context.Context, tx *command.Transaction) (command.Re
 	return n.proposals.propose(ctx, tx)
 }
 
+// ProposeAtAnyVersion is like Propose, but also works on old data. Use it only for a record that reads need, and that has the same
+// form in all releases.
+func (n *Node) ProposeAtAnyVersion(ctx context.Context, tx *command.Transaction) (command.Result, error) {
+	return n.proposals.propose(ctx, tx)
+}
+
 // proposeFunc is the type of proposals.propose, through which the cluster writes its own records at any command version.
 type proposeFunc func(context.Context, *command.Transaction) (command.Result, error)
 

@@ -78,7 +78,11 @@ func (d *desk) node(id string) http.Handler {
 	issuer, err := authn.NewIssuer(authn.IssuerOptions{
 		Node: id, ClusterID: func() string { return "c1" }, Local: view, NowMs: d.nowMs, Lifetime: time.Hour,
 		Publish: func(ctx context.Context, id string, rec *state.SigningKey) error {
-			return identity.PublishSigningKey(ctx, d.Ledger(), id, rec)
+			tx, err := identity.SigningKeyTransaction(d.Log.Calendar(), id, rec)
+			if err == nil {
+				_, err = d.Log.Propose(ctx, tx)
+			}
+			return err
 		},
 	})
 	if err != nil {

@@ -1,14 +1,11 @@
 package identity
 
 import (
-	"context"
-
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // BootstrapKey returns the writes that create an admin key with a given secret.
@@ -45,12 +42,10 @@ func MissingNames(v *state.View) ([]*command.Transaction, error) {
 	return missing, nil
 }
 
-// PublishSigningKey stores the public key of a node's signatures, so that all nodes can
-// verify them.
-func PublishSigningKey(ctx context.Context, l *ledger.Ledger, id string, rec *state.SigningKey) error {
-	key := state.SigningKeyKey(id)
-	_, err := l.Transact(ctx, ledger.Change{}.On(key), func(_ context.Context, p *ledger.Plan) error {
-		return p.PutExpiring(key, rec, rec.ExpiresMs)
-	})
-	return err
+// SigningKeyTransaction returns the transaction that stores the public key of a node's signatures, so that all nodes can verify them.
+// The record has the same form at each command version.
+func SigningKeyTransaction(dates calendar.Calendar, id string, rec *state.SigningKey) (*command.Transaction, error) {
+	data, err := state.Encode(rec)
+	write := command.PutExpiring(state.SigningKeyKey(id), data, dates.Steady(rec.ExpiresMs))
+	return &command.Transaction{Writes: []*command.Write{write}}, err
 }

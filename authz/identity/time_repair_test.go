@@ -25,7 +25,11 @@ func TestKeysAfterALeap(t *testing.T) {
 	}
 	now := v.site.Log.NowMs()
 	signer := &state.SigningKey{CreatedMs: now, ExpiresMs: now + uint64((25 * time.Hour).Milliseconds())}
-	if err := identity.PublishSigningKey(t.Context(), v.ledger(), "signer", signer); err != nil {
+	tx, err := identity.SigningKeyTransaction(v.site.Log.Calendar(), "signer", signer)
+	if err == nil {
+		_, err = v.site.Log.Propose(t.Context(), tx)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	v.clock.by = 2 * time.Hour

@@ -176,7 +176,7 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	repair := &timerepair.Repair{
 		Ledger: a.ledger, Tables: cat.RepairTableTimes, Others: []timerepair.Part{keys.RepairTimes, a.tasks.RepairTimes, a.schedule.RepairTimes}, Logger: a.logger,
 	}
-	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
+	a.cleanup.background("repairing times", a.logger, a.onceWritable(func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) }))
 	a.startCollector(keys)
 	operated := &operator.Cluster{Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger, Health: a.collector}
 	a.node.HandleService(operator.LogLevelService, operated.HandleLogLevel)

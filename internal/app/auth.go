@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/login"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
@@ -75,11 +77,9 @@ func (a *services) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 		Node:      a.config.NodeID,
 		ClusterID: a.node.ClusterID,
 		Local:     a.localView,
-		Publish: func(ctx context.Context, id string, key *state.SigningKey) error {
-			return identity.PublishSigningKey(ctx, a.ledger, id, key)
-		},
-		NowMs:    a.node.NowMs,
-		Lifetime: a.config.TokenLifetime,
+		Publish:   a.publishSigningKey,
+		NowMs:     a.node.NowMs,
+		Lifetime:  a.config.TokenLifetime,
 	})
 	if err != nil {
 		return nil, nil, err
@@ -90,6 +90,22 @@ func (a *services) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 		out, err = a.acceptTokens(out, keys)
 	}
 	return out, grants, err
+}
+
+// publishSigningKey implements authn.IssuerOptions.Publish. It also works on old data, because OAuth clients need a token even to read.
+func (a *services) publishSigningKey(ctx context.Context, id string, key *state.SigningKey) error {
+	tx, err := identity.SigningKeyTransaction(a.node.Calendar(), id, key)
+	if err != nil {
+		return err
+	}
+	result, err := a.node.ProposeAtAnyVersion(ctx, tx)
+	if err != nil {
+		return err
+	}
+	if result.Outcome != command.Applied {
+		return errors.New("the signing key was not stored in time")
+	}
+	return a.node.WaitApplied(ctx, result.Index)
 }
 
 func (a *services) logins() login.Logins {

@@ -37,9 +37,9 @@ func (a *services) startMaintenance(context.Context) error {
 	a.cleanup.background("scheduling maintenance", a.logger, a.afterComparison(func(ctx context.Context) {
 		a.schedule.KeepScheduling(ctx, a.node.Leads, a.logger.With("component", "catalog"))
 	}))
-	a.cleanup.background("checking damaged tables", a.logger, func(ctx context.Context) {
+	a.cleanup.background("checking damaged tables", a.logger, a.onceWritable(func(ctx context.Context) {
 		a.schedule.KeepReviewing(ctx, a.node.Leads, a.logger.With("component", "catalog"))
-	})
+	}))
 	a.cleanup.background("refreshing usage figures", a.logger, a.refreshDerived)
 	return nil
 }
@@ -58,9 +58,10 @@ func (a *services) refreshDerived(ctx context.Context) {
 }
 
 // afterComparison wraps a background job that can start deletions on the leader. The returned function waits until the Raft log has been
-// compared with the backup store, and then calls work. If the comparison shows that the cluster was reverted to an earlier state, deletions
-// are paused.
+// compared with the backup store and the data is writable, and then calls work. If the comparison shows that the cluster was reverted to an
+// earlier state, deletions are paused.
 func (a *services) afterComparison(work func(context.Context)) func(context.Context) {
+	work = a.onceWritable(work)
 	if a.backups == nil {
 		return work
 	}

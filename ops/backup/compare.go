@@ -29,7 +29,7 @@ func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	if time.Now().Before(c.next) {
 		return false
 	}
-	if c.first.IsZero() {
+	if c.first.IsZero() || k.readOnly() { // A read-only cluster can't record a Revert, so that time does not count.
 		c.first = time.Now()
 	}
 	line, err := v.Mark(ctx)

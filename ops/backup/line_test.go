@@ -140,9 +140,10 @@ func TestRevertBeginsALine(t *testing.T) {
 
 func TestDeletionsWaitForTheComparison(t *testing.T) {
 	t.Parallel()
-	for name, tc := range map[string]struct{ outage, wait time.Duration }{
-		"the store returns":    {time.Minute, time.Minute},
-		"the store stays away": {time.Hour, 10 * time.Minute},
+	for name, tc := range map[string]struct{ outage, readOnly, wait time.Duration }{
+		"the store returns":    {time.Minute, 0, time.Minute},
+		"the store stays away": {time.Hour, 0, 10 * time.Minute},
+		"on old data":          {time.Hour, 20 * time.Minute, 29 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -157,6 +158,7 @@ func TestDeletionsWaitForTheComparison(t *testing.T) {
 					Source: s.log.Machine(), Revision: func() (uint64, error) { return 0, nil }, About: func() backup.About { return about },
 					Leading: func() bool { return true }, LeaderID: func() string { return about.Node }, Peers: &crew{},
 					Now: time.Now, Interval: time.Hour, Scratch: t.TempDir(), Logger: slog.New(slog.DiscardHandler),
+					ReadOnly: func() bool { return time.Since(began) < tc.readOnly },
 				})
 				if err != nil {
 					t.Fatal(err)

@@ -33,6 +33,8 @@ type SchedulerOptions struct {
 	Reverted func(context.Context, Revert) error
 	// KeepsAbandoned returns the present value of Retention.Abandoned. It may be nil.
 	KeepsAbandoned func() bool
+	// ReadOnly reports whether the cluster refuses changes until an upgrade is final. Meanwhile no backup is deleted. It may be nil.
+	ReadOnly func() bool
 	// About describes this node and its cluster for the manifests. Required.
 	About func() About
 	// Leading reports whether this node writes snapshots now. Required.
@@ -257,6 +259,8 @@ func (k *Scheduler) calendar() calendar.Calendar {
 	return k.opts.Calendar()
 }
 
+func (k *Scheduler) readOnly() bool { return k.opts.ReadOnly != nil && k.opts.ReadOnly() }
+
 // changed reports whether the state has changed since a snapshot.
 func (k *Scheduler) changed(since *Manifest) bool {
 	revision, err := k.opts.Revision()
@@ -280,6 +284,9 @@ func (k *Scheduler) write(ctx context.Context, v *Repository, progress Progress)
 	}
 	k.opts.Logger.Info("backup written and checked", "id", m.ID,
 		"index", m.Index, "bytes", m.Bytes, "took", took)
+	if k.readOnly() {
+		return m, nil
+	}
 	keep := k.opts.Retention
 	keep.Gaps = k.calendar().Gaps
 	keep.Abandoned = k.opts.KeepsAbandoned != nil && k.opts.KeepsAbandoned()

@@ -34,6 +34,7 @@ type crew struct {
 
 	uploaded, failed atomic.Int64
 	room             atomic.Int64
+	readOnly         atomic.Bool
 }
 
 func newCrew(t testing.TB, nodes ...string) *crew {
@@ -66,6 +67,7 @@ func (c *crew) start(node string) {
 		Calendar:  c.log.Calendar,
 		Interval:  time.Hour,
 		Retention: backup.Retention{Keep: 5},
+		ReadOnly:  c.readOnly.Load,
 		Scratch:   c.scratch,
 		Room:      func() (int64, error) { return c.room.Load(), nil },
 		Logger:    slog.New(slog.DiscardHandler),
@@ -182,6 +184,26 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 		if c.failed.Load() != 0 {
 			t.Errorf("%d failed", c.failed.Load())
 		}
+	})
+}
+
+func TestReadOnlyClusterWritesBackupsAndDeletesNone(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCrew(t, "a")
+		c.readOnly.Store(true)
+		c.elect("a")
+		for n := range int64(7) {
+			await.True(t, "a backup", func() bool { return c.uploaded.Load() == n+1 })
+			awaitPolls()
+			if kept := len(c.list()); kept != int(n+1) {
+				t.Fatalf("%d of %d backups are left", kept, n+1)
+			}
+			c.readOnly.Store(n < 6)
+			c.addRows(1)
+			c.pass(2 * time.Hour)
+		}
+		await.True(t, "the deletion of old backups", func() bool { return len(c.list()) == 5 })
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -74,6 +75,10 @@ func (s *Setup) admitKey(ctx context.Context, key string, changed bool) error {
 // addAdminKey creates an admin key, and writes audit records for it. The records have no action, because no policy authorizes
 // this change.
 func (s *Setup) addAdminKey(ctx context.Context, key string) error {
+	// Check this first. Otherwise each retry would write audit records.
+	if err := s.read(ctx, ledger.RequireWritable); err != nil {
+		return err
+	}
 	writes, err := identity.BootstrapKey(key, s.Ledger.NowMs())
 	if err != nil {
 		return err

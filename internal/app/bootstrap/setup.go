@@ -212,10 +212,14 @@ func (s *Setup) run(ctx context.Context) {
 func (s *Setup) attempt(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	if err := s.createKey(ctx); err != nil {
-		return err
+	err := s.createKey(ctx)
+	if err == nil {
+		err = s.recoverAccess(ctx)
 	}
-	if err := s.recoverAccess(ctx); err != nil {
+	if errors.Is(err, cluster.ErrUpgradeRequired) { // The key waits for the upgrade, but the node must become ready meanwhile.
+		return errors.Join(err, s.createWarehouse(ctx))
+	}
+	if err != nil {
 		return err
 	}
 	if err := s.indexKeys(ctx); err != nil {
@@ -234,8 +238,7 @@ func (s *Setup) read(ctx context.Context, f func(*state.View) error) error {
 	return f(v)
 }
 
-// createWarehouse creates the default warehouse if it is missing. It does not wait for the leader to raise the command version of a new
-// cluster, because one member that is down would prevent that.
+// createWarehouse creates the default warehouse if it is missing.
 func (s *Setup) createWarehouse(ctx context.Context) error {
 	name := s.Config.WarehouseName
 	for {
