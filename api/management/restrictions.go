@@ -49,7 +49,7 @@ type Restriction struct {
 	Coverage  *Coverage     `json:"coverage,omitempty" doc:"Missing after a drop."`
 
 	AllowDefinerViews bool `json:"allow_definer_views" doc:"Views that Trino runs as their creator may read the covered tables."`
-	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. If it is false, create the mask again."`
+	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. A mask without it gets it when created again."`
 }
 
 // LiftRestrictionsHeader with the value "true" allows a rename even if masks and filters would stop applying to the table or view. The

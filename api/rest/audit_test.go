@@ -192,7 +192,8 @@ func TestNothingSecretAndNothingForgedOnRecord(t *testing.T) {
 	if strings.ContainsAny(text, "\x1b\u202e\r") {
 		t.Errorf("what steers a terminal is on record as it is: %q", text)
 	}
-	if found := find(t, log, audit.Query{Decision: audit.Deny, Caller: "id-auditor"}, audit.Position{}, 10); len(found) != 2 || found[1].Resource.Name != "x\n{\"seq\":1}\u202e\x1b[31m" {
+	denials := audit.Query{Decision: audit.Deny, Caller: "id-auditor"}
+	if found := find(t, log, denials, audit.Position{}, 10); len(found) != 2 || found[1].Resource.Name != "x\n{\"seq\":1}\u202e\x1b[31m" {
 		t.Errorf("%+v", found)
 	}
 }

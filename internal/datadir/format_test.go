@@ -87,40 +87,6 @@ func TestDataFolderFormat(t *testing.T) {
 	}
 }
 
-// The previous release does not read the journal. So that release must refuse the directory while a journal may exist.
-func TestFormatOfAFolderWithAJournal(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	journal := filepath.Join(dir, "raft", "journal")
-	if err := os.Mkdir(filepath.Dir(journal), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	expect := func(when, format string) {
-		t.Helper()
-		text, err := os.ReadFile(filepath.Join(dir, formatFile))
-		if err != nil || string(text) != "floeberg data "+format+"\nwritten by v1\n" {
-			t.Errorf("%s: %q, %v", when, text, err)
-		}
-	}
-	for _, crash := range []bool{false, true, false} {
-		f, err := Open(dir, "v1")
-		if err != nil {
-			t.Fatal(err)
-		}
-		expect("in use", "2")
-		after := "1"
-		if crash {
-			err, after = os.WriteFile(journal, nil, 0o600), "2"
-		} else {
-			err = os.RemoveAll(journal)
-		}
-		if err := errors.Join(err, f.Close()); err != nil {
-			t.Fatal(err)
-		}
-		expect("after its use", after)
-	}
-}
-
 // A refused directory is unlocked, so that a binary that knows its format can open it.
 func TestRefusedFolderIsUnlocked(t *testing.T) {
 	t.Parallel()

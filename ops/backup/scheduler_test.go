@@ -452,8 +452,8 @@ func TestRequestsOfOtherVersions(t *testing.T) {
 				t.Errorf("%q was answered with %s", request, response)
 			}
 		}
-		response, err := c.schedulers["a"].Handle(t.Context(), []byte(`{"do":"status","new":1}`))
-		if err != nil || !strings.Contains(string(response), `"store"`) {
+		response, err := c.schedulers["a"].Handle(t.Context(), []byte(`{"do":"operations","new":1}`))
+		if err != nil || string(response) != "{}" {
 			t.Errorf("%s %v", response, err)
 		}
 	})
