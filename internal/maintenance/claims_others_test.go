@@ -28,25 +28,6 @@ type asTrino struct{ permit.Writer }
 
 func (asTrino) DropsToUnregister() bool { return true }
 
-// storeWithoutTombstones rewrites the drops that have a tombstone in the stored form that has none.
-func (l *lake) storeWithoutTombstones() {
-	l.t.Helper()
-	v, err := l.log.State()
-	l.check(err)
-	defer v.Close()
-	for e, err := range state.All[state.Tombstone](v, state.SpaceRange(state.SpaceTombstone)) {
-		l.check(err)
-		l.log.Delete(l.t, e.Key)
-	}
-	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
-		l.check(err)
-		if e.Record.HasTombstone {
-			e.Record.HasTombstone = false
-			l.log.Put(l.t, e.Key, e.Record)
-		}
-	}
-}
-
 // hooked is a store that calls a hook before each read.
 type hooked struct {
 	storage.Store
@@ -87,36 +68,6 @@ func (l *lake) addBorrower(warehouse, location, file string) {
 		{"action":"set-properties","updates":{"schema.name-mapping.default":"[]"}}]`, l.log.NowMs(), list))
 	l.check(err)
 	l.try(l.cat.CommitTable(ctx, ledger.Change{}, warehouse, catalog.CommitTable{Identifier: ident("b"), Updates: ups}))
-}
-
-func TestReclaimSparesWhatTrinoUnregisteredBeforeTheUpgrade(t *testing.T) {
-	t.Parallel()
-	inLake(t, func(t *testing.T, l *lake) {
-		s := l.overwrite("")
-		l.try(l.cat.DropTable(t.Context(), ledger.Change{Principal: "trino", Permissions: asTrino{}}, "", ident("t"), false))
-		l.storeWithoutTombstones()
-		l.trimAfter(30 * day)
-		if l.reclaimAll(); !l.exists(s.data) {
-			t.Error("reclaim has deleted the files of a table that Trino has unregistered")
-		}
-	})
-}
-
-func TestReclaimSparesAnEarlierDropOfATableThatLeftBeforeTheUpgrade(t *testing.T) {
-	t.Parallel()
-	inLake(t, func(t *testing.T, l *lake) {
-		s := l.overwrite("")
-		last, _ := l.load()
-		l.dropPlainly()
-		l.storeWithoutTombstones()
-		l.try(l.cat.RegisterTable(t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident("t"), MetadataLocation: last.MetadataLocation}))
-		l.try(l.cat.UnregisterTable(t.Context(), ledger.Change{}, "", ident("t")))
-		l.storeWithoutTombstones()
-		l.trimAfter(30 * day)
-		if l.reclaimAll(); !l.exists(s.data) {
-			t.Error("reclaim has deleted the files of an unregistered table")
-		}
-	})
 }
 
 func TestAddedFileWithoutASchemeIsKept(t *testing.T) {

@@ -243,7 +243,8 @@ func TestMeasurementByARemoteWorker(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		orders := 0
-		remote := worker.Remote{Logger: slog.New(slog.DiscardHandler), Exchange: l.node.workers.Exchange, Work: func(ctx context.Context, node worker.Node) error {
+		logger := slog.New(slog.DiscardHandler)
+		remote := worker.Remote{Logger: logger, Exchange: l.node.workers.Exchange, Work: func(ctx context.Context, node worker.Node) error {
 			return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 				reply, err := node(ctx, c)
 				if err == nil && reply.Order != nil {
