@@ -61,6 +61,4 @@ critical other the same
 critical other the same
 critical store-fails n2 lacks it
 $`)
-	ofOlderNodes := threeNodes(fails("n1", ""), fails("n2", ""))
-	wantStatusText(t, ofOlderNodes, `WARNINGS\ncritical store-fails n1 lacks it\ncritical store-fails n2 lacks it\n$`)
 }

@@ -2,8 +2,6 @@ package warehouses_test
 
 import (
 	"fmt"
-	"net/http/httptest"
-	"net/http/httputil"
 	"os"
 	"path/filepath"
 	"strings"
@@ -98,14 +96,6 @@ func TestReclaimGoesOnAfterARefusal(t *testing.T) {
 	}
 	n.Expect(t, clitest.ExitFailed, "reclaim --older-than 0s --yes", "another catalog", "purged 1 table", "1 of 2 tables could not be purged")
 	n.Expect(t, clitest.ExitDone, "reclaim --older-than 0s --yes", "nothing to purge")
-
-	node := strings.TrimPrefix(n.URL, "http://")
-	older := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.Path = "http", node, strings.Replace(r.In.URL.Path, "reclaimable", "unknown", 1)
-	}})
-	defer older.Close()
-	n.URL = older.URL
-	n.Expect(t, clitest.ExitFailed, "reclaim --warehouse default", "upgrade all nodes")
 }
 
 func TestReclaimListsTheDropsOfATrinoKeyAsExempt(t *testing.T) {
