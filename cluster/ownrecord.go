@@ -18,7 +18,7 @@ func (n *Node) updateRecord(ctx context.Context, change func(*state.Cluster)) er
 		if err != nil || tx == nil {
 			return err
 		}
-		result, err := n.proposals.propose(ctx, tx)
+		result, err := n.ProposeAtAnyVersion(ctx, tx)
 		if err != nil {
 			return err
 		}

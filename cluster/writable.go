@@ -25,9 +25,12 @@ func CheckWritable(v *state.View) error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, ErrUpgradeRequired)
 }
 
+// Writable reports whether this node's state is new enough for this binary to change it.
+func (n *Node) Writable() bool { return commandVersion(n.machine) >= command.OldestWritten }
+
 // awaitWritable is CheckWritable for the cluster's current state. It waits while a new cluster forms.
 func (n *Node) awaitWritable(ctx context.Context) error {
-	if commandVersion(n.machine) >= command.OldestWritten {
+	if n.Writable() {
 		return nil
 	}
 	ctx, cancel := n.life.withDeadline(ctx)

@@ -197,7 +197,7 @@ func (a *App) openSecrets(context.Context) error {
 	a.cleanup.add("closing connections to clouds", func(context.Context) error { identity.Close(); return nil })
 	a.secrets, err = secret.New(secret.Options{
 		Ledger:   a.ledger,
-		Leads:    func() bool { return a.node.Leads() && a.writable() },
+		Leads:    func() bool { return a.node.Leads() && a.node.Writable() },
 		Logger:   a.logger.With("component", "secret"),
 		Node:     a.config.NodeID,
 		Key:      a.config.SecretKey,
@@ -279,7 +279,7 @@ func (a *services) startSnapshots(context.Context) (err error) {
 	}
 	a.backups, err = backups.Start(backups.Options{
 		Config: a.config, Version: a.opts.Version, Node: a.node, Machine: a.machine, Drill: a.drill.Load, Storage: a.storageConfig(),
-		Writable: a.writable, Scratch: a.dir.Join(datadir.Scratch), Metrics: a.metrics, Logger: a.logger,
+		Scratch: a.dir.Join(datadir.Scratch), Metrics: a.metrics, Logger: a.logger,
 	})
 	if err == nil {
 		a.cleanup.add("closing the backup store", a.backups.Stop)

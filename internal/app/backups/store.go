@@ -42,8 +42,6 @@ type Options struct {
 	Machine Machine
 	// Drill reports whether the cluster is a restore drill. It must not wait for the disk.
 	Drill func() bool
-	// Writable reports whether the data is new enough for this binary to change it.
-	Writable func() bool
 	// Storage configures access to object stores.
 	Storage storage.Config
 	// Scratch is the directory in which snapshots are test-restored.
@@ -101,7 +99,7 @@ func Start(opts Options) (_ *Store, err error) {
 		Log:            opts.Node,
 		Reverted:       s.recordRevert,
 		KeepsAbandoned: s.keepsAbandoned,
-		ReadOnly:       func() bool { return !opts.Writable() },
+		ReadOnly:       func() bool { return !opts.Node.Writable() },
 		About:          s.about,
 		Leading:        s.writes,
 		LeaderID:       opts.Node.LeaderID,
