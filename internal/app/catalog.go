@@ -45,7 +45,6 @@ func (a *services) openCatalog(context.Context) error {
 	}
 	a.catalog = cat
 	a.cleanup.addForRequests("closing the catalog", func(context.Context) error { cat.Close(); return nil })
-	a.cleanup.background("recording the directories of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
 	a.cleanup.background("limiting history", a.logger, a.afterComparison(cat.History.KeepTrimming))
 	a.node.HandleService(appendService, cat.Appends.Handle)
 	return nil

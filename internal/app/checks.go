@@ -50,6 +50,7 @@ func (a *services) clusterChecks(keys *identity.Keys) collector.Checks {
 		"the backups":             health.Infallible(a.backupProblems),
 		"the dropped tables":      collector.Throttle(a.catalog.History.ForgottenTables),
 		"the elections":           health.Infallible(a.node.ElectionProblems),
+		"the migrations":          health.Infallible(a.migrations.Problems),
 		"the purges":              a.catalog.History.HeldPurges,
 		"the stores' policies":    health.Infallible(a.monitor.UnsafeStores),
 		"the tables' directories": a.catalog.SharedFolders,

@@ -1,8 +1,10 @@
 package app
 
 import (
+	"context"
 	"time"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/app/collector"
 	"github.com/floeberg/floeberg/internal/base/health"
 )
@@ -15,6 +17,12 @@ func (a *App) SetHaltGrace(d time.Duration) { a.haltGrace = d }
 
 // Snapshot takes a snapshot of the state now.
 func (a *App) Snapshot() error { return a.node.Snapshot() }
+
+// Write stores records as they are.
+func (a *App) Write(ctx context.Context, writes ...*command.Write) error {
+	_, err := a.ledger.Apply(ctx, &command.Transaction{Writes: writes})
+	return err
+}
 
 // SetProblems replaces the node's health checks with one that finds the given problems.
 func (a *App) SetProblems(problems []health.Problem) {

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/collector"
+	"github.com/floeberg/floeberg/internal/app/migration"
 	"github.com/floeberg/floeberg/internal/app/operator"
 	"github.com/floeberg/floeberg/internal/app/rotation"
 	"github.com/floeberg/floeberg/internal/app/settings"
@@ -53,7 +54,8 @@ type services struct {
 	workers  *maintenance.Workers
 	schedule *maintenance.Schedule
 
-	collector *collector.Collector
+	migrations *migration.Runner
+	collector  *collector.Collector
 
 	successorsChecked chan struct{} // see watchSuccessors; nil without a backup store
 }
@@ -87,7 +89,7 @@ func (a *App) runServices(ctx context.Context, c *config.Config) error {
 	// The services stop in reverse order. So the tasks stop first, and another node takes them over while this node completes
 	// its requests.
 	for _, step := range []func(context.Context) error{
-		s.openStores, s.startSnapshots, s.watchSuccessors, s.startRestorer, s.openCatalog, s.startMaintenance, s.serveAPI, s.startTasks,
+		s.openStores, s.startSnapshots, s.watchSuccessors, s.startRestorer, s.openCatalog, s.startMigrations, s.startMaintenance, s.serveAPI, s.startTasks,
 	} {
 		if err := step(ctx); err != nil {
 			stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.haltGrace)

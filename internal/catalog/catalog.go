@@ -8,7 +8,6 @@ import (
 
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/base/parallel"
-	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -118,8 +117,3 @@ func New(opts Options) (*Catalog, error) {
 // Close waits briefly for files that are being deleted. Call it once. Requests may still be running; the files that
 // they abandon afterwards are not deleted.
 func (c *Catalog) Close() { c.files.Close() }
-
-// FolderUpgrade returns a migration for the tables that older versions have created. The migration records the directories of those tables.
-func (c *Catalog) FolderUpgrade() *folders.Upgrade {
-	return &folders.Upgrade{Ledger: c.ledger, Files: c.files, Leads: c.opts.Leads, Logger: c.opts.Logger}
-}

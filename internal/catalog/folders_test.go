@@ -1,8 +1,6 @@
 package catalog
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -14,7 +12,6 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/healthtest"
 	"github.com/floeberg/floeberg/test/helpers/permit"
@@ -394,53 +391,5 @@ func TestOldMetadataIsDeletedInOwnFoldersOnly(t *testing.T) {
 		if files, err := os.ReadDir(f.dir + "/" + folder); err != nil || len(files) != want {
 			t.Errorf("%s has %v, want %d files; %v", folder, files, want, err)
 		}
-	}
-}
-
-// Older releases stored only the current location of a table. The upgrade finds and records the table's other directories.
-func TestUpgradeFolders(t *testing.T) {
-	f := newFoldersTestAt(t, command.FoldersVersion-1)
-	f.must(f.create("moved", "one", "data1"), f.move("moved", "two"), f.set("moved", "write.data.path", "data2"),
-		f.create("a", "a", "shared"), f.create("b", "b", "shared"), f.create("wide", "wide", "later"),
-		f.create("under", "old", ""), f.move("under", "new"), f.create("over", "old", ""), f.create("busy", "busy1", "busy-data"))
-	mustNamespace(t, f.c, "later")
-	f.must(f.c.FolderUpgrade().Run(t.Context()))
-	f.wantOwn("moved", "two", "data2")
-	f.wantOwn("wide", "wide")
-	f.wantWarnings()
-
-	f.log.RaiseVersion(t)
-	f.must(f.move("busy", "busy2"))
-	before := mustLoad(t, f.c, "ns", "moved")
-	lockedOut := f.node(func(o *Options) {
-		o.Stores = oneStore(&weather{
-			Store: f.st, exists: func() (bool, error) { return false, storage.ErrDenied },
-			get: func(context.Context) ([]byte, error) { return nil, storage.ErrDenied },
-		})
-	})
-	if err := lockedOut.FolderUpgrade().Run(t.Context()); !errors.Is(err, storage.ErrDenied) {
-		t.Errorf("an upgrade that can't read the store: %v", err)
-	}
-	f.log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: f.root, ReadOnly: true})
-	f.must(f.c.FolderUpgrade().Run(t.Context()))
-	f.log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: f.root})
-	if after := mustLoad(t, f.c, "ns", "moved"); after.MetadataLocation != before.MetadataLocation || string(docOf(after)) != string(docOf(before)) {
-		t.Errorf("the upgrade has changed the metadata to %s", docOf(after))
-	}
-	f.wantOwn("moved", "two", "data2", "data1", "one")
-	f.wantOwn("busy", "busy2", "busy-data", "busy1")
-	f.wantOwn("a", "a")
-	f.wantOwn("b", "b")
-	f.wantOwn("wide", "wide")
-	f.wantOwn("under", "new")
-	f.wantOwn("over", "old")
-	f.wantWarnings([]string{`"ns.wide"`, "namespace"}, []string{`"ns.under"`, f.root + `/old"`}, []string{`"ns.a"`, `"ns.b"`})
-	wantKind(t, f.create("c", "one", ""), ledger.KindAlreadyExists)
-	mustTable(t, f.c, "later", "t")
-
-	// A lagging node must not create a table in the old format after the upgrade has converted all tables.
-	f.log.missesUpgrade.Store(true)
-	if err := f.create("late", "late", "shared"); err == nil {
-		t.Error("a table was created in the old form after the upgrade")
 	}
 }

@@ -17,7 +17,8 @@ type History struct {
 	backups backupHorizon
 	// endFailure is the error of this node's last attempt to start the purges that are due.
 	endFailure atomic.Pointer[error]
-	converted  conversion
+	// migrated is the state's History.Continued at the last success of MigrateDrops on this node, or nil.
+	migrated atomic.Pointer[uint64]
 }
 
 // viewOf is like the method view, for a request that needs history. In the returned state.View, history begins at the oldest point in

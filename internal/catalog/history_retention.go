@@ -31,7 +31,7 @@ func (h *History) Trim(ctx context.Context) error {
 			return err
 		}
 		if deletions == nil {
-			failed := errors.Join(h.convertDrops(ctx), h.endDue(ctx))
+			failed := h.endDue(ctx)
 			h.endFailure.Store(&failed)
 			return errors.Join(failed, h.listBackups(ctx), h.forgetEnded(ctx))
 		}
@@ -81,7 +81,7 @@ func (h *History) endDue(ctx context.Context) (failed error) {
 				purgeIn[string(o.key)] = o.dropped.Warehouse
 			}
 			_, over, err := h.isOver(v, o)
-			return over, err
+			return over && !h.awaitsMigration(v, o.dropped), err
 		})
 		failed = errors.Join(failed, err)
 		for _, key := range due {

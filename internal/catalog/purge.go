@@ -169,9 +169,6 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) ([]string, error) 
 	if err := p.wh.CheckInside(id, rec.Location); err != nil {
 		return nil, err
 	}
-	if !p.keepsTombstones() {
-		return p.unsharedFolders(id, rec)
-	}
 	own := folders.Folders{{Location: rec.Location}}
 	for _, f := range slices.Backward(rec.Folders) {
 		own = append(own, folders.Folder{Location: f.Location, Shared: f.Common || f.Added, Outside: p.wh.CheckInside(id, f.Location) != nil})
@@ -188,9 +185,6 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 		KeepsData: left.KeepsData || tombstone.Sharing == state.Sharing_SHARING_GC_DISABLED, Implied: left.PurgeImplied, Forced: force,
 	}
 	task := &state.Task{Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name, Work: &state.Task_Purge{Purge: work}}
-	if err := p.markLent(work); err != nil {
-		return err
-	}
 	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {
 		return err
 	}

@@ -50,9 +50,6 @@ func (p *plan) leave(o *object, left *state.Dropped, external bool) error {
 	if err := p.claim(o, allFolders(left.GetTable())); err != nil {
 		return err
 	}
-	if !p.keepsTombstones() {
-		return p.leaveForOlderNodes(left)
-	}
 	tombstone, err := p.tombstoneOf(o, left)
 	if err != nil {
 		return err

@@ -6,11 +6,11 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Releases before command version 7 mark a waiting purge with special keys. This file reads those keys. After the upgrade, package catalog
-// converts the drops and deletes the keys.
+// A drop without a tombstone marks its waiting purge with special keys. This file reads those keys, until the migration in package
+// catalog has converted the drop and deleted them.
 
-// waitingPurges finds the waiting-purge keys of older releases for the given key ranges, and returns each key as a claim. If it finds a key,
-// it must scan all drops. Such keys exist only during an upgrade, so the scan is rare.
+// waitingPurges finds the waiting-purge keys in the given key ranges, and returns each key as a claim. If it finds a key, it must
+// scan all drops. Such keys exist only until the migration, so the scan is rare.
 func waitingPurges(v *state.View, ranges []state.KeyRange) (found []Claim, _ error) {
 	if none, err := v.Empty(state.SpaceRange(state.SpaceWaitingPurge)); err != nil || none {
 		return nil, err
@@ -39,7 +39,7 @@ func waitingPurges(v *state.View, ranges []state.KeyRange) (found []Claim, _ err
 	return found, nil
 }
 
-// hasWaitingKeys reports whether all waiting-purge keys of a dropped table still exist. An older release cancels a purge by deleting them.
+// hasWaitingKeys reports whether all waiting-purge keys of a dropped table still exist. If one is missing, the purge was canceled.
 func hasWaitingKeys(v *state.View, rec *state.Dropped) (bool, error) {
 	for _, directory := range rec.PurgeFolders {
 		if _, ok, err := v.Get(state.WaitingPurgeKey(directory, rec.Id)); err != nil || !ok {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 const (
@@ -32,7 +33,6 @@ type finder struct {
 	next       uint64          // replicated time of the next search even without a change; 0 if there is none
 	unknown    map[string]bool // the unknown kinds that were logged
 	declined   bool            // since the last search, a kind has left a due task to others
-	sweep      sweep
 }
 
 type candidate struct {
@@ -53,9 +53,10 @@ func (f *finder) search(ctx context.Context) error {
 		return nil
 	}
 	f.index, f.next, f.candidates, f.declined = v.Index, 0, nil, false
-	missing, swept, sweepErr := f.sweep.missing(v, now)
 	stale := &command.Transaction{}
-	err = errors.Join(sweepErr, f.readFronts(v, now, stale))
+	if ledger.RequireWritable(v) == nil { // No task runs until the version is raised.
+		err = f.readFronts(v, now, stale)
+	}
 	if err != nil {
 		f.reset()
 	}
@@ -63,30 +64,17 @@ func (f *finder) search(ctx context.Context) error {
 	if len(stale.Writes) > 0 {
 		f.repair(ctx, stale)
 	}
-	for entries := range slices.Chunk(missing, maxRepairs) {
-		// The transaction needs no preconditions. If a task has changed meanwhile, the new entry is merely stale, and a later search repairs it.
-		tx := &command.Transaction{}
-		for _, entry := range entries {
-			tx.Writes = append(tx.Writes, command.PutValue(entry, nil))
-		}
-		if !f.repair(ctx, tx) {
-			return err
-		}
-	}
-	f.sweep = swept
 	return err
 }
 
-// repair proposes tx, which corrects the index, and reports whether tx was applied.
-func (f *finder) repair(ctx context.Context, tx *command.Transaction) bool {
+// repair proposes tx, which corrects the index.
+func (f *finder) repair(ctx context.Context, tx *command.Transaction) {
 	f.reset()
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	revision, err := f.queue.ledger.Apply(ctx, tx)
-	if err != nil {
+	if _, err := f.queue.ledger.Apply(ctx, tx); err != nil {
 		f.logger.Debug("failed to repair the index of tasks; retrying", "error", err)
 	}
-	return revision != 0
 }
 
 // readFronts adds the due tasks of each known kind to the candidates. The due tasks are at the front of that kind's range in the index.

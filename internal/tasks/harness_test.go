@@ -205,10 +205,3 @@ func (s *site) entries() int {
 
 // change writes a key that is unrelated to tasks. Tests need such a write because replicated time advances only with new log entries.
 func (s *site) change() { s.log.PutBytes(s.t, state.WarehousesChangedKey(), nil) }
-
-// settle advances time beyond the period in which runners still expect writes from older binaries.
-func (s *site) settle() {
-	time.Sleep(6 * time.Minute)
-	s.change()
-	time.Sleep(2 * time.Second)
-}

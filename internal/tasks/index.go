@@ -3,8 +3,6 @@ package tasks
 import (
 	"bytes"
 	"cmp"
-	"fmt"
-	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -45,57 +43,4 @@ func moveEntry(from, to []byte) (writes []*command.Write) {
 		writes = append(writes, command.PutValue(to, nil))
 	}
 	return writes
-}
-
-// lateWrites is a grace period after a node with an older version has stopped. Transactions from that node may still be applied
-// during this period. It exceeds the deadline of any request.
-const lateWrites = 5 * time.Minute
-
-// sweep finds the tasks that have no entry in the index. Older binaries write tasks without updating the index.
-type sweep struct {
-	restore  uint64 // revision of the record of the last restore
-	revision uint64 // tasks up to this revision have been checked
-	untilMs  uint64 // replicated time after which older binaries can no longer write tasks; 0 if not known yet
-	finished bool
-}
-
-// missing returns the entries that the index lacks, and the sweep state to use after those entries are written. If it can't read a
-// record, it continues with the next record.
-func (s sweep) missing(v *state.View, nowMs uint64) (entries [][]byte, next sweep, err error) {
-	restore, _, err := v.Get(state.RestoreKey())
-	if err != nil {
-		return nil, s, err
-	}
-	if restore.Revision != s.restore {
-		s = sweep{restore: restore.Revision} // Start over, because an older version may have written the restored state.
-	}
-	if s.finished {
-		return nil, s, nil
-	}
-	next = s
-	var failed error
-	err = v.Scan(state.SpaceRange(state.SpaceTask), func(key []byte, value state.Value) bool {
-		if value.Revision <= s.revision {
-			return true
-		}
-		next.revision = max(next.revision, value.Revision)
-		task := &state.Task{}
-		if err := state.Decode(value, task); err != nil {
-			failed = fmt.Errorf("task %s: %w", idText(key[1:]), err)
-		} else if entry := dueKey(task); entry != nil {
-			// Writing an entry again does no harm, so one that can't be read counts as missing.
-			if _, ok, _ := v.Get(entry); !ok {
-				entries = append(entries, entry)
-			}
-		}
-		return true
-	})
-	if err != nil {
-		return nil, s, err
-	}
-	if v.CommandVersion >= command.TaskIndexVersion {
-		next.untilMs = cmp.Or(s.untilMs, max(v.TimeMs, nowMs)+milliseconds(lateWrites))
-		next.finished = v.TimeMs > next.untilMs
-	}
-	return entries, next, failed
 }

@@ -31,10 +31,6 @@ func TestWaitingTasksAreNotRead(t *testing.T) {
 		}
 		idle := func() { time.Sleep(time.Minute) }
 		if n := read(idle); n != 0 {
-			t.Errorf("an idle node has read %d keys after its start", n)
-		}
-		s.settle()
-		if n := read(idle); n != 0 {
 			t.Errorf("an idle node has read %d keys", n)
 		}
 		if n := read(func() { s.change(); idle() }); n == 0 || n > 3 {

@@ -222,9 +222,6 @@ func (s *Setup) attempt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.indexKeys(ctx); err != nil {
-		return err
-	}
 	return s.createWarehouse(ctx)
 }
 
@@ -327,25 +324,6 @@ func (s *Setup) createKey(ctx context.Context) error {
 		return nil
 	}
 	return s.settlePendingKey(ctx)
-}
-
-// indexKeys adds missing entries to the index that maps ids to API keys, because old versions did not write that index.
-func (s *Setup) indexKeys(ctx context.Context) error {
-	var missing []*command.Transaction
-	err := s.read(ctx, func(v *state.View) (err error) {
-		missing, err = identity.MissingNames(v)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	for _, tx := range missing {
-		// If the transaction is rejected, another node has added the entries.
-		if _, err := s.Ledger.Apply(ctx, tx); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // settlePendingKey checks whether the cluster has accepted this node's pending key as the admin key. The node may have generated that key

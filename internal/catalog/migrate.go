@@ -3,39 +3,24 @@ package catalog
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// This file keeps claims compatible with releases before command version 7. Until the upgrade is final, the removal of a table writes
-// both the table's claims and the keys that older releases read. It writes no tombstone, because older nodes would not keep a
-// tombstone up to date. After the upgrade, the leader creates the missing tombstones for the dropped tables in history.
+// A table that was dropped below command version 7 has no tombstone, and may have no claims. Separate keys record its waiting purge and its
+// added directories. This file converts such drops, and has the guards that apply until then.
 
-// leaveForOlderNodes records a dropped table's pending purge and its added folders under the keys that older releases
-// read.
-func (p *plan) leaveForOlderNodes(left *state.Dropped) error {
-	var handedOver []byte // A nonempty value lets other tables use the location.
-	if left.PurgeImplied {
-		handedOver = []byte{1}
-	}
-	for _, folder := range left.PurgeFolders {
-		p.Write(command.PutValue(state.WaitingPurgeKey(folder, left.Id), handedOver))
-	}
-	if added := addedFolders(left.GetTable()); len(added) > 0 {
-		return p.Put(state.AddedFoldersKey(left.GetTable().GetUuid()), &state.AddedFolders{Locations: added})
-	}
-	return nil
+// MigrateFolders records the directories of the tables whose records don't list them; see folders.Migration.
+func (c *Catalog) MigrateFolders(ctx context.Context) error {
+	return (&folders.Migration{Ledger: c.ledger, Files: c.files, Logger: c.opts.Logger}).Run(ctx)
 }
 
 func (p *plan) deleteWaitingKeys(left *state.Dropped) {
@@ -56,43 +41,18 @@ func addedFoldersOfOlderNodes(v *state.View, uuid string) ([]string, error) {
 	return added.Locations, nil
 }
 
-// unsharedFolders returns the directories to purge, for a purge that a node of an older release may run. Such a node would also delete
-// the files of other tables in a shared directory. So the result omits shared directories, and the purge is refused if the table's
-// location is shared.
-func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error) {
-	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
-	case err != nil:
-		return nil, err
-	case shared:
-		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid purge: another table has files in %q, the location of table %s; repeat it after the upgrade of all nodes",
-			usertext.Excerpt(rec.Location), id)
-	}
-	own, err := p.folders.Own(rec)
-	return own.Locations(), err
-}
-
-// markLent sets Purge.Lent if another table uses this table's data files, as recorded by the maintenance of an older release. If a
-// node of an older release runs the purge, the flag keeps it from deleting the data files.
-func (p *plan) markLent(work *state.Purge) error {
-	if work.HasTombstone {
-		return nil
-	}
-	maintained, _, err := p.View.TableMaintenance(work.TableId)
-	work.Lent = len(maintained.GetBorrowers()) > 0
-	return err
-}
-
 // upgradeHold returns a hold that blocks the purge of a dropped table until the table has a tombstone. It returns nil
 // if the tombstone exists.
 func upgradeHold(v *state.View, left *state.Dropped) (*deletion.Hold, error) {
 	if tombstone, _, err := readTombstone(v, left.Warehouse, left.Id); err != nil || tombstone != nil {
 		return nil, err
 	}
-	return &deletion.Hold{Code: deletion.Upgrading, Reason: "the upgrade to 0.6 is not final; upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish"}, nil
+	const reason = "the leader has not yet converted the record of the drop; if that lasts, see floeberg cluster status"
+	return &deletion.Hold{Code: deletion.Upgrading, Reason: reason}, nil
 }
 
-// unconverted returns the tombstone that convertDrops will create for a claim's table. It returns nil unless an older
-// release has dropped that table.
+// unconverted returns the tombstone that MigrateDrops will create for a claim's table. It returns nil unless that table was
+// dropped without a tombstone.
 func (p *plan) unconverted(c claims.Claim) (*state.Tombstone, error) {
 	o, err := findDropped(p.View, state.DroppedKey(c.Warehouse, state.SpaceTable, Identifier{c.Namespace, c.Name}.Path(), c.TableID))
 	if o == nil || o.dropped.HasTombstone {
@@ -101,7 +61,7 @@ func (p *plan) unconverted(c claims.Claim) (*state.Tombstone, error) {
 	return p.converted(o)
 }
 
-// converted returns the tombstone of a table that an older release has dropped.
+// converted returns the tombstone of a table that was dropped without one.
 func (p *plan) converted(o *object) (*state.Tombstone, error) {
 	tombstone, err := p.tombstoneOf(o, o.dropped)
 	waits, errWaits := claims.PurgeWaits(p.View, o.dropped)
@@ -118,38 +78,28 @@ func (p *plan) converted(o *object) (*state.Tombstone, error) {
 	return tombstone, nil
 }
 
-// convertEvery is how often the leader runs convertDrops. One run is not enough, because a drop may have been in
-// flight when the upgrade became final.
-const convertEvery = time.Minute
-
-// conversion records when the leader last ran the search in convertDrops, and which restore was the latest at that time.
-type conversion struct {
-	mu              sync.Mutex
-	timeMs, restore uint64
+// awaitsMigration reports whether a table was dropped without a tombstone, and MigrateDrops has not succeeded on this node since the last
+// restore. The record of such a drop must not expire, or the table would never get its claims and its tombstone.
+func (h *History) awaitsMigration(v *state.View, left *state.Dropped) bool {
+	if left.GetTable() == nil || left.HasTombstone {
+		return false
+	}
+	restore := h.migrated.Load()
+	return restore == nil || *restore != v.History.Continued
 }
 
-// convertDrops creates claims and tombstones for the tables that were dropped before the upgrade was final. It also
-// runs after a restore, which may bring back such tables.
-func (h *History) convertDrops(ctx context.Context) error {
-	last := &h.converted
-	last.mu.Lock()
-	defer last.mu.Unlock()
+// MigrateDrops creates the claims and the tombstones of the tables that were dropped without them. It reads this node's state, so call it
+// on the leader.
+func (h *History) MigrateDrops(ctx context.Context) error {
 	v, err := h.ledger.Local()
 	if err != nil {
 		return err
 	}
-	now, restore := h.ledger.NowMs(), v.History.Continued
-	if isRecent := now-last.timeMs < uint64(convertEvery.Milliseconds()) && restore == last.restore; isRecent || v.CommandVersion < command.ClaimsVersion {
-		v.Close()
-		return nil
-	}
-	drops, err := olderDrops(v)
+	restore := v.History.Continued
+	drops, failed := olderDrops(v)
 	v.Close()
 	for keys := range slices.Chunk(slices.Sorted(maps.Keys(drops)), 100) {
-		if err != nil {
-			break
-		}
-		_, err = h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
+		_, err := h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
 			for _, key := range keys {
 				if err := h.convertDrop(p, []byte(key), drops[key]); err != nil {
 					return err
@@ -158,15 +108,15 @@ func (h *History) convertDrops(ctx context.Context) error {
 			p.Nothing = len(p.Writes) == 0
 			return nil
 		})
+		failed = cmp.Or(failed, err) // A failed batch does not stop the later ones.
 	}
-	if err != nil {
-		return fmt.Errorf("converting the dropped tables of an older release: %w", err)
+	if failed == nil {
+		h.migrated.Store(&restore)
 	}
-	last.timeMs, last.restore = now, restore
-	return nil
+	return failed
 }
 
-// olderDrops returns the keys of the tables that an older release has dropped. The value for a key is false if the table was
+// olderDrops returns the keys of the dropped tables that have no tombstone. The value for a key is false if the table was
 // registered again after that drop, and true otherwise.
 func olderDrops(v *state.View) (map[string]bool, error) {
 	type place struct{ uuid, folder string }
