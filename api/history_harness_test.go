@@ -14,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -32,12 +31,7 @@ type lake struct {
 
 func newLake(t *testing.T, adjust ...func(*serve.Options)) *lake {
 	t.Helper()
-	return newLakeAt(t, command.NewestVersion, adjust...)
-}
-
-func newLakeAt(t *testing.T, commandVersion uint32, adjust ...func(*serve.Options)) *lake {
-	t.Helper()
-	l := &lake{tenants: newTenantsAt(t, commandVersion, adjust...), t: t}
+	l := &lake{tenants: newTenants(t, adjust...), t: t}
 	l.catalog = l.Catalog()
 	l.Log.Clock = func() uint64 { return uint64(time.Now().UnixMilli() + l.ahead.Load()) }
 	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": []string{"n"}})

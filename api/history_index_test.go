@@ -15,7 +15,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -71,18 +70,15 @@ func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
 }
 
 // Queries that use the history's index must return the same revisions as a full scan. The test first builds the index when the history already
-// has changes, as happens after a restart, after an upgrade, or on a new node.
+// has changes, as happens after a restart, or on a new node.
 func TestIndexedHistoryEqualsAFullScan(t *testing.T) {
 	t.Parallel()
-	l, r := newLakeAt(t, command.HoldsVersion), rand.New(rand.NewPCG(1, 80))
+	l, r := newLake(t), rand.New(rand.NewPCG(1, 80))
 	compared := 0
 	for round := range 9 {
 		before := l.history().NewestRevision
 		for range 50 {
 			l.change(r)
-		}
-		if round == 2 { // The upgrade from 0.5 becomes final.
-			l.Log.RaiseVersion(t)
 		}
 		if round == 4 {
 			l.reloadState()
@@ -140,7 +136,7 @@ func TestQuietConsumerKeepsItsPosition(t *testing.T) {
 
 func TestTotalsEqualAFullScan(t *testing.T) {
 	t.Parallel()
-	l, r := newLakeAt(t, command.HoldsVersion), rand.New(rand.NewPCG(2, 80))
+	l, r := newLake(t), rand.New(rand.NewPCG(2, 80))
 	totals := func() string {
 		return l.do(200, "GET", usagePath, nil).Body.String() + l.do(200, "GET", ownPath+"/maintenance", nil).Body.String()
 	}
@@ -154,8 +150,9 @@ func TestTotalsEqualAFullScan(t *testing.T) {
 		if round%3 == 0 {
 			l.do(200, "POST", ownPath+"/undo", l.undoOf("n", fmt.Sprint("r", (before+l.history().NewestRevision)/2)))
 		}
-		if round == 5 { // The upgrade from 0.5 becomes final.
-			l.Log.RaiseVersion(t)
+		if round == 5 {
+			l.do(204, "DELETE", tableAt("acme.t"), nil)
+			l.removeTombstones()
 		}
 		kept := totals()
 		l.reloadState()
@@ -165,6 +162,31 @@ func TestTotalsEqualAFullScan(t *testing.T) {
 	}
 	if len(different) < 10 {
 		t.Errorf("only %d different totals were seen", len(different))
+	}
+}
+
+// removeTombstones gives all dropped tables the stored form that has no tombstone.
+func (l *lake) removeTombstones() {
+	l.t.Helper()
+	v, err := l.Log.State()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	defer v.Close()
+	removed := 0
+	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		if e.Record.HasTombstone {
+			e.Record.HasTombstone = false
+			l.Log.Put(l.t, e.Key, e.Record)
+			l.Log.Delete(l.t, state.TombstoneKey(e.Record.Warehouse, e.Record.Id))
+			removed++
+		}
+	}
+	if removed == 0 {
+		l.t.Fatal("no table is dropped")
 	}
 }
 

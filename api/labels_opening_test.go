@@ -10,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -29,7 +28,7 @@ const (
 // newSharingFixture has the table n.t with the label share=all.
 func newSharingFixture(t *testing.T, policies string, adjust ...func(*serve.Options)) labelFixture {
 	t.Helper()
-	f := labelFixture{newLakeAt(t, command.NewestVersion, adjust...)}
+	f := labelFixture{newLake(t, adjust...)}
 	f.PutPolicies("", withoutReaders)
 	f.PutPolicies("default", policies)
 	f.build("t", "id", "email")

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
@@ -32,12 +32,7 @@ type labelFixture struct{ *lake }
 
 func newLabelFixture(t *testing.T) labelFixture {
 	t.Helper()
-	return newLabelFixtureAt(t, command.NewestVersion)
-}
-
-func newLabelFixtureAt(t *testing.T, version uint32) labelFixture {
-	t.Helper()
-	f := labelFixture{newLakeAt(t, version)}
+	f := labelFixture{newLake(t)}
 	f.PutPolicies("", policiesByLabel)
 	f.build("t", "id", "email")
 	return f
@@ -89,6 +84,13 @@ func (f labelFixture) move(status int, from, to string) {
 
 func secretField(id int, value any) client.Object {
 	return client.Object{"fields": []client.Object{{"field_id": id, "labels": client.Object{"secret": value}}}}
+}
+
+// storeSecretByFieldID labels the second column of a table or view, in the stored form that has no column names.
+func (f labelFixture) storeSecretByFieldID(name string) {
+	f.t.Helper()
+	fields := map[int32]*state.FieldLabels{2: {Labels: map[string]string{"secret": "yes"}}}
+	f.Log.Put(f.t, state.LabelsKey("default", levels("n"), name), &state.Labels{Fields: fields})
 }
 
 func (f labelFixture) readerLoads(path string) *httptest.ResponseRecorder {
@@ -156,22 +158,25 @@ var rebuilds = map[string]func(f labelFixture, columns ...string){
 
 func TestColumnsStayMaskedAfterARebuild(t *testing.T) {
 	t.Parallel()
-	label := func(f labelFixture) { f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes")) }
-	for protection, tc := range map[string]struct {
-		version uint32
-		protect func(labelFixture)
-	}{
-		"label":             {command.NewestVersion, label},
-		"label by field id": {command.NameLabelsVersion - 1, label},
-		"mask by name":      {command.NewestVersion, labelFixture.maskEmail},
+	for protection, protectAndRename := range map[string]func(labelFixture){
+		"label": func(f labelFixture) {
+			f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes"))
+			f.setColumns("t", "id", "mail")
+		},
+		"label by field id": func(f labelFixture) {
+			f.setColumns("t", "id", "mail") // It comes first, because a commit would convert the label.
+			f.storeSecretByFieldID("t")
+		},
+		"mask by name": func(f labelFixture) {
+			f.maskEmail()
+			f.setColumns("t", "id", "mail")
+		},
 	} {
 		for way, rebuild := range rebuilds {
 			t.Run(protection+", "+way, func(t *testing.T) {
 				t.Parallel()
-				f := newLabelFixtureAt(t, tc.version)
-				tc.protect(f)
-				f.setColumns("t", "id", "mail")
-				f.Log.RaiseVersion(t)
+				f := newLabelFixture(t)
+				protectAndRename(f)
 				f.wantRead("t", "masked: 2")
 				rebuild(f, "MAIL", "id")
 				f.wantRead("t", "masked: 1")
@@ -318,11 +323,15 @@ func TestLabelsOfRenamedColumns(t *testing.T) {
 
 func TestLabelsOfAReorderedView(t *testing.T) {
 	t.Parallel()
-	for _, version := range []uint32{command.NameLabelsVersion - 1, command.NewestVersion} {
-		f := newLabelFixtureAt(t, version)
+	for form, label := range map[string]func(labelFixture){
+		"column name": func(f labelFixture) {
+			f.do(204, "PATCH", "/management/v1/labels?namespace=n&view=v", secretField(2, "yes"))
+		},
+		"field id": func(f labelFixture) { f.storeSecretByFieldID("v") },
+	} {
+		f := newLabelFixture(t)
 		f.buildView("v", "id", "email")
-		f.do(204, "PATCH", "/management/v1/labels?namespace=n&view=v", secretField(2, "yes"))
-		f.Log.RaiseVersion(t)
+		label(f)
 		replaced := f.doAs("writer", 200, "POST", inN+"/views/v", commitOf(
 			client.Object{"action": "add-schema", "schema": stringColumns("email", "id")},
 			client.Object{"action": "add-view-version", "view-version": selectOf(-1, []string{"email", "id"})},
@@ -330,11 +339,11 @@ func TestLabelsOfAReorderedView(t *testing.T) {
 		loaded := f.doAs("writer", 200, "GET", inN+"/views/v", nil)
 		for _, w := range []*httptest.ResponseRecorder{replaced, loaded} {
 			if fields := apitest.Decode[struct{ Labels wire.Labels }](t, w).Labels.Fields; len(fields) != 1 || fields[0].ID != 1 {
-				t.Errorf("labels of command version %d: %v", version, fields)
+				t.Errorf("labels by %s: %v", form, fields)
 			}
 		}
 		if replaced.Header().Get("ETag") != loaded.Header().Get("ETag") {
-			t.Errorf("labels of command version %d: the ETags differ", version)
+			t.Errorf("labels by %s: the ETags differ", form)
 		}
 	}
 }

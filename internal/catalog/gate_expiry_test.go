@@ -44,7 +44,7 @@ func TestClientsExpireOnlyWhatTheSettingsAllow(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			g := newGateSite(t, "t", command.NewestVersion)
+			g := newGateSite(t, "t")
 			g.put(state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: g.root, Properties: test.warehouse})
 			_, err := g.c.UpdateNamespaceProperties(g.ctx(), g.change(), "", g.id.Namespace, nil, test.namespace)
 			g.must(err)

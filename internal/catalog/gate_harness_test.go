@@ -31,9 +31,9 @@ type gateSite struct {
 	ctx func() context.Context
 }
 
-func newGateSite(t *testing.T, name string, version uint32) *gateSite {
+func newGateSite(t *testing.T, name string) *gateSite {
 	t.Helper()
-	s := newSiteAt(t, version)
+	s := newSite(t)
 	g := &gateSite{site: s, c: s.node(), id: ident("ns", name), ctx: t.Context}
 	mustNamespace(t, g.c, "ns")
 	return g
@@ -295,10 +295,17 @@ func (g *gateSite) textIsLabelled() bool {
 	return rec.GetColumns()["text"] != nil
 }
 
-func (g *gateSite) labelModel() {
+// labelModelByFieldID creates the table "model", and stores a column's label in the form that no other table can use.
+func (g *gateSite) labelModelByFieldID() {
 	mustTable(g.t, g.c, "ns", "model")
-	_, err := g.c.ChangeLabels(g.ctx(), g.change(), "", ident("ns", "model"), false, set("pii", "yes"))
+	fields := map[int32]*state.FieldLabels{2: {Labels: map[string]string{"pii": "yes"}}}
+	g.put(state.LabelsKey("default", g.id.Namespace, "model"), &state.Labels{Fields: fields})
+}
+
+func (g *gateSite) modelIsLabelledByName() bool {
+	rec, _, err := g.state().Labels("default", g.id.Namespace, "model")
 	g.must(err)
+	return rec.GetColumns()["data"].GetLabels()["pii"] == "yes"
 }
 
 // markUnfenced makes the table look like an import whose source still accepts commits.

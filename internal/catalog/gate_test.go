@@ -29,9 +29,8 @@ type violation struct {
 	effect  func(*gateSite) bool
 	// impossible are the routes that can't break the rule. elsewhere are the excepted routes on which other code refuses.
 	impossible, elsewhere route
-	// name and version replace the defaults for the object's name and the cluster's command version.
-	name    string
-	version uint32
+	// name replaces the object's default name.
+	name string
 }
 
 const (
@@ -106,8 +105,8 @@ var tableViolations = map[string]violation{
 		impossible: byCreate, // It renames no column.
 	},
 	"protectTableName": {
-		bad: setting("a", "b"), back: []string{removing("a")}, arm: (*gateSite).labelModel, refusal: "would lack its labels",
-		name: "model__dbt_tmp", version: command.NameLabelsVersion - 1,
+		bad: setting("a", "b"), back: []string{removing("a")}, arm: (*gateSite).labelModelByFieldID, effect: (*gateSite).modelIsLabelledByName,
+		name: "model__dbt_tmp",
 	},
 }
 
@@ -138,8 +137,8 @@ var viewViolations = map[string]violation{
 		effect: (*gateSite).textIsLabelled, impossible: byCreate | byRegister, // Neither replaces a view.
 	},
 	"protectViewName": {
-		bad: setting("a", "b"), back: []string{removing("a")}, arm: (*gateSite).labelModel, refusal: "would lack its labels",
-		name: "model__dbt_tmp", version: command.NameLabelsVersion - 1,
+		bad: setting("a", "b"), back: []string{removing("a")}, arm: (*gateSite).labelModelByFieldID, effect: (*gateSite).modelIsLabelledByName,
+		name: "model__dbt_tmp",
 	},
 }
 
@@ -169,7 +168,7 @@ func tryRule(t *testing.T, check any, except route, violations map[string]violat
 		}
 		t.Run(name+"/"+routeName, func(t *testing.T) {
 			t.Parallel()
-			g := newGateSite(t, cmp.Or(v.name, "t"), cmp.Or(v.version, command.NewestVersion))
+			g := newGateSite(t, cmp.Or(v.name, "t"))
 			request := prepare(g, by, v)
 			if v.arm != nil {
 				v.arm(g)
@@ -232,7 +231,7 @@ func TestRegisterAtTheGate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			g := newGateSite(t, "t", command.NewestVersion)
+			g := newGateSite(t, "t")
 			test.before(g)
 			g.limitFormat()
 			g.restrict()
@@ -254,7 +253,7 @@ func TestRegisterAtTheGate(t *testing.T) {
 
 func TestStagedCreatePassesTheGate(t *testing.T) {
 	t.Parallel()
-	g := newGateSite(t, "t", command.NewestVersion)
+	g := newGateSite(t, "t")
 	g.limitFormat()
 	req := CreateTable{Identifier: g.id, Schema: json.RawMessage(testSchema), Properties: map[string]string{"format-version": "3"}, Stage: true}
 	_, err := g.c.CreateTable(g.ctx(), g.change(), "", req)

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -14,7 +13,7 @@ const misspelt = "floeberg.erase_within"
 
 func TestUnknownPropertyNamesTheNearest(t *testing.T) {
 	t.Parallel()
-	g := newGateSite(t, "t", command.NewestVersion)
+	g := newGateSite(t, "t")
 	g.must(g.createTable())
 	for name, advice := range map[string]string{
 		misspelt:                    `did you mean "floeberg.erase-within"?`,
@@ -36,7 +35,7 @@ func TestUnknownPropertyNamesTheNearest(t *testing.T) {
 // A stored unknown property stops no commit, even if the engine sends it again, and can be removed.
 func TestTableKeepsStoredUnknownProperty(t *testing.T) {
 	t.Parallel()
-	g := newGateSite(t, "t", command.NewestVersion)
+	g := newGateSite(t, "t")
 	_, err := g.c.RegisterTable(g.ctx(), g.change(), "", register(g.id, g.tableFile("old", setting(misspelt, "30d"))))
 	g.must(err)
 	g.must(g.commitTable(setting("a", "b") + "," + setting(misspelt, "30d")))
@@ -46,7 +45,7 @@ func TestTableKeepsStoredUnknownProperty(t *testing.T) {
 
 func TestUnknownPropertyOfNamespace(t *testing.T) {
 	t.Parallel()
-	g := newGateSite(t, "t", command.NewestVersion)
+	g := newGateSite(t, "t")
 	_, err := g.c.CreateNamespace(g.ctx(), g.change(), "", Namespace{"new"}, map[string]string{misspelt: "30d"})
 	wantKind(t, err, ledger.KindInvalid)
 

@@ -11,6 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/long"
@@ -63,15 +66,32 @@ func wideSchema(more int) string {
 	return `{"type":"struct","schema-id":0,"fields":[` + strings.Join(fields, ",") + `]}`
 }
 
-// TestAppendToAWideTable upgrades a cluster that has a table with many old schemas of many columns and a large property.
-// The next change moves these out of the table's head record, so that later appends write few bytes.
+// storeWithLargeHead stores a table again, with its schemas and properties in the head. It returns the size of the head.
+func (s *site) storeWithLargeHead(table *Table) int {
+	s.t.Helper()
+	parsed, err := iceberg.ParseTable(docOf(table))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	parts := state.PartsOf(table.ID)
+	p := &ledger.Plan{}
+	p.Write(command.DeleteKeys(parts.Start, parts.End))
+	metadata.WriteParts(p, table.ID, parsed, iceberg.Changes{Put: parsed.Parts()})
+	if _, err := s.log.Propose(s.t.Context(), &command.Transaction{Writes: p.Writes}); err != nil {
+		s.t.Fatal(err)
+	}
+	return len(parsed.Head())
+}
+
+// TestAppendToAWideTable begins with a large head that has many old schemas of many columns and a large property.
+// The next change moves these out of the head, so that later appends write few bytes.
 func TestAppendToAWideTable(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
 	for _, version := range []string{"1", "2"} {
 		t.Run("format "+version, func(t *testing.T) {
 			t.Parallel()
-			s := newSiteAt(t, command.SmallHeadsVersion-1)
+			s := newSite(t)
 			c, id := s.node(), ident("ns", "t")
 			mustNamespace(t, c, "ns")
 			_, err := c.CreateTable(t.Context(), ledger.Change{}, "", CreateTable{Identifier: id, Schema: json.RawMessage(wideSchema(0)), Properties: map[string]string{
@@ -94,8 +114,8 @@ func TestAppendToAWideTable(t *testing.T) {
 				adds = append(adds, `{"action":"add-schema","schema":`+wideSchema(i)+`}`)
 			}
 			change("[" + strings.Join(adds, ",") + `,{"action":"set-current-schema","schema-id":-1}]`)
-			before := size
-			s.log.RaiseVersion(t)
+			before := s.storeWithLargeHead(mustLoad(t, c, "ns", "t"))
+			c = s.node() // The first node has cached the table.
 			change(`[{"action":"set-properties","updates":{"a":"b"}}]`)
 			moved := size
 			sequence := int64(0)
@@ -103,7 +123,7 @@ func TestAppendToAWideTable(t *testing.T) {
 				sequence = 1
 			}
 			change("[" + s.addSnapshot(1, 0, sequence, time.Now().UnixMilli()) + `,{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":1}]`)
-			t.Logf("log of a change: %d bytes before the upgrade, %d for the first change after it, %d for an append", before, moved, size)
+			t.Logf("the large head has %d bytes; the log gets %d for the first change, and %d for an append", before, moved, size)
 			if before < 4_000_000 || moved < 4_000_000 || size > 4<<10 {
 				t.Error("the sizes are wrong")
 			}

@@ -99,6 +99,7 @@ func TestSmallHead(t *testing.T) {
 		for i := range 30 {
 			table, _ = commit(t, testEnv(testNow), table, list(addSchema(i), `{"action":"set-current-schema","schema-id":-1}`))
 		}
+		table = mustParse(t, table.Document()) // A parsed table has a large head.
 		whole := len(table.Head())
 		env := testEnv(testNow)
 		env.SmallHead = true
