@@ -13,7 +13,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -567,16 +566,4 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 	if events, _ := l.feed("admin", "default@"+at, client.Object{}); len(events) != 5 {
 		t.Errorf("after the recovery: %v", typesOf(events))
 	}
-}
-
-func TestHistoryNeedsAllMembers(t *testing.T) {
-	t.Parallel()
-	l := &lake{tenants: newTenantsAt(t, command.HistoryVersion-1), t: t}
-	l.do(204, "DELETE", tableAt("acme.t"), nil)
-	for path, method := range map[string]string{ownPath + "/dropped": "GET", "/v1/config?warehouse=default@1m": "GET", "/v1/default/events": "POST", "/management/v1/history": "GET"} {
-		l.refused(406, "upgrade", method, path, nil)
-	}
-	l.refused(406, "upgrade", "PATCH", ownPath, client.Object{"purge_delay_seconds": 1})
-	l.Log.RaiseVersion(t)
-	l.do(404, "POST", ownPath+"/undrop", undropOf("acme.t"))
 }

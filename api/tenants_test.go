@@ -24,7 +24,6 @@ import (
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/search"
@@ -106,11 +105,6 @@ func openLog(t *testing.T, sinks ...audit.Sink) *audit.Log {
 	return log
 }
 
-func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
-	t.Helper()
-	return newTenantsAt(t, command.NewestVersion, adjust...)
-}
-
 // newNode returns a node that serves a catalog on the site's state.
 func newNode(t *testing.T, s *apitest.Site, c *catalog.Catalog, adjust ...func(*serve.Options)) *tenants {
 	t.Helper()
@@ -147,9 +141,9 @@ func newNode(t *testing.T, s *apitest.Site, c *catalog.Catalog, adjust ...func(*
 	return out
 }
 
-func newTenantsAt(t *testing.T, version uint32, adjust ...func(*serve.Options)) *tenants {
+func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	t.Helper()
-	s := apitest.NewSiteAt(t, version)
+	s := apitest.NewSite(t)
 	for _, name := range warehouseOf {
 		s.Log.Put(t, state.WarehouseKey(name), &state.Warehouse{Name: name, Root: s.Root + "/" + name, PurgeDelayMs: warehouse.NoPurgeDelayMs})
 	}

@@ -71,7 +71,7 @@ func putTable(t testing.TB, s *site, name string) {
 	location := "s3://lake/wh/a/" + name
 	id := []byte((name + strings.Repeat("-", 16))[:16])
 	s.put(state.TableKey("lake", []string{"a"}, name), encode(t, &state.Table{Id: id, Location: location}))
-	table, err := iceberg.NewTable(iceberg.Env{NowMs: 1, NewUUID: uuid.NewString, SmallHead: true}, iceberg.CreateSpec{
+	table, err := iceberg.NewTable(iceberg.Env{NowMs: 1, NewUUID: uuid.NewString}, iceberg.CreateSpec{
 		Location: location, Schema: []byte(oneColumn), Properties: map[string]string{"write.data.path": "s3://lake/wh/data-of-" + name},
 	})
 	if err != nil {

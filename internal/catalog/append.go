@@ -67,29 +67,24 @@ type pendingAppend struct {
 // local reads this node's own state.
 var local = ledger.Read{Consistency: cluster.Local}
 
-// rebasable describes a table whose appends may be rebased. findRebasable decides that from this node's local state, which may be stale, so
-// Rebase.allows is checked again when the batch of appends commits.
-type rebasable struct {
-	files          snapshotFiles
-	commandVersion uint32 // the command version in use in the cluster
-}
-
-func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identifier, rebase Rebase) (rebasable, bool) {
+// findRebasable returns the files of a table whose appends may be rebased. It decides that from this node's local state, which may be stale,
+// so Rebase.allows is checked again when the batch of appends commits.
+func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identifier, rebase Rebase) (snapshotFiles, bool) {
 	v, wh, err := q.view(ctx, local, warehouse)
 	if err != nil {
-		return rebasable{}, false
+		return snapshotFiles{}, false
 	}
 	defer v.Close()
 	e, err := tables.find(v, wh.Name, id)
-	if err != nil || v.CommandVersion < command.AppendsVersion {
-		return rebasable{}, false
+	if err != nil {
+		return snapshotFiles{}, false
 	}
 	t, err := q.cache.Table(v, e.record.Id, e.revision)
 	if err != nil || !rebase.allows(t) {
-		return rebasable{}, false
+		return snapshotFiles{}, false
 	}
 	files, err := snapshotFilesOf(q.trial(v, wh), e, t)
-	return rebasable{files, v.CommandVersion}, err == nil
+	return files, err == nil
 }
 
 // commit applies req in a batch with other appends, if req is an append that may be rebased. It returns a log index that includes the
@@ -101,13 +96,10 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 		return 0, nil
 	}
 	warehouse = q.warehouseName(warehouse)
-	t, ok := q.findRebasable(ctx, warehouse, req.Identifier, req.Rebase)
-	if !ok {
+	if _, ok := q.findRebasable(ctx, warehouse, req.Identifier, req.Rebase); !ok {
 		return 0, nil
 	}
-	// If every node supports AppendReceiptsVersion, forward the append to the leader. An older leader could rebase an append that must not be
-	// rebased.
-	if !q.opts.Leads() && t.commandVersion >= command.AppendReceiptsVersion {
+	if !q.opts.Leads() {
 		index, err = q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.ProposalResult {
 			return q.askLeader(ctx, ch, warehouse, req)
 		})
@@ -129,18 +121,18 @@ func declined() *cluster.ProposalResult {
 
 // combine reads an append's manifests, then queues the append for a batch commit on this node, and waits for the result.
 func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.ProposalResult {
-	t, ok := q.findRebasable(ctx, one.warehouse, one.table, one.rebase)
+	files, ok := q.findRebasable(ctx, one.warehouse, one.table, one.rebase)
 	if !ok {
 		return declined()
 	}
 	var err error
-	if t.files.store, err = q.files.Store(ctx, one.warehouse); err == nil {
-		one.added, err = t.files.appended(ctx, one.Snapshot)
+	if files.store, err = q.files.Store(ctx, one.warehouse); err == nil {
+		one.added, err = files.appended(ctx, one.Snapshot)
 	}
 	if err != nil {
 		return declined()
 	}
-	one.version = t.files.version
+	one.version = files.version
 	one.ctx, one.done, one.change = ctx, make(chan *cluster.ProposalResult, 1), one.change.In(one.warehouse)
 	if !q.enqueue(one) {
 		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_BUSY}

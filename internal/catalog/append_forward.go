@@ -66,35 +66,6 @@ func (q *Appends) Handle(ctx context.Context, request []byte) ([]byte, error) {
 	return proto.Marshal(q.combineBody(ctx, one, in.Body))
 }
 
-// HandleJSON serves an append forwarded by a node that supports only command versions up to 2. Such nodes send JSON and
-// include no receipt.
-func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error) {
-	var in struct {
-		Warehouse string          `json:"Warehouse"`
-		Table     Identifier      `json:"Table"`
-		Change    ledger.Change   `json:"Change"`
-		Body      json.RawMessage `json:"Body"`
-	}
-	if err := json.Unmarshal(request, &in); err != nil {
-		return nil, err
-	}
-	ctx, end := q.opts.WhileStoreUsable(ctx, in.Warehouse)
-	defer end()
-	result := q.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)
-	// If the response has neither an index nor a refusal, the forwarding node commits the append itself.
-	out := struct {
-		Index   uint64        `json:"Index"`
-		Refusal *ledger.Error `json:"Refusal"`
-	}{Index: result.GetIndex()}
-	switch result.GetStatus() {
-	case cluster.ProposalResult_STATUS_BUSY:
-		out.Refusal = ledger.Refuse(ledger.KindBusy, "Too many appends to the same table are waiting; try again")
-	case cluster.ProposalResult_STATUS_UNKNOWN:
-		out.Refusal = ledger.Refuse(ledger.KindCommitUnknown, "The change was proposed and its outcome is unknown")
-	}
-	return json.Marshal(out)
-}
-
 // combineBody parses an append from a commit's JSON body, queues it for a batch commit, and waits for the result.
 func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.ProposalResult {
 	if ctx.Err() != nil {

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"sync"
 	"testing"
@@ -288,36 +287,4 @@ func TestAppendAfterItsDeadline(t *testing.T) {
 	_, err := c.CommitTable(t.Context(), ledger.Change{}, "", a.onto(a.seen(c), 1))
 	wantKind(t, err, ledger.KindCommitUnknown)
 	a.check(c)
-}
-
-// During an upgrade, a node rebases its appends itself, because the leader may run an older binary. As the leader, it
-// accepts the appends that older nodes forward.
-func TestAppendsDuringUpgrade(t *testing.T) {
-	t.Parallel()
-	s := newSiteAt(t, command.AppendReceiptsVersion-1)
-	c := s.node(func(o *Options) {
-		o.Leads = never
-		o.AskLeader = func(context.Context, []byte) ([]byte, error) {
-			t.Error("the leader was asked")
-			return nil, cluster.ErrUnavailable
-		}
-	})
-	mustNamespace(t, c, "ns")
-	a := s.appendable(c, 2, "t")
-	empty := a.seen(c)
-	a.append(c, empty, 1)
-	a.append(c, empty, 2)
-	for i, want := range []bool{true, false} {
-		body := marked(t, a.onto(empty, int64(3+i)), `"published-wap-id":"a"`).Body
-		raw, err := c.Appends.HandleJSON(t.Context(), fmt.Appendf(nil, `{"Warehouse":"default","Table":{"Namespace":["ns"],"Name":"t"},
-			"Change":{"Principal":"p","Key":"k%d","Guards":[{"Key":"YQ==","Revision":0}],"Fingerprint":"YQ=="},"Body":%s}`, i, body))
-		var response struct {
-			Index   uint64
-			Refusal any
-		}
-		if err != nil || json.Unmarshal(raw, &response) != nil || response.Index != 0 != want || response.Refusal != nil {
-			t.Errorf("append %d of an old node: %s, %v", i, raw, err)
-		}
-	}
-	a.check(c, 1, 2, 3)
 }

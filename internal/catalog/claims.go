@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -13,9 +12,6 @@ import (
 // maxClaimColumns limits the columns that a claim lists. A claim records that a table has files in a directory that the table does not own. If
 // a table has more columns, its claim lists none. Every mask and filter on the table's name is then assumed to apply.
 const maxClaimColumns = 2000
-
-// keepsTombstones reports whether all members of the cluster keep tombstones for tables that have left the catalog.
-func (p *plan) keepsTombstones() bool { return p.View.CommandVersion >= command.ClaimsVersion }
 
 // allFolders returns the location and the other folders of a table.
 func allFolders(rec *state.Table) []*state.Folder {

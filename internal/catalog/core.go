@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/base/parallel"
@@ -95,9 +94,7 @@ func (c *core) warehouse(v *state.View, name string) (*WarehouseInfo, error) {
 	return &WarehouseInfo{
 		Warehouse: folders.Warehouse{Name: rec.Name, Root: rec.Root, AllowedRoots: rec.AllowedRoots},
 		Defaults:  rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
-		// Offer server-side planning only if all nodes support it. During an upgrade, a client's next request may reach a node that can't plan
-		// scans.
-		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
+		ServerPlanning: rec.GetClients().GetServerPlanning(),
 		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), Properties: rec.GetProperties(),
 		PurgeDelayMs: uint64(purgeDelay.Milliseconds()), PurgeDelayIsDefault: isDefault,
 		Maintenance: cmp.Or(rec.GetMaintenance(), "off"), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,

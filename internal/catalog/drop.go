@@ -9,9 +9,6 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// keepsHistory reports whether all members of the cluster keep history and the records of dropped objects.
-func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.HistoryVersion }
-
 // drop plans the drop of a table or view for which the client has not requested a purge. The parameter unregisters is true if the table moves
 // to another catalog.
 func (p *plan) drop(o *object, unregisters bool) error {
@@ -61,9 +58,6 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 			return err
 		}
 	}
-	if !p.keepsHistory() {
-		return nil
-	}
 	if o.dropped != nil { // The event charges the deleted metadata to the history of its warehouse.
 		p.Event(&state.Event{Kind: "dropped.end", Warehouse: o.dropped.Warehouse})
 	}
@@ -75,9 +69,6 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 
 // keepForMaxAge records a dropped object, so that the object can be undropped for as long as history is retained.
 func (p *plan) keepForMaxAge(o *object, files purgeOptions) error {
-	if !p.keepsHistory() {
-		return p.erase(o, false)
-	}
 	limits, _, err := HistoryLimits(p.View)
 	if err != nil {
 		return err
@@ -110,7 +101,7 @@ func (p *plan) droppedRecord(o *object, forMs uint64, files purgeOptions) (_ *st
 	switch o.kind {
 	case TableObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
-		rec.HasTombstone = p.keepsTombstones()
+		rec.HasTombstone = true
 		rec.KeepsData, err = p.inheritsKeptData(o)
 	case ViewObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_View{View: o.asView().record}

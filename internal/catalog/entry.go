@@ -260,12 +260,12 @@ func (p *plan) settle(o *object, name Identifier, mode liftMode) error {
 	if err := p.labelsAndMasks.takeName(o, name, mode); err != nil {
 		return err
 	}
-	if p.keepsHistory() && !slices.Equal(o.path, name.Path()) {
+	if !slices.Equal(o.path, name.Path()) {
 		if err := p.Put(state.LastNameKey(o.record.GetId()), &state.LastName{Namespace: name.Namespace, Name: name.Name}); err != nil {
 			return err
 		}
 	}
-	if o.kind == TableObject && p.keepsHistory() {
+	if o.kind == TableObject {
 		if err := p.markStored(name, o.record.GetId(), o.revision); err != nil {
 			return err
 		}

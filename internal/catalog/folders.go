@@ -158,9 +158,6 @@ func (p *plan) recordOutside(tableID []byte, directory string) error {
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	if p.View.CommandVersion < command.HoldsVersion {
-		return nil
-	}
 	rec.OutsideFile = cmp.Or(rec.OutsideFile, directory)
 	p.Require(command.KeyUnchanged(state.MaintenanceKey(tableID), revision))
 	return p.Put(state.MaintenanceKey(tableID), rec)

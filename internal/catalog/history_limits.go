@@ -62,11 +62,10 @@ func (t *trimming) oldest() ([]*command.Transaction, error) {
 	if err := t.v.Scan(state.SpaceRange(state.SpaceWarehouse), func([]byte, state.Value) bool { warehouses++; return warehouses < 2 }); err != nil {
 		return nil, err
 	}
-	protects := warehouses > 1 && t.v.CommandVersion >= command.ShortenVersion
 	tx, left, read := &command.Transaction{}, t.v.History.Bytes, 0
 	var lastMs uint64
 	err := t.v.Timeline(0, func(e *state.TimelineEntry) bool {
-		protected := protects && t.isYoung(e.TimeMs, uint64(protectedAge.Milliseconds()))
+		protected := warehouses > 1 && t.isYoung(e.TimeMs, uint64(protectedAge.Milliseconds()))
 		if (left <= t.limits.MaxBytes || protected) && t.isYoung(e.TimeMs, t.limits.MaxAgeMs) {
 			return false
 		}

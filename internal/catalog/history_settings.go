@@ -51,7 +51,7 @@ func (h *History) Status(ctx context.Context, read ledger.Read) (*HistoryStatus,
 		return nil, err
 	}
 	defer v.Close()
-	if err := ledger.RequireHistory(v); err != nil {
+	if err := requireHistory(v); err != nil {
 		return nil, err
 	}
 	limits, _, err := HistoryLimits(v)
@@ -102,9 +102,6 @@ type SetHistory struct {
 // dropped don't change.
 func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistory) (uint64, error) {
 	res, err := h.ledger.Transact(ctx, ch.On(state.HistorySettingsKey()), func(_ context.Context, p *ledger.Plan) error {
-		if err := ledger.RequireHistory(p.View); err != nil {
-			return err
-		}
 		rec, revision, err := p.View.HistorySettings()
 		if err != nil {
 			return ledger.Unreadable(err)
@@ -174,7 +171,7 @@ func (h *History) forgetThrough(ctx context.Context, before PointInTime) (uint64
 		return 0, err
 	}
 	defer v.Close()
-	if err := ledger.RequireHistory(v); err != nil || before == "" {
+	if err := ledger.RequireWritable(v); err != nil || before == "" {
 		return v.Revision, err
 	}
 	revision, err := before.revision(v, h.ledger.NowMs())

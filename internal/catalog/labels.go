@@ -121,10 +121,6 @@ func vacantLabels(v *state.View, warehouse string, id Identifier) (*state.Labels
 
 func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, warehouse string, id Identifier, change LabelsChange) (uint64, error) {
 	res, err := k.change(ctx, c, ch, warehouse, id, "label", func(_ context.Context, p *plan) error {
-		if p.View.CommandVersion < command.LabelsVersion {
-			return ledger.Refuse(ledger.KindUnavailable, "Labels need this release on all nodes: upgrade the others (floeberg cluster status names them), "+
-				"and with --upgrade manual run floeberg cluster upgrade finish; nothing was changed")
-		}
 		kept, err := vacantLabels(p.View, p.wh.Name, id)
 		if err != nil {
 			return err
@@ -164,10 +160,8 @@ func (lm *labelsAndMasks) changeLabels(id Identifier, change LabelsChange, readS
 		if err != nil {
 			return err
 		}
-		if lm.labelsStayWithNames() {
-			rec = withColumnNames(rec, schemas, schemas)
-		}
-		if err := lm.changeColumnLabels(rec, change, schemas); err != nil {
+		rec = withColumnNames(rec, schemas, schemas)
+		if err := changeColumnLabels(rec, change, schemas); err != nil {
 			return err
 		}
 	}
@@ -184,18 +178,12 @@ func (lm *labelsAndMasks) changeLabels(id Identifier, change LabelsChange, readS
 
 // changeColumnLabels applies the column labels of a change to rec. Each column that gets a label must be in the current
 // schema.
-func (lm *labelsAndMasks) changeColumnLabels(rec *state.Labels, change LabelsChange, schemas *types.SchemaHistory) error {
+func changeColumnLabels(rec *state.Labels, change LabelsChange, schemas *types.SchemaHistory) error {
 	for _, id := range slices.Sorted(maps.Keys(change.Fields)) {
-		var err error
-		switch changed := change.Fields[id]; {
-		case setsLabel(changed) && schemas.CurrentPathOf(int(id)) == "":
-			err = ledger.Refuse(ledger.KindInvalid, "Invalid labels: there is no column with field id %d", id)
-		case lm.labelsStayWithNames():
-			err = changeField(rec, schemas, int(id), changed)
-		default:
-			err = changeColumn(rec.Fields, id, changed)
+		if setsLabel(change.Fields[id]) && schemas.CurrentPathOf(int(id)) == "" {
+			return ledger.Refuse(ledger.KindInvalid, "Invalid labels: there is no column with field id %d", id)
 		}
-		if err != nil {
+		if err := changeField(rec, schemas, int(id), change.Fields[id]); err != nil {
 			return err
 		}
 	}
@@ -247,7 +235,7 @@ func outdatedLabels(labels map[string]string, change map[string]*string) map[str
 }
 
 // changeColumn changes the labels of one column, and deletes the column's entry when its last label is removed.
-func changeColumn[K comparable](columns map[K]*state.FieldLabels, column K, change map[string]*string) error {
+func changeColumn(columns map[string]*state.FieldLabels, column string, change map[string]*string) error {
 	labels, err := merge(columns[column].GetLabels(), change)
 	if err != nil {
 		return err

@@ -71,9 +71,6 @@ func (lm *labelsAndMasks) byColumnNames(rec *state.Labels, o *object) (*state.La
 // recordColumnNames stores the labels and masks of a table or view by column name. The labels and masks must also apply to a later table or
 // view with the same name. The later object lacks the old field ids and schemas, so only column names can identify its columns.
 func (lm *labelsAndMasks) recordColumnNames(o *object) error {
-	if !lm.labelsStayWithNames() {
-		return nil
-	}
 	labels, err := lm.labelsAt(o.path.Identifier())
 	if err != nil {
 		return err
@@ -91,9 +88,6 @@ func (lm *labelsAndMasks) recordColumnNames(o *object) error {
 // followColumns copies the labels of renamed columns to the columns' new names, so that the old schemas can be removed. The parameters base
 // and next are the table or view before and after a change. Both must use the same field ids.
 func (lm *labelsAndMasks) followColumns(id Identifier, base, next hasSchemaHistory) error {
-	if !lm.labelsStayWithNames() {
-		return nil
-	}
 	labels, err := lm.labelsAt(id)
 	if err != nil || !labels.record.HasColumns() {
 		return err

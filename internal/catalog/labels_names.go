@@ -24,12 +24,6 @@ type plannedLabels struct {
 	written  bool
 }
 
-// labelsStayWithNames reports whether all cluster members support two features: a name keeps its labels after its table or view is
-// gone, and labels that are stored by column path are enforced.
-func (lm *labelsAndMasks) labelsStayWithNames() bool {
-	return lm.plan.View.CommandVersion >= command.NameLabelsVersion
-}
-
 // labelsAt returns the labels of a name, and requires that no other transaction changes them.
 func (lm *labelsAndMasks) labelsAt(id Identifier) (*plannedLabels, error) {
 	key := state.LabelsKey(lm.warehouse, id.Namespace, id.Name)
@@ -63,11 +57,10 @@ func (lm *labelsAndMasks) putLabels(labels *plannedLabels, rec *state.Labels) er
 }
 
 // leaveName updates the labels of a name whose table or view is dropped or renamed. Normally the name keeps its labels and masks,
-// stored by column name. But the labels are deleted if the name is one of dbt's temporary names, or if labelsStayWithNames is still
-// false during an upgrade.
+// stored by column name. But the labels are deleted if the name is one of dbt's temporary names.
 func (lm *labelsAndMasks) leaveName(o *object) error {
 	id := o.path.Identifier()
-	if lm.labelsStayWithNames() && state.DbtModel(id.Name) == "" {
+	if state.DbtModel(id.Name) == "" {
 		return lm.recordColumnNames(o)
 	}
 	labels, err := lm.labelsAt(id)
@@ -105,26 +98,9 @@ func (lm *labelsAndMasks) protectTemporaryName(id Identifier) error {
 		if o == nil || lm.vacated[string(o.key)] {
 			continue
 		}
-		if !lm.labelsStayWithNames() {
-			return lm.checkBuildBeforeUpgrade(o)
-		}
 		return lm.recordColumnNames(o)
 	}
 	return nil
-}
-
-// checkBuildBeforeUpgrade refuses a dbt build of a labelled model if policies use labels. Until the upgrade is final,
-// the new build would lose the labels.
-func (lm *labelsAndMasks) checkBuildBeforeUpgrade(model *object) error {
-	if model.labels.IsEmpty() {
-		return nil
-	}
-	used, err := lm.may.PoliciesUseLabels(lm.plan.View, lm.warehouse)
-	if err != nil || !used {
-		return err
-	}
-	return ledger.Refuse(ledger.KindInvalid, "dbt's new build of %s would lack its labels, because the upgrade is not final. "+
-		"Upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish", model.path)
 }
 
 // bringLabels merges the labels that a table or view brings along into the labels of its new name.
@@ -139,9 +115,6 @@ func (lm *labelsAndMasks) bringLabels(move ledger.LabelMove) error {
 	present, err := lm.labelsAt(to)
 	if err != nil {
 		return err
-	}
-	if !lm.labelsStayWithNames() {
-		return lm.putLabels(present, move.Arriving)
 	}
 	if err := lm.may.RequireLabelMove(lm.plan.View, move); err != nil {
 		return err
@@ -163,10 +136,7 @@ func (lm *labelsAndMasks) labelMove(o *object, to Identifier) (ledger.LabelMove,
 	move := ledger.LabelMove{
 		Warehouse: lm.warehouse, View: o.kind == ViewObject, From: o.path, To: to.Path(),
 		SameModel: o.dropped == nil && sameModel(o.path.Identifier(), to),
-		Before:    o.labels, Arriving: o.labels, Present: present.record,
-	}
-	if !lm.labelsStayWithNames() {
-		return move, nil
+		Present:   present.record,
 	}
 	inherited, err := lm.inheritedLabels(o, to)
 	if err != nil {

@@ -12,20 +12,6 @@ func set(key, value string) LabelsChange {
 	return LabelsChange{Object: map[string]*string{key: &value}}
 }
 
-// Labels can't be set until the upgrade is final, because a node of the previous release would lose the labels when it renames a table.
-func TestLabelsWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	s := newSiteAt(t, command.LabelsVersion-1)
-	c := s.node()
-	s.tables(t, c, "t")
-	_, err := c.ChangeLabels(t.Context(), ledger.Change{}, "", ident("ns", "t"), false, set("pii", "yes"))
-	wantKind(t, err, ledger.KindUnavailable)
-	s.log.RaiseVersion(t)
-	if _, err := c.ChangeLabels(t.Context(), ledger.Change{}, "", ident("ns", "t"), false, set("pii", "yes")); err != nil {
-		t.Error(err)
-	}
-}
-
 // No label is lost if several nodes set labels while the table is changed and renamed.
 func TestLabelsAmongOtherChanges(t *testing.T) {
 	t.Parallel()

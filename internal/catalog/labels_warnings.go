@@ -45,9 +45,6 @@ func (lm *labelsAndMasks) labelsCovering(name Identifier) (*state.Labels, error)
 
 // labelWarnings compares the labels that only open access: those that an object has had, and those of its new name.
 func (lm *labelsAndMasks) labelWarnings(had *state.Labels, to Identifier) ([]string, error) {
-	if !lm.labelsStayWithNames() {
-		return nil, nil
-	}
 	ofName, err := lm.labelsAt(to)
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ const MaintenancePrincipal = "maintenance"
 // isMaintained reports whether maintenance is scheduled for a table. It also returns true if the table's setting is invalid, or if
 // maintenance is off but the table has an erasure deadline. The maintenance runs can then report the problem.
 func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
-	if !p.keepsHistory() || t.NextSnapshotOrdinal() == 0 {
+	if t.NextSnapshotOrdinal() == 0 {
 		return false, nil
 	}
 	c, err := p.chain(namespace, t)
@@ -53,7 +53,7 @@ func (p *plan) markStored(name Identifier, tableID []byte, revision uint64) erro
 func (p *plan) sweepIfChanged(before, after *state.Namespace) {
 	set, removed := iceberg.ChangedProperties(before.Properties, after.Properties)
 	changed := slices.ContainsFunc(append(set, removed...), inherit.Applies) || !slices.Equal(before.Inherited, after.Inherited)
-	if changed && p.keepsHistory() {
+	if changed {
 		p.Write(command.PutValue(state.MaintenanceSweepKey(p.wh.Name), nil))
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
@@ -16,7 +15,7 @@ import (
 // chain returns the levels from which a table gets its properties: the warehouse, the enclosing namespaces, and the table t itself. t may be
 // nil.
 func (p *plan) chain(namespace Namespace, t *iceberg.Table) (inherit.Chain, error) {
-	c := inherit.Chain{Warehouse: p.wh.Properties, Table: t, Mixed: p.View.CommandVersion < command.HoldsVersion}
+	c := inherit.Chain{Warehouse: p.wh.Properties, Table: t}
 	if p.namespaces == nil {
 		p.namespaces = map[string]*state.Namespace{}
 	}
@@ -63,13 +62,9 @@ func (p *plan) passDown(rec *state.Namespace, before, updates map[string]string)
 		if name == iceberg.PropRetainRows || name == iceberg.PropRetainBy {
 			return ledger.Refuse(ledger.KindInvalid, "Tables don't inherit %s, because a rename could then delete rows; set it on each table", name)
 		}
-		if !inherit.IsNew(name) || slices.Contains(rec.Inherited, name) {
-			continue
+		if inherit.IsNew(name) && !slices.Contains(rec.Inherited, name) {
+			rec.Inherited = append(rec.Inherited, name)
 		}
-		if err := ledger.RequireRelease(p.View, command.HoldsVersion, "The property "+name+" on a namespace"); err != nil {
-			return err
-		}
-		rec.Inherited = append(rec.Inherited, name)
 	}
 	c, err := p.chain(rec.Path[:len(rec.Path)-1], nil)
 	if err != nil {

@@ -26,11 +26,6 @@ const dropSearchTimeout, searchTimeout = 5 * time.Second, 2 * time.Minute
 // dropWithPurge plans the drop of a table, and the purge of its files after delayMs. If the purge can begin at once, the plan stores no record
 // of the drop.
 func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, force bool) error {
-	if delayMs > 0 { // Only the record of a dropped table can postpone its purge.
-		if err := ledger.RequireRelease(p.View, command.HistoryVersion, "A drop with a purge delay"); err != nil {
-			return err
-		}
-	}
 	if err := p.dropName(o, true); err != nil {
 		return err
 	}
@@ -40,16 +35,12 @@ func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, for
 	}
 	ctx, cancel := context.WithTimeout(ctx, dropSearchTimeout)
 	defer cancel()
-	switch hold, err := p.checkPurge(ctx, o, delayMs == 0, force); {
-	case delayMs == 0 && hold == nil && err == nil:
+	hold, err := p.checkPurge(ctx, o, delayMs == 0, force)
+	if delayMs == 0 && hold == nil && err == nil {
 		return p.purgeAtOnce(o, own, force)
-	case hold != nil && p.View.CommandVersion < command.HoldsVersion: // An older leader would ignore the hold.
-		return refuseHeld(o, hold)
-	case !p.keepsHistory(): // Without history, a purge can't be postponed until the store is back.
-		return err
-	default:
-		return p.keepDropped(o, delayMs, purgeOptions{purged: own, hold: hold})
 	}
+	// If the check has failed, the leader repeats it when the purge is due.
+	return p.keepDropped(o, delayMs, purgeOptions{purged: own, hold: hold})
 }
 
 func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
@@ -123,9 +114,6 @@ func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse strin
 // purgeDropped begins the purge of a dropped table, even if only the table's tombstone remains. If a hold blocks the purge, purgeDropped does
 // not begin the purge, and returns the hold.
 func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, force bool) (*deletion.Hold, error) {
-	if err := ledger.RequireRelease(p.View, command.ClaimsVersion, "The purge of a dropped table"); err != nil {
-		return nil, err
-	}
 	directories, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
 	if err != nil {
 		return nil, err
@@ -181,7 +169,7 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 	left, rec := tombstone.Dropped, tombstone.Dropped.GetTable()
 	id := Path(left.Path).Identifier()
 	work := &state.Purge{
-		TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: directories[1:], HasTombstone: p.keepsTombstones(),
+		TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: directories[1:], HasTombstone: true,
 		KeepsData: left.KeepsData || tombstone.Sharing == state.Sharing_SHARING_GC_DISABLED, Implied: left.PurgeImplied, Forced: force,
 	}
 	task := &state.Task{Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name, Work: &state.Task_Purge{Purge: work}}
@@ -191,9 +179,6 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 	// These records keep tables from being registered in the directories. ReleasePurge removes the records when the task ends.
 	for _, directory := range directories {
 		p.Write(command.PutValue(state.PurgeKey(directory, task.Id), nil))
-	}
-	if !work.HasTombstone {
-		return nil
 	}
 	tombstone.TaskId, tombstone.External, left.PurgeFolders, rec.Imported = task.Id, false, nil, new(false)
 	return p.Put(state.TombstoneKey(p.wh.Name, rec.Id), tombstone)
@@ -219,7 +204,7 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	if err != nil || (work.HasTombstone && !bytes.Equal(tombstone.GetTaskId(), task.Id)) {
 		return err
 	}
-	if result.RetryMs != 0 && tombstone == nil { // An older release has begun the purge, so no task follows, and the claims stay.
+	if result.RetryMs != 0 && tombstone == nil { // A purge without a tombstone gets no further task, and its claims stay.
 		return nil
 	}
 	if result.RetryMs == 0 {

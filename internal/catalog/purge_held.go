@@ -41,7 +41,7 @@ func recordedHold(v *state.View, o *object) (*deletion.Hold, error) {
 	if code, reason, ok := strings.Cut(string(entry.Data), ": "); ok && !strings.Contains(code, " ") {
 		return &deletion.Hold{Code: deletion.Code(code), Reason: reason}, nil
 	}
-	return &deletion.Hold{Code: deletion.OtherCatalog, Reason: string(entry.Data)}, nil // Release 0.5 stored only the reason.
+	return &deletion.Hold{Code: deletion.OtherCatalog, Reason: string(entry.Data)}, nil // The entry has a reason without a code.
 }
 
 // purgeHold returns the known hold on a dropped object's purge, and the time at which the object's record expires. A hold with

@@ -54,15 +54,13 @@ func purgeExemption(rec *state.Table, c inherit.Chain) string {
 	case rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED:
 		return "the table was registered or imported"
 	case rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED:
-		return "the table is from a release without maintenance"
+		return "the table's origin is unknown"
 	case maintenance.Origin != inherit.FromDefault && strings.EqualFold(strings.TrimSpace(maintenance.Value), "off"):
 		return PropMaintenance + " is off"
 	case !c.Get(inherit.GCEnabled).IsTrue():
 		return inherit.GCEnabled + " is not true"
 	case hasNameMapping(c.Table):
 		return sharingReasons[state.Sharing_SHARING_NAME_MAPPING]
-	case c.Mixed:
-		return "the upgrade to 0.5 is not final"
 	}
 	return ""
 }

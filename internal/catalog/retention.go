@@ -3,10 +3,8 @@ package catalog
 import (
 	"context"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // checkRetentionChange lets only an owner change a table's row retention.
@@ -41,9 +39,6 @@ func (p *plan) importsRetention(d *draft) (bool, error) {
 func (p *plan) checkRetentionValues(_ context.Context, d *draft) error {
 	if !d.table.HasRetention() || !iceberg.ChangesRetention(d.base, d.table) {
 		return nil
-	}
-	if err := ledger.RequireRelease(p.View, command.RetentionVersion, "The property "+iceberg.PropRetainRows); err != nil {
-		return err
 	}
 	return metadata.Refusal(d.table.CheckRetention())
 }

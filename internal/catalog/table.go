@@ -234,7 +234,7 @@ func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error
 	if err := p.leave(o, rec, unregisters); err != nil {
 		return err
 	}
-	return p.erase(o, p.keepsTombstones())
+	return p.erase(o, true)
 }
 
 // tableIdempotencyRecord returns the idempotency record for a response with this version of a table.

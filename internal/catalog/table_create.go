@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -132,16 +131,11 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 	return &draft{id: id, route: byCreate, event: "table.create", table: t, changes: iceberg.Changes{Put: t.Parts()}, before: -1, record: rec}, nil
 }
 
-// env returns the environment of a metadata change: time, UUIDs, file location and the format of the head.
+// env returns the environment of a metadata change: time, UUIDs and file location.
 func (p *plan) env(metadataLocation string) iceberg.Env {
 	// After a large clock jump, it is unknown whether the nodes' clocks or the replicated time are correct. So pass
 	// the earlier time as NowMs, and the later one as LatestMs.
 	now := p.nowMs()
 	clocks := p.core.ledger.ClocksMs(now)
-	return iceberg.Env{
-		NowMs: int64(min(now, clocks)), LatestMs: int64(max(now, clocks)), NewUUID: p.newUUID, MetadataLocation: metadataLocation, SmallHead: p.smallHeads(),
-	}
+	return iceberg.Env{NowMs: int64(min(now, clocks)), LatestMs: int64(max(now, clocks)), NewUUID: p.newUUID, MetadataLocation: metadataLocation}
 }
-
-// smallHeads reports whether all members of the cluster can read the format that iceberg.Table.WithSmallHead produces.
-func (p *plan) smallHeads() bool { return p.View.CommandVersion >= command.SmallHeadsVersion }

@@ -270,9 +270,7 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 	if err != nil {
 		return err
 	}
-	if p.smallHeads() {
-		r.table = r.table.WithSmallHead()
-	}
+	r.table = r.table.WithSmallHead()
 	r.doc = r.table.Pieces(false)
 	return nil
 }

@@ -489,19 +489,3 @@ func TestNewFilesStayOutOfOtherTables(t *testing.T) {
 	})
 	wantKind(t, err, ledger.KindAlreadyExists)
 }
-
-// Clients plan their own scans until all nodes support server-side planning.
-func TestServerPlanningDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	s := newSiteAt(t, command.ScanPlanningVersion-1)
-	s.log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.root, Clients: &state.WarehouseClients{ServerPlanning: true}})
-	for _, upgrading := range []bool{true, false} {
-		if !upgrading {
-			s.log.RaiseVersion(t)
-		}
-		wh, err := s.node().Warehouse(t.Context(), ledger.Read{}, "default")
-		if err != nil || wh.ServerPlanning == upgrading {
-			t.Errorf("upgrading %v: %+v %v", upgrading, wh, err)
-		}
-	}
-}

@@ -102,9 +102,7 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	if err := p.wh.ConfineAll(named); err != nil {
 		return err
 	}
-	if p.smallHeads() {
-		file = file.WithSmallHead()
-	}
+	file = file.WithSmallHead()
 	p.IdempotencyRecord = tableIdempotencyRecord(e.record)
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	// The stored metadata may be damaged, so only the record says which paths the table had.

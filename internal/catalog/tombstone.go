@@ -104,10 +104,10 @@ func hasNameMapping(t *iceberg.Table) bool {
 // names it.
 var sharingReasons = map[state.Sharing]string{
 	state.Sharing_SHARING_GC_DISABLED:  inherit.GCEnabled + " is not true",
-	state.Sharing_SHARING_REGISTERED:   "the table was registered, or is from a release without maintenance",
+	state.Sharing_SHARING_REGISTERED:   "the table was registered, or its origin is unknown",
 	state.Sharing_SHARING_NAME_MAPPING: "the table has a name mapping, so it has taken in files that others may need",
 	state.Sharing_SHARING_UNKNOWN:      "the table's metadata is damaged",
-	state.Sharing_SHARING_OLDER_DROP:   "the table was dropped before the upgrade to 0.6, so it may have been unregistered",
+	state.Sharing_SHARING_OLDER_DROP:   "the record of the drop does not say whether the table was unregistered",
 }
 
 // cancelPurge cancels the pending purge of a dropped object when the record of the drop expires. It reports whether the object has a

@@ -144,8 +144,7 @@ func (f *tableFinder) addChanged() (isComplete bool, _ error) {
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
-	hasHistory := f.view.CommandVersion >= command.HistoryVersion
-	if !hasHistory || f.since == 0 || f.since < max(in.History.Oldest, in.History.Continued) {
+	if !hasHistory(f.view) || f.since == 0 || f.since < max(in.History.Oldest, in.History.Continued) {
 		return false, nil
 	}
 	var failed error

@@ -6,7 +6,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -193,14 +192,10 @@ func (f *finder) whyGone(t *trail) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	const advice = "; if its files exist, use floeberg table register"
-	switch {
-	case f.v.CommandVersion < command.ClaimsVersion: // The cluster keeps no tombstones yet.
-		return "It was purged, unregistered or replaced by a register, or dropped too long ago" + advice, nil
-	case tombstone == nil || len(tombstone.TaskId) > 0:
+	if tombstone == nil || len(tombstone.TaskId) > 0 {
 		return "It was purged, or replaced by a register", nil
 	}
-	return "It was unregistered or replaced by a register, or dropped too long ago" + advice, nil
+	return "It was unregistered or replaced by a register, or dropped too long ago; if its files exist, use floeberg table register", nil
 }
 
 // hiddenStep handles an object whose past version the caller may not see. It returns a step that only reports this

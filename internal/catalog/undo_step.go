@@ -20,9 +20,8 @@ type UndoStep struct {
 	ObjectVersion
 	// Reverts is true if the step changes the object's metadata or properties.
 	Reverts bool
-	// ChangesInherited is true if the step changes a namespace property that tables inherit. If tables already inherited a property in release
-	// 0.4, the property does not count (see inherit.IsNew). The other properties can cause the deletion of the tables' files, so the step also
-	// needs authz.OpChangeInherited.
+	// ChangesInherited is true if the step changes a namespace property for which inherit.IsNew is true. Such a property can cause the deletion
+	// of the tables' files, so the step also needs authz.OpChangeInherited.
 	ChangesInherited bool
 	// ChangesRetention is true if the step changes a table's row retention.
 	ChangesRetention bool

@@ -95,7 +95,7 @@ func (t *trail) addAuthor(v *state.View, c *Change, asked bool) error {
 	if c.event.Maintenance {
 		return nil
 	}
-	if c.Principal == MaintenancePrincipal { // Older releases don't set event.Maintenance.
+	if c.Principal == MaintenancePrincipal { // Some stored events lack event.Maintenance.
 		maintains, err := c.onlyMaintains(v)
 		if !maintains {
 			t.last, t.authored = c.Revision, true

@@ -29,7 +29,7 @@ func UnreadableTables(v *state.View, warehouse string) (tables []*Unsearched, _ 
 		return nil, err
 	}
 	isComplete, err := f.findByName()
-	if err == nil && !isComplete { // An older release has stored no name.
+	if err == nil && !isComplete { // A failure in the legacy form lacks the table's name.
 		err = f.scan(math.MaxUint64)
 	}
 	if err != nil {
@@ -48,7 +48,7 @@ func UnreadableTables(v *state.View, warehouse string) (tables []*Unsearched, _ 
 }
 
 // HoldsAllWarehouses reports whether an unreadable table has a name mapping, which add_files sets. It returns true if that is unknown,
-// or if release 0.7 has recorded the failure.
+// or if the failure is stored in the legacy form.
 func HoldsAllWarehouses(v *state.View, warehouse string, t *Unsearched) bool {
 	if t.Failure.GetLegacy() {
 		return true
@@ -104,10 +104,6 @@ func (h *History) ReleaseHoldOfDropped(ctx context.Context, ch ledger.Change, wa
 }
 
 func (p *plan) releaseHold(o *object) error {
-	// Below this version, a hold keeps the search's revision back, so the search would find the table again.
-	if err := ledger.RequireRelease(p.View, command.NameLabelsVersion, "The release of a hold"); err != nil {
-		return err
-	}
 	unreadable, err := UnreadableTables(p.View, p.wh.Name)
 	if err != nil {
 		return err

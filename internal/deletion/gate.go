@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -144,9 +143,8 @@ func (req Request) owns(file string) bool {
 	return canonical == file && isInside
 }
 
-// WasRegistered reports whether a table was registered rather than created in this catalog. Older versions of floeberg did not record a
-// table's origin. If the origin is missing, the table counts as registered if a snapshot is older than the table's record in the catalog.
-// Only then is t read.
+// WasRegistered reports whether a table was registered rather than created in this catalog. If the record lacks the origin, the
+// table counts as registered if a snapshot is older than that record. Only then is t read.
 func WasRegistered(rec *state.Table, t *iceberg.Table) bool {
 	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_UNSPECIFIED {
 		return rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED
@@ -160,7 +158,7 @@ func WasRegistered(rec *state.Table, t *iceberg.Table) bool {
 // NeedsAdoption reports whether a table was imported and not yet adopted. Adoption confirms that the source catalog no longer uses the
 // table. The argument registered has the same meaning as Request.Registered.
 func NeedsAdoption(v *state.View, table *state.Table, registered bool) (bool, error) {
-	// Older versions don't record whether an import or a client has registered a table.
+	// A record without Imported does not say whether an import or a client has registered the table.
 	mayBeImported := table.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED && table.Imported == nil
 	if imported := registered || table.GetImported() || mayBeImported; !imported {
 		return false, nil
@@ -181,17 +179,13 @@ func ClusterHold(v *state.View, maintenance bool) (*Hold, error) {
 	if err = cmp.Or(err, errDrill, errRestored); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	reverted := settings.GetPaused() && settings.GetRevert() != nil
-	if v.CommandVersion < command.SkipVersion { // A revert skips no revisions yet, so only its record shows it.
-		restored = restored || reverted
-	}
 	switch {
 	case drill:
 		return holdf(Drill, "the cluster is a restore drill, which deletes no files and runs no maintenance")
 	case !maintenance && restored:
 		return holdf(Restored, "the cluster was restored, recovered or reverted, so another cluster may need the files; if this one is production, run floeberg cluster activate")
 	case !maintenance:
-	case reverted:
+	case settings.GetPaused() && settings.GetRevert() != nil:
 		return holdf(Restored, "maintenance is paused since the cluster was reverted, because it would delete the files of the abandoned commits; "+
 			"if nobody needs them, run floeberg cluster activate")
 	case v.HoldsMaintenance(settings):
@@ -199,6 +193,9 @@ func ClusterHold(v *state.View, maintenance bool) (*Hold, error) {
 			"if nobody needs them, run floeberg cluster activate")
 	case settings.GetPaused():
 		return holdf(Paused, "maintenance is paused; run floeberg maintenance resume")
+	}
+	if ledger.RequireWritable(v) != nil {
+		return holdf(Upgrading, "no files are deleted until the upgrade is final; upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish")
 	}
 	return nil, nil
 }

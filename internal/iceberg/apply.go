@@ -27,8 +27,6 @@ type Env struct {
 	// MetadataLogSize is the default for write.metadata.previous-versions-max if the table lacks that property.
 	// Optional.
 	MetadataLogSize string
-	// SmallHead makes the head of the new version small; see Table.WithSmallHead.
-	SmallHead bool
 }
 
 // Changes lists the parts (see Part) that differ between the base and the new version. A commit stores only these parts and the new
@@ -202,9 +200,7 @@ func (b *builder) build() (*Table, Changes, error) {
 		return nil, Changes{}, err
 	}
 	b.hasRefs = true
-	if b.small || b.env.SmallHead {
-		b.separate()
-	}
+	b.separate()
 	t := b.Table
 	changes := Changes{DroppedMetadata: b.dropped}
 	changes.Put, changes.Delete = Difference(b.base, &t)

@@ -101,9 +101,7 @@ func TestSmallHead(t *testing.T) {
 		}
 		table = mustParse(t, table.Document()) // A parsed table has a large head.
 		whole := len(table.Head())
-		env := testEnv(testNow)
-		env.SmallHead = true
-		table, changes := commit(t, env, table, `[{"action":"set-properties","updates":{"a":"b"}}]`)
+		table, changes := commit(t, testEnv(testNow), table, `[{"action":"set-properties","updates":{"a":"b"}}]`)
 		if size := len(table.Head()); whole < 400_000 || size > 1000 || len(changes.Put) != 1+31+1+1+1 {
 			t.Errorf("version %s: the head had %d bytes and has %d; stored %d parts", version, whole, size, len(changes.Put))
 		}

@@ -40,7 +40,7 @@ func TestCostsCoverTheHeap(t *testing.T) { //nolint:paralleltest // it measures 
 		deep = within(id+2, "a name of some length", deep)
 	}
 	addSchema := func(schema string) string { return `{"action":"add-schema","schema":` + schema + `}` }
-	env := iceberg.Env{NowMs: 1, NewUUID: func() string { return "6e2f2cd3-7c1f-4bb7-a3c0-5b1d2d9a4c11" }, SmallHead: true}
+	env := iceberg.Env{NowMs: 1, NewUUID: func() string { return "6e2f2cd3-7c1f-4bb7-a3c0-5b1d2d9a4c11" }}
 	base, err := iceberg.NewTable(env, iceberg.CreateSpec{Location: "file:///t", Schema: []byte(columns(1))})
 	if err != nil {
 		t.Fatal(err)

@@ -29,7 +29,7 @@ func TestLongHistory(t *testing.T) {
 				fmt.Sprintf(`{"snapshot-id":%d,"statistics-path":"s3://b/%d","file-size-in-bytes":1,"file-footer-size-in-bytes":1,"blob-metadata":[]}},`, snapshotID(i-i%4), i), 1)
 		}
 		before := table.Document()
-		next, changes, err := applyRaw(iceberg.Env{NowMs: 1_700_000_100_000, MetadataLocation: "s3://b/x.json", SmallHead: i > count+5}, table, nil, []byte(updates))
+		next, changes, err := applyRaw(iceberg.Env{NowMs: 1_700_000_100_000, MetadataLocation: "s3://b/x.json"}, table, nil, []byte(updates))
 		if err != nil {
 			t.Fatal(err)
 		}

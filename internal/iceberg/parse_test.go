@@ -85,7 +85,7 @@ func TestParseTableFixes(t *testing.T) {
 
 func TestDamagedPartsAreCorrupt(t *testing.T) {
 	t.Parallel()
-	table := withSnapshots(t, newTable(t, "2", nil), 3)
+	table := mustParse(t, withSnapshots(t, newTable(t, "2", nil), 3).Document()) // A parsed table has a large head.
 	head, parts := table.Head(), table.Parts()
 	damage := func(change func([]iceberg.Part)) []iceberg.Part {
 		out := slices.Clone(parts)

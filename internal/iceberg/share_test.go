@@ -37,7 +37,7 @@ func unsharedBytes(table, other *iceberg.Table) int {
 func TestShareWith(t *testing.T) {
 	t.Parallel()
 	const count, at = 1000, 1_700_000_000_000
-	env := iceberg.Env{NowMs: at + 100_000, MetadataLocation: "s3://b/x.json", SmallHead: true}
+	env := iceberg.Env{NowMs: at + 100_000, MetadataLocation: "s3://b/x.json"}
 	base := benchTable(t, count)
 	apply := func(base *iceberg.Table, updates string) *iceberg.Table {
 		next, _, err := applyRaw(env, base, nil, []byte(updates))

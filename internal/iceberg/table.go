@@ -17,7 +17,7 @@ type Table struct {
 }
 
 // WithSmallHead returns the table with a small head. The head is the metadata document without its separately stored parts (see Head). With a
-// small head, schemas, partition specs, sort orders, encryption keys and properties are also stored as parts. Later versions of the table keep
+// small head, schemas, partition specs, sort orders, encryption keys and properties are also stored as parts. The result of each commit has
 // that form.
 func (t *Table) WithSmallHead() *Table {
 	out := *t

@@ -27,11 +27,13 @@ func TestWalk(t *testing.T) {
 			for range rapid.IntRange(1, 4).Draw(rt, "updates") {
 				updates = append(updates, drawUpdate(rt, table, now))
 			}
+			if rapid.IntRange(0, 5).Draw(rt, "large head") == 0 {
+				table = mustParse(t, table.Document()) // A parsed table has a large head, and new ordinals.
+				clear(used)
+				checkStored(t, nil, table, iceberg.Changes{Put: table.Parts()})
+			}
 			before := string(table.Document())
-			env := testEnv(now)
-			// Simulate an upgrade: starting at a random commit, the cluster supports small heads (see Table.WithSmallHead).
-			env.SmallHead = table.HasSmallHead() || rapid.IntRange(0, 5).Draw(rt, "small head") == 0
-			next, changes, err := applyRaw(env, table, nil, []byte(list(updates...)))
+			next, changes, err := applyRaw(testEnv(now), table, nil, []byte(list(updates...)))
 			if string(table.Document()) != before {
 				rt.Fatalf("the base changed under %s", updates)
 			}
@@ -40,7 +42,7 @@ func TestWalk(t *testing.T) {
 				continue
 			}
 			checkStored(t, table, next, changes)
-			if next.HasSmallHead() != (env.SmallHead && !changes.Empty || table.HasSmallHead()) {
+			if next.HasSmallHead() != (!changes.Empty || table.HasSmallHead()) {
 				rt.Fatalf("the form of the head is wrong after %s", updates)
 			}
 			had := map[iceberg.PartKey]bool{}

@@ -18,8 +18,6 @@ type Chain struct {
 	Table      *iceberg.Table
 	// TableProperties are the table's own properties, for a caller that has not decoded the table. Effective needs Table.
 	TableProperties map[string]string
-	// Mixed is true while the cluster may still have nodes of release 0.4, which ignore some properties on namespaces; see IsNew.
-	Mixed bool
 }
 
 // Origin is the kind of level that a value comes from.
@@ -39,13 +37,13 @@ type Setting struct {
 	Origin      Origin
 	// Namespace is the path of the namespace that sets the value. It is set only if Origin is FromNamespace.
 	Namespace []string
-	// Ignored is the path of a nearer namespace whose value for the property is ignored, or nil. An older release stored that value
-	// without applying it. The value has no effect until a user sets it again.
+	// Ignored is the path of a nearer namespace whose value for the property is ignored, or nil. That namespace does not list the
+	// property in Inherited. The value has no effect until a user sets it again.
 	Ignored []string
 	// Exemption says why the value has no effect on a table. Get leaves it empty.
 	Exemption string
-	// byUpgrade is true for a value that an older release stored but ignored, and that took effect through the upgrade.
-	byUpgrade bool
+	// unlisted is true for a value that applies although its namespace does not list it in Inherited; see keepsMore.
+	unlisted bool
 }
 
 // IsTrue reports whether a boolean property is true.
@@ -71,8 +69,8 @@ func (c Chain) Get(name string) Setting {
 		case !given:
 		case !IsNew(name), slices.Contains(ns.Inherited, name):
 			s = Setting{Name: name, Value: value, Origin: FromNamespace, Namespace: ns.Path}
-		case !c.Mixed && keepsMore(value, s):
-			s = Setting{Name: name, Value: value, Origin: FromNamespace, Namespace: ns.Path, byUpgrade: true}
+		case keepsMore(value, s):
+			s = Setting{Name: name, Value: value, Origin: FromNamespace, Namespace: ns.Path, unlisted: true}
 		default:
 			s.Ignored = ns.Path
 		}
@@ -83,8 +81,8 @@ func (c Chain) Get(name string) Setting {
 	return s
 }
 
-// keepsMore reports whether value retains more snapshots or files than the given setting. An older release may
-// have stored a value and ignored it. After an upgrade, such a value takes effect only if it retains more.
+// keepsMore reports whether value retains more snapshots or files than the given setting. Only such a value takes effect
+// if its namespace does not list it in Inherited.
 func keepsMore(value string, than Setting) bool {
 	n, err := strconv.ParseInt(value, 10, 64)
 	otherwise, _ := strconv.ParseInt(than.Value, 10, 64)
@@ -105,7 +103,7 @@ func (c Chain) Effective() *iceberg.Table {
 			inherited[p.name] = s.Value
 		}
 	}
-	if c.Get(MinSnapshots).byUpgrade {
+	if c.Get(MinSnapshots).unlisted {
 		inherited[iceberg.PropKeepForReaders] = "true"
 	}
 	return c.Table.WithProperties(inherited)

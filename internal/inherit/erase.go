@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/base/usertext"
@@ -43,9 +42,6 @@ func (c Chain) Deadline(v *state.View) (Deadline, error) {
 	within := c.Within()
 	if within == 0 {
 		return Deadline{}, ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: expected a duration such as 30d, or off", EraseWithin, usertext.Excerpt(text))
-	}
-	if err := ledger.RequireRelease(v, command.HoldsVersion, "The property "+EraseWithin); err != nil {
-		return Deadline{}, err
 	}
 	settings, _, errSettings := v.MaintenanceSettings()
 	history, _, err := v.HistorySettings()
@@ -85,7 +81,7 @@ func (c Chain) Parts(ofWarehouse string) string {
 	switch s := c.Get(Maintenance); {
 	case s.Origin != FromDefault:
 		return s.Value
-	case !iceberg.IsDeadline(c.Get(EraseWithin).Value) || c.Mixed || ofWarehouse == "all":
+	case !iceberg.IsDeadline(c.Get(EraseWithin).Value) || ofWarehouse == "all":
 		return ofWarehouse
 	case ofWarehouse == "off":
 		return "compact,expire"

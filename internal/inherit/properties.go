@@ -77,7 +77,7 @@ func Names() (names []string) {
 // Applies reports whether a property is inherited.
 func Applies(name string) bool { return find(name).name != "" }
 
-// IsNew reports whether a property is inherited, but release 0.4 ignores it on a namespace.
+// IsNew reports whether a property is inherited, and a namespace must list it in Inherited to pass it down.
 func IsNew(name string) bool {
 	return name != Maintenance && name != allowFilterChanges && Applies(name)
 }

@@ -62,12 +62,6 @@ func (w *Warehouses) Create(ctx context.Context, ch ledger.Change, q Create) (*I
 		if err := checkOverlap(v, p, rec); err != nil {
 			return err
 		}
-		if err := checkHostStyle(v, rec); err != nil {
-			return err
-		}
-		if err := checkMaintenance(v, q); err != nil {
-			return err
-		}
 		if err := changeProperties(v, rec, q.Properties, nil); err != nil {
 			return err
 		}
@@ -136,27 +130,6 @@ func setPathStyle(rec *state.Warehouse, byPath *bool) {
 	if byPath != nil {
 		rec.Store.PathStyle, rec.Store.HostStyle = *byPath, !*byPath && schemeOf(rec.GetRoot()) == "s3"
 	}
-}
-
-// checkHostStyle refuses host-style bucket addressing while older nodes would ignore it.
-func checkHostStyle(v *state.View, rec *state.Warehouse) error {
-	if rec.GetStore().GetHostStyle() && v.CommandVersion < command.HostStyleVersion {
-		return ledger.Refuse(ledger.KindUnavailable, "A path_style of false needs this release on all nodes: "+
-			"upgrade the others (floeberg cluster status names them), and with --upgrade manual run floeberg cluster upgrade finish; "+
-			"or leave it out; nothing was changed")
-	}
-	return nil
-}
-
-// checkMaintenance refuses a request for a purge delay or maintenance, as long as the cluster has older nodes that would ignore these
-// settings. The defaults are stored in any case, and apply once the upgrade is final.
-func checkMaintenance(v *state.View, q Create) error {
-	asksForDelay := q.PurgeDelay != nil && *q.PurgeDelay > 0
-	asksForMaintenance := q.Maintenance != nil && *q.Maintenance != ""
-	if !asksForDelay && !asksForMaintenance {
-		return nil
-	}
-	return ledger.RequireRelease(v, command.HistoryVersion, "A purge delay or maintenance")
 }
 
 // seal encrypts the warehouse's credentials, given in the parameter own, and stores them in rec. It does nothing if own is nil.

@@ -13,8 +13,8 @@ const (
 	defaultMaintenance = "all"
 )
 
-// NoPurgeDelayMs is the stored form of a purge delay of 0. A stored 0 means the default, because earlier releases have stored it
-// for each warehouse whose creator chose no delay.
+// NoPurgeDelayMs is the stored form of a purge delay of 0. A stored 0 means the default, because it is also
+// in the record of a warehouse whose creator chose no delay.
 const NoPurgeDelayMs = 1
 
 // DefaultProperties returns the properties that each new warehouse starts with.

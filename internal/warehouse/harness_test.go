@@ -14,7 +14,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -33,12 +32,7 @@ type yard struct {
 
 func newYard(t *testing.T) *yard {
 	t.Helper()
-	return newYardAt(t, command.NewestVersion)
-}
-
-func newYardAt(t *testing.T, version uint32) *yard {
-	t.Helper()
-	site := apitest.NewSiteAt(t, version)
+	site := apitest.NewSite(t)
 	cat := site.Catalog(site.OwnStores())
 	return &yard{Warehouses: site.Warehouses(), t: t, site: site, cat: cat}
 }

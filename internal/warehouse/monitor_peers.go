@@ -41,15 +41,12 @@ func (m *Monitor) ProblemsOf(ctx context.Context, warehouse string) StoreProblem
 	return out
 }
 
-// Handle serves a request from the Monitor of another node. The request is the name of a warehouse, or null from a node before 0.8.
+// Handle serves a request from the Monitor of another node. The request is the name of a warehouse.
 // The response is the result of Unreachable. It also has the requested warehouse, with an empty reason, until this node has checked it.
 func (m *Monitor) Handle(_ context.Context, request []byte) ([]byte, error) {
 	var name string
 	if err := json.Unmarshal(request, &name); err != nil {
 		return nil, err
-	}
-	if name == "" {
-		return json.Marshal(m.Unreachable())
 	}
 	// Call hasChecked first. In the other order, a check that fails between the two calls would count as passed.
 	checked, err := m.hasChecked(name)

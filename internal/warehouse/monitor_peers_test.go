@@ -67,9 +67,6 @@ func TestProblemsOfANewWarehouse(t *testing.T) {
 		<-written
 		want(checking)
 		want("failing 0, checking [], unknown [lost]")
-		if response, err := node.monitor.Handle(t.Context(), []byte("null")); string(response) != "{}" {
-			t.Errorf("the response to an older node is %s, %v", response, err)
-		}
 		roots <- dir + "/file"
 		<-written
 		want(checking)

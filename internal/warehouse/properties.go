@@ -5,11 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/inherit"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // changeProperties sets and removes properties in a record. It refuses a property that tables don't inherit, because such a
@@ -35,9 +33,6 @@ func changeProperties(v *state.View, rec *state.Warehouse, updates map[string]st
 	}
 	if len(set) == 0 {
 		return nil
-	}
-	if err := ledger.RequireRelease(v, command.HoldsVersion, "A property of a warehouse"); err != nil {
-		return err
 	}
 	if rec.Properties == nil {
 		rec.Properties = map[string]string{}

@@ -6,9 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -76,11 +74,10 @@ func TestStoresWithoutTheSecret(t *testing.T) {
 	}
 }
 
-// An unset PathStyle differs from an explicit false, which selects host-style addressing. Older nodes would ignore an explicit false, so it is
-// refused until the cluster is upgraded.
+// An unset PathStyle differs from an explicit false, which selects host-style addressing.
 func TestPathStyle(t *testing.T) {
 	t.Parallel()
-	y, q := newYardAt(t, command.HostStyleVersion-1), newFakeS3(t, "k").bucket("w", "k")
+	y, q := newYard(t), newFakeS3(t, "k").bucket("w", "k")
 	stores := y.site.WarehouseStores()
 	want := func(info *warehouse.Info, byPath, byHost bool) {
 		t.Helper()
@@ -91,15 +88,8 @@ func TestPathStyle(t *testing.T) {
 		same(t, "path style and host style", []bool{byPath, byHost, byPath, byHost},
 			[]bool{info.PathStyle, info.HostStyle, store.Config.S3.PathStyle, store.Config.S3.HostStyle})
 	}
-	q.PathStyle = new(false)
-	_, err := y.Create(t.Context(), by(""), q)
-	refused(t, err, ledger.KindUnavailable, "floeberg cluster upgrade finish")
 	q.PathStyle = nil
 	want(y.create(q), false, false)
-	_, err = y.Update(t.Context(), by(""), warehouse.Update{Name: "w", PathStyle: new(false)})
-	refused(t, err, ledger.KindUnavailable, "upgrade the others")
-
-	y.site.Log.RaiseVersion(t)
 	for _, byPath := range []bool{false, true} {
 		info, err := y.Update(t.Context(), by(""), warehouse.Update{Name: "w", PathStyle: &byPath})
 		if err != nil {

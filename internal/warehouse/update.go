@@ -105,9 +105,6 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		if err := w.checkUpdate(v, p, rec, next); err != nil {
 			return err
 		}
-		if err := checkHostStyle(v, next); err != nil {
-			return err
-		}
 		if err := check.runForUpdate(ctx, q, rec, next); err != nil {
 			return err
 		}
@@ -149,22 +146,12 @@ func (t *storeCheck) runForUpdate(ctx context.Context, q Update, rec, next *stat
 
 // updateMaintenance changes the settings of purges and maintenance in a record.
 func updateMaintenance(p *ledger.Plan, q Update, next *state.Warehouse) error {
-	if q.PurgeDelay != nil && *q.PurgeDelay > 0 {
-		if err := ledger.RequireHistory(p.View); err != nil {
-			return err
-		}
-	}
 	if q.PurgeDelay != nil {
 		next.PurgeDelayMs = StoredPurgeDelay(*q.PurgeDelay)
 	}
-	if q.Maintenance != nil || q.MaintenanceEngine != nil {
-		if err := ledger.RequireRelease(p.View, command.HistoryVersion, "Maintenance"); err != nil {
-			return err
-		}
-	}
 	// The tables of a read-only warehouse are removed from the maintenance schedule. If the warehouse becomes writable, its tables must be
 	// scheduled again.
-	reopens := next.ReadOnly && q.ReadOnly != nil && !*q.ReadOnly && p.View.CommandVersion >= command.HistoryVersion
+	reopens := next.ReadOnly && q.ReadOnly != nil && !*q.ReadOnly
 	parts, engine := next.Maintenance, next.MaintenanceEngine
 	set(&next.Maintenance, q.Maintenance)
 	set(&next.MaintenanceEngine, q.MaintenanceEngine)

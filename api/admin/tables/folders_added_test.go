@@ -4,9 +4,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/admintest"
-	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
@@ -85,15 +83,4 @@ func TestRegisterPassesOverAnAddedFolderThatIsTaken(t *testing.T) {
 	m.update(200, "sales.orders", client.SetProperty("write.data.path", m.at("hive/b")))
 	m.update(200, "sales.orders", client.SetProperty("write.data.path", m.at("hive/c")))
 	m.wantAdded("orders")
-}
-
-func TestFoldersAreNotAddedBesideOlderNodes(t *testing.T) {
-	t.Parallel()
-	s := apitest.NewSiteAt(t, command.AddedFoldersVersion-1)
-	h := admintest.Node(s, "n1")
-	admintest.MakeTable(t, h, "t")
-	add := admintest.JSONRequest(t, "", "POST", admintest.TablesPath+"/t/folders", management.AddFolders{Locations: []string{s.Root + "/default/hive"}})
-	add.Want(t, h, 406)
-	s.Log.RaiseVersion(t)
-	add.Want(t, h, 204)
 }

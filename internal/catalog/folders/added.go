@@ -3,7 +3,6 @@ package folders
 import (
 	"slices"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -40,9 +39,6 @@ func (s *Set) Add(locations []string) error {
 func (s *Set) checkAddable(folder string) error {
 	x := s.index
 	if _, err := x.wh.ConfineFile(folder); err != nil {
-		return err
-	}
-	if err := ledger.RequireRelease(x.plan.View, command.AddedFoldersVersion, "Adding directories"); err != nil {
 		return err
 	}
 	if err := x.RequireInArea(folder); err != nil {

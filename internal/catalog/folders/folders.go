@@ -58,7 +58,7 @@ func Location(canonical string, paths []iceberg.NamedLocation) Folder {
 }
 
 // Of returns a table's folders, from both its record and its current paths. The record lacks the current paths
-// if the table is staged, or during an upgrade.
+// if the table is staged, or if the record lacks FoldersComplete.
 func (x *Index) Of(rec *state.Table, paths []iceberg.NamedLocation) (Folders, error) {
 	all := Folders{Location(rec.Location, paths)}
 	add := func(f *state.Folder, current bool) error {

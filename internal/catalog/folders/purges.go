@@ -64,12 +64,6 @@ func (x *Index) requireNoPurge(purges state.KeyRange, location string) error {
 		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the files of a dropped table are being deleted there; wait for the task or cancel it", usertext.Excerpt(location))
 	}
 	x.plan.Require(command.RangeEmpty(purges.Start, purges.End))
-	if version := x.plan.View.CommandVersion; version >= command.HistoryVersion && version < command.ClaimsVersion {
-		// Cancel the purges that are waiting at this location. Otherwise a leader of an older release would later run them, and delete
-		// the new table's files.
-		waiting := state.WaitingPurges(purges)
-		x.plan.Write(command.DeleteKeys(waiting.Start, waiting.End))
-	}
 	return nil
 }
 

@@ -37,10 +37,6 @@ func (x *Index) SetOf(namespace []string, name string, rec *state.Table) *Set {
 	return &Set{index: x, namespace: namespace, name: name, record: rec, own: rec.Id}
 }
 
-// keepsFolders reports whether all members of the cluster support recording the directories of tables. Until they do, a change is
-// checked against the index, but adds no directory to the index.
-func (x *Index) keepsFolders() bool { return x.plan.View.CommandVersion >= command.FoldersVersion }
-
 // Create claims the folders of a new table.
 func (s *Set) Create(t *iceberg.Table) error {
 	if err := s.claimLocation(t); err != nil {
@@ -142,12 +138,7 @@ func (s *Set) claimLocation(t *iceberg.Table) (err error) {
 	if err := x.claim(s.record.Location, s.record.Id, s.own); err != nil {
 		return err
 	}
-	s.record.FoldersComplete = x.keepsFolders()
-	if !s.record.FoldersComplete {
-		// This table's directories are not recorded yet. Upgrade records them later, but could miss a table that is created after Upgrade has
-		// begun. So require that Upgrade has not begun.
-		x.plan.Require(command.KeyAbsent(state.FolderUpgradeKey()))
-	}
+	s.record.FoldersComplete = true
 	return nil
 }
 
@@ -301,7 +292,7 @@ func (s *Set) inherit(old *state.Table) error {
 func (s *Set) add(f *state.Folder) error {
 	x, id := s.index, s.record.Id
 	shared, err := x.claimInPlan(f.Location, id, false)
-	if err != nil || !x.keepsFolders() {
+	if err != nil {
 		return err
 	}
 	first, err := x.firstNeighbour(f.Location, s.own)
