@@ -58,7 +58,7 @@ type appliedState struct {
 	version uint32
 	// past describes the history, from command.HistoryVersion on.
 	past state.History
-	// calendar relates replicated time to steady time, from command.SetTimeVersion on.
+	// calendar relates replicated time to steady time.
 	calendar calendar.Calendar
 	// permissionsVersion increases on this node whenever a record that affects permissions changes. 0 means unknown.
 	permissionsVersion uint64

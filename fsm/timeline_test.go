@@ -221,7 +221,7 @@ func TestPast(t *testing.T) {
 				p.disturb("new node")
 			case 5:
 				p.index++
-				apply(t, p.machine, p.index, raise(p.now, command.ShortenVersion))
+				apply(t, p.machine, p.index, raise(p.now, command.PatchesVersion))
 				p.shorten()
 			default:
 				for range rapid.SampledFrom([]int{1, 3, 70}).Draw(rt, "transactions") {

@@ -34,7 +34,7 @@ type Key struct {
 	Renewable     bool       `json:"renewable,omitempty" doc:"The key has expired, and can still be rotated."`
 	RevokedAt     *time.Time `json:"revoked_at"`
 	LastUsedAt    *time.Time `json:"last_used_at" doc:"Updated at most once an hour, up to a minute after the use."`
-	CreatedBy     *string    `json:"created_by" doc:"The principal that created the key, or that rotated the key before it. Null for the first key, for keys of older versions, and if the caller has a tenant and the creator has none."`
+	CreatedBy     *string    `json:"created_by" doc:"The principal that created the key, or that rotated the key before it. Null for the first key, for keys without a recorded creator, and if the caller has a tenant and the creator has none."`
 	CreatedByName *string    `json:"created_by_name" doc:"The name of that principal."`
 	CreatedWith   string     `json:"created_with,omitempty" doc:"The API key that this principal used, if any."`
 }

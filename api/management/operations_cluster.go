@@ -142,8 +142,7 @@ var (
 		ID: "showTraffic", Tag: "cluster", Method: http.MethodGet, Path: pathCluster + "/traffic", Permission: "ShowCluster",
 		Summary: "Show the requests, errors and latency of the last hour",
 		Description: "Adds up the requests to the Iceberg API of all members. Each node keeps its history in\n" +
-			"memory until it restarts. Works without a leader. A node that does not respond, or runs\n" +
-			"an older release, is listed as missing.\n",
+			"memory until it restarts. Works without a leader. A node that does not respond is listed as missing.\n",
 		Returns: "The history.",
 	})
 

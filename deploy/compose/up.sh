@@ -14,7 +14,7 @@ create_keys() {
 	volumes=$(docker volume ls --quiet --filter "label=com.docker.compose.project=$project")
 	if [ -n "$volumes" ]; then
 		fail "The project $project has volumes whose keys are not in $PWD/.env." \
-			"Put their .env back. If floeberg 0.6 or older made them, they need its compose.yaml, which has another store." \
+			"Put their .env back. If a compose.yaml with another store made them, they need that file." \
 			"To delete them with all their tables, run in another directory: docker compose -p $project down --volumes"
 	fi
 	admin=$(openssl rand -hex 32)

@@ -73,6 +73,9 @@ func NewView(r Reader, index, timeMs uint64, release func()) *View {
 	return &View{Reader: r, Index: index, TimeMs: timeMs, release: release}
 }
 
+// HasHistory reports whether the state has a record of the start of history. Without that record, it has no timeline.
+func (v *View) HasHistory() bool { return v.History.OldestMs != 0 }
+
 // Close releases the view's resources. It must be called exactly once.
 func (v *View) Close() {
 	if v.release != nil {

@@ -29,20 +29,9 @@ func (h *History) viewOf(ctx context.Context, read ledger.Read, warehouse string
 		return nil, nil, err
 	}
 	in, err := ledger.InWarehouse(v, wh.Name)
-	if err = cmp.Or(err, requireHistory(v)); err != nil {
+	if err = cmp.Or(err, ledger.RequireHistory(v)); err != nil {
 		v.Close()
 		return nil, nil, err
 	}
 	return in, wh, nil
 }
-
-// requireHistory refuses a read of history if the state has none. History then begins when the upgrade is final.
-func requireHistory(v *state.View) error {
-	if hasHistory(v) {
-		return nil
-	}
-	return ledger.RequireWritable(v)
-}
-
-// hasHistory reports whether the state has a record of the start of history. Without that record, it has no timeline.
-func hasHistory(v *state.View) bool { return v.History.OldestMs != 0 }

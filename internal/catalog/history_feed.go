@@ -160,7 +160,7 @@ func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer) ([
 
 // start returns the position at which a page begins. It returns a refusal if history lacks changes that came after that position.
 func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
-	if err := requireHistory(v); err != nil {
+	if err := ledger.RequireHistory(v); err != nil {
 		return Position{}, err
 	}
 	created, err := createdAt(v, warehouse)

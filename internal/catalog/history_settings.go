@@ -51,7 +51,7 @@ func (h *History) Status(ctx context.Context, read ledger.Read) (*HistoryStatus,
 		return nil, err
 	}
 	defer v.Close()
-	if err := requireHistory(v); err != nil {
+	if err := ledger.RequireHistory(v); err != nil {
 		return nil, err
 	}
 	limits, _, err := HistoryLimits(v)

@@ -144,7 +144,7 @@ func (f *tableFinder) addChanged() (isComplete bool, _ error) {
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
-	if !hasHistory(f.view) || f.since == 0 || f.since < max(in.History.Oldest, in.History.Continued) {
+	if !f.view.HasHistory() || f.since == 0 || f.since < max(in.History.Oldest, in.History.Continued) {
 		return false, nil
 	}
 	var failed error

@@ -48,7 +48,7 @@ func (h *History) UndoWindow(warehouse string) (*UndoWindow, error) {
 		return nil, err
 	}
 	defer v.Close()
-	if err := requireHistory(v); err != nil {
+	if err := ledger.RequireHistory(v); err != nil {
 		return nil, err
 	}
 	wh, err := h.warehouse(v, warehouse)

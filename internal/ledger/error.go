@@ -104,10 +104,10 @@ const (
 
 // Error is a refusal. Its kind decides the HTTP status, and clients read its message.
 type Error struct {
-	Kind    Kind   `json:"Kind"`
-	Message string `json:"Message"`
+	Kind    Kind
+	Message string
 	// Cause is for the log; clients never see it.
-	Cause error `json:"Cause"`
+	Cause error
 }
 
 // Error returns the message, followed by the cause if there is one.

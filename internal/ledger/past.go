@@ -4,20 +4,15 @@ import (
 	"context"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// RequireHistory returns a refusal if the cluster's command version is too old to record history.
-func RequireHistory(v *state.View) error { return RequireRelease(v, command.HistoryVersion, "History") }
-
-// RequireRelease refuses a feature until the cluster uses the command version that introduced it.
-func RequireRelease(v *state.View, version uint32, feature string) error {
-	if v.CommandVersion >= version {
+// RequireHistory refuses a read of history if the state has none. History then begins when the upgrade is final.
+func RequireHistory(v *state.View) error {
+	if v.HasHistory() {
 		return nil
 	}
-	return Refuse(KindUnsupported, "%s needs this release on all nodes: upgrade the others (floeberg cluster status names them), "+
-		"and with --upgrade manual run floeberg cluster upgrade finish", feature)
+	return RequireWritable(v)
 }
 
 // Forgotten returns the refusal for a point in time that history does not reach.

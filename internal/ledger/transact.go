@@ -16,33 +16,33 @@ import (
 // Change has the request data that every mutation carries besides its own arguments.
 type Change struct {
 	// Principal is the caller. Each principal has Idempotency-Keys of its own.
-	Principal string `json:"Principal"`
+	Principal string
 	// PrincipalName is the caller's display name, or "".
-	PrincipalName string `json:"PrincipalName"`
+	PrincipalName string
 	// Key is the Idempotency-Key, or "".
-	Key string `json:"Key"`
+	Key string
 	// Guards are the records that the caller's authorization depends on: the change
 	// applies only if each still has its revision.
-	Guards []Guard `json:"Guards"`
+	Guards []Guard
 	// LateGuards is called after an attempt at the change, and returns the complete list of guards. The list includes the guards that permission
 	// checks have added during the attempt. Optional.
-	LateGuards func() []Guard `json:"-"`
+	LateGuards func() []Guard
 	// ExpectedUUID is the UUID that a table or view must have to be dropped, renamed or labelled. Optional.
-	ExpectedUUID string `json:"ExpectedUUID"`
+	ExpectedUUID string
 	// ExpectedMetadata is the metadata file that a table must have to be unregistered or overwritten. Optional.
-	ExpectedMetadata string `json:"ExpectedMetadata,omitempty"`
+	ExpectedMetadata string
 	// LiftsRules allows a rename after which masks or filters no longer apply to the table or view. The caller must
 	// have permission to drop those masks and filters.
-	LiftsRules bool `json:"LiftsRules"`
+	LiftsRules bool
 	// Fingerprint is the hash of the request's method, path and body. A retry with the same Idempotency-Key must match
 	// it.
-	Fingerprint []byte `json:"Fingerprint"`
+	Fingerprint []byte
 	// Recorded waits until the request's audit records are written. The change is proposed only after that. Optional.
-	Recorded func(context.Context) error `json:"-"`
+	Recorded func(context.Context) error
 	// Permissions checks the caller's permissions. If it is nil, every check is denied.
-	Permissions Permissions `json:"-"`
+	Permissions Permissions
 	// Receipt is set by Delegate.
-	Receipt Receipt `json:"-"`
+	Receipt Receipt
 
 	names       [][]byte // the entities that the change modifies; set by On
 	warehouse   string   // the warehouse to which the change is bound; set by In
@@ -66,8 +66,8 @@ func (ch Change) In(warehouse string) Change {
 // Guard is a key of the replicated state and the revision that it must still have.
 // Revision 0 means that the key must still be absent.
 type Guard struct {
-	Key      []byte `json:"Key"`
-	Revision uint64 `json:"Revision"`
+	Key      []byte
+	Revision uint64
 }
 
 // Holds reports whether the key still has the revision.

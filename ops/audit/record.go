@@ -70,11 +70,11 @@ type Record struct {
 	PrincipalType string   `json:"principal_type,omitempty" schema:"enum: [user, service]"`
 	Tenant        string   `json:"tenant,omitempty"`
 	Groups        []string `json:"groups,omitempty"`
-	KeyID         string   `json:"key_id,omitempty" doc:"The API key that was used, itself or through a token. Records of older versions have none."`
+	KeyID         string   `json:"key_id,omitempty" doc:"The API key that was used, itself or through a token. Old records may lack it."`
 	Source        string   `json:"source,omitempty" doc:"The client's address."`
 
 	// Operation is one of Operations. Records of older binaries have no Operation, Object or To.
-	Operation string    `json:"operation,omitempty" doc:"The verb of a change, such as CreateKey. Records of older versions have none."`
+	Operation string    `json:"operation,omitempty" doc:"The verb of a change, such as CreateKey. Old records may lack it."`
 	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged, read, write, own, mask, filter]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one. The level of a Grant or RevokeGrant. The type of a restriction."`
 	Object    *Resource `json:"object,omitempty" doc:"The object of a change. A transaction has an outcome for each table."`
 	To        *Resource `json:"to,omitempty" doc:"The object after a rename, the key that replaces a rotated one, the holder of a grant, or the column and holders of a restriction."`

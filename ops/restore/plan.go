@@ -198,7 +198,7 @@ func (p *plan) checkLine(l *backup.Listing, entries []backup.Entry) error {
 	if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool {
 		return m.Abandoned && m.Term > newest.Term && m.CreatedAt.After(newest.CreatedAt)
 	}); i >= 0 {
-		return fmt.Errorf("%w: backup %s is of an abandoned line, but later than backup %s, as if an older version wrote it; name the one to restore%s",
+		return fmt.Errorf("%w: backup %s is of an abandoned line, but later than backup %s; name the one to restore%s",
 			ErrOutOfRange, l.Snapshots[i].ID, newest.ID, p.request.keepArchiveHint())
 	}
 	return nil

@@ -17,7 +17,7 @@ const gatherTimeout = time.Second
 type Cluster struct {
 	// Intervals are sorted by time. Intervals for which no node has data are omitted.
 	Intervals []Sum
-	// Missing lists the nodes that did not respond, each with the reason. For example, a node may run an older release.
+	// Missing lists the nodes that did not respond, each with the reason.
 	Missing []MissingNode
 }
 

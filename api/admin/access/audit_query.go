@@ -134,7 +134,7 @@ func (a *API) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (
 	}
 	switch isOperation := slices.Contains(audit.Operations(), q.Action); {
 	case isOperation && authz.Action(q.Action).Class() == authz.ClassNone:
-		out = append(out, "records of older versions have only the action of the policies, such as ManageKeys for CreateKey")
+		out = append(out, "records without an operation have only the action of the policies, such as ManageKeys for CreateKey")
 	case !isOperation && authz.Action(q.Action).Class() == authz.ClassRead && q.Action != string(authz.ActionLoadTable):
 		out = append(out, "allowed reads are only recorded for tables")
 	}

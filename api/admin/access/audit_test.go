@@ -228,7 +228,7 @@ func TestErrorsInAuditFilters(t *testing.T) {
 		},
 		200: {
 			"principal=Writer": `did you mean \"writer\"?`, "principal=key-0123456789abcdef": "no API key has", "action=LoadView": "only recorded for tables",
-			"action=CreateKey": "older versions", "resource=default%1Fsales": "not with its warehouse", "warehouse=defualt": "spelled exactly",
+			"action=CreateKey": "without an operation", "resource=default%1Fsales": "not with its warehouse", "warehouse=defualt": "spelled exactly",
 			"since=2999-01-01T00:00:00Z": "in the future",
 		},
 	} {

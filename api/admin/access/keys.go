@@ -60,7 +60,7 @@ func (a *API) listAPIKeys(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	}
 	body := management.KeyList{Keys: make([]management.Key, 0, len(list.Keys)), NextPageToken: list.Next}
 	if untraced > 0 {
-		body.Warnings = []string{fmt.Sprintf("older versions recorded no creator for %d of the valid keys; check them in the list of all keys", untraced)}
+		body.Warnings = []string{fmt.Sprintf("no creator is recorded for %d of the valid keys; check them in the list of all keys", untraced)}
 	}
 	for i := range list.Keys {
 		body.Keys = append(body.Keys, keyOf(&list.Keys[i]))

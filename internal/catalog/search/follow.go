@@ -13,8 +13,7 @@ import (
 // changedKeys returns the sorted keys of the entries that have changed after a revision, according to the
 // timeline. known is false if the timeline does not cover the whole period since that revision.
 func changedKeys(v *state.View, since uint64) (keys []string, known bool, err error) {
-	hasTimeline := v.History.OldestMs != 0
-	if since == 0 || !hasTimeline || since < v.History.Continued {
+	if since == 0 || !v.HasHistory() || since < v.History.Continued {
 		return nil, false, nil
 	}
 	if completeAfter, err := v.CompleteAfter(); err != nil || since < completeAfter {
