@@ -125,7 +125,7 @@ func (p *process) plan(v *state.View, table int, key string) (*timeline, *change
 	if err != nil || seen.timeline == nil {
 		return nil, nil, nil, errors.Join(err, errNoCluster)
 	}
-	c := p.model.newChange(v, table, seen.tables[table], key)
+	c := p.model.newChange(table, seen.tables[table], key)
 	at := state.TableKey(warehouse, namespace, tableName(table))
 	was, _, err := v.Get(at)
 	if err != nil {

@@ -4,12 +4,10 @@ package schedules
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"sync"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -23,11 +21,6 @@ type change struct {
 	parent    *change
 	// key is the Idempotency-Key of the request, or "".
 	key string
-	// responseUntilMs is the time until which the cluster must keep the idempotency record for key. It is in steady time, which ignores leaps of
-	// the clocks.
-	responseUntilMs uint64
-	// repeatsExpired is set if an ancestor of this change has the same Idempotency-Key, and the ancestor's idempotency record may have expired.
-	repeatsExpired bool
 	// refusedIn is the timeline of the cluster that has definitively refused this change. The model's lock guards the field.
 	refusedIn *timeline
 }
@@ -162,18 +155,10 @@ func (m *model) contradiction(l *timeline, format string, args ...any) {
 }
 
 // newChange returns a change with an id that is larger than its parent's.
-func (m *model) newChange(v *state.View, table int, parent *change, key string) *change {
+func (m *model) newChange(table int, parent *change, key string) *change {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c := &change{id: len(m.changes), table: table, parent: parent, key: key, responseUntilMs: math.MaxUint64}
-	if first := parent.withKey(key); key != "" && first != nil {
-		c.repeatsExpired = v.Calendar.Steady(v.TimeMs) >= first.responseUntilMs
-	}
-	// In command versions before SetTimeVersion, steady time follows a jump of the clocks when all nodes restart. Such a jump can make the
-	// idempotency record expire early.
-	if v.CommandVersion < command.SetTimeVersion {
-		c.responseUntilMs = v.Calendar.Steady(v.TimeMs) + uint64(idempotencyLifetime.Milliseconds())
-	}
+	c := &change{id: len(m.changes), table: table, parent: parent, key: key}
 	m.changes = append(m.changes, c)
 	return c
 }
@@ -242,7 +227,7 @@ func (m *model) checkResponses(node string, v *state.View, p point) error {
 			return err
 		}
 		first := p.tables[c.table].withKey(c.key)
-		if made := first != nil; made != responded && (responded || p.timeMs < first.responseUntilMs) {
+		if made := first != nil; made != responded {
 			m.journal.violation("I4: at %v, %s has the change of key %s: %t, and its answer: %t", p, node, c.key, made, responded)
 		}
 	}
@@ -269,7 +254,7 @@ func (m *model) commit(node string, l *timeline, c *change, number uint64) {
 		if c.refusedIn == l {
 			m.contradiction(l, "I2: %s has change %v, which was refused", node, c)
 		}
-		if c.key != "" && c.parent.withKey(c.key) != nil && !c.repeatsExpired {
+		if c.key != "" && c.parent.withKey(c.key) != nil {
 			m.journal.violation("I4: %s has a second change %v for key %s", node, c, c.key)
 		}
 	}
