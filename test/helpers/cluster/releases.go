@@ -20,7 +20,7 @@ type Release struct {
 }
 
 // These are the past releases. Every later release must be able to open the data directory of a past release. It must also be able to replace
-// a past release in a cluster, one node at a time.
+// the last release in a cluster, one node at a time.
 var (
 	FirstRelease   = newRelease("0.1", "5c24079", 1)
 	SecondRelease  = newRelease("0.2", "3241406", 2)

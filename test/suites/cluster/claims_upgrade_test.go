@@ -3,10 +3,8 @@
 package cluster_test
 
 import (
-	"errors"
 	"net/http"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -24,39 +22,26 @@ import (
 func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
-	release, err := cluster.FindRelease("0.5")
-	if err != nil {
-		t.Fatal(err)
-	}
-	released := release.MustBinary(t)
-	options := func(t *testing.T, nodes int) cluster.Options {
-		return cluster.Options{Nodes: nodes, Binary: released, Warehouse: "file://" + t.TempDir(), Args: []string{"--backup-store", "file://" + t.TempDir()}}
-	}
-	upgrade := func(t *testing.T, s *cluster.Cluster, n *cluster.Node, args ...string) {
-		t.Helper()
-		n.Binary, n.Args = "", args
-		if err := errors.Join(n.Term(await.Timeout), n.Start()); err != nil {
-			t.Fatal(err)
-		}
-		awaitCluster(t, s)
+	released := cluster.FifthRelease.MustBinary(t)
+	options := func(t *testing.T) cluster.Options {
+		return cluster.Options{Nodes: 1, Binary: released, Warehouse: "file://" + t.TempDir(), Args: []string{"--backup-store", "file://" + t.TempDir()}}
 	}
 
 	t.Run("data", func(t *testing.T) {
 		t.Parallel()
-		s := start(t, options(t, 1))
-		d := makeDrops(t, s, released)
-		upgrade(t, s, s.Nodes[0], "--upgrade", "manual")
-		d.wantKept()
+		s := start(t, options(t))
+		d := makeDrops(t, s)
+		s.UpgradeAll(t, "--upgrade", "manual")
+		d.wantFiles()
 		d.run("cluster upgrade finish")
 		checkConverted(d)
 	})
 	t.Run("backup", func(t *testing.T) {
 		t.Parallel()
-		o := options(t, 1)
+		o := options(t)
 		old := start(t, o)
-		d := makeDrops(t, old, released)
-		var backup listed
-		asJSON(t, &backup, old.Nodes[0].URL, "backup", "create")
+		d := makeDrops(t, old)
+		backup := backupOfRelease(t, old.Nodes[0])
 		if err := old.Nodes[0].Kill9(); err != nil {
 			t.Fatal(err)
 		}
@@ -65,23 +50,6 @@ func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 		d.run("backup restore --yes --cluster-id " + backup.ClusterID + " " + backup.ID)
 		d.run("cluster activate --yes")
 		checkConverted(d)
-	})
-	t.Run("mixed cluster", func(t *testing.T) {
-		t.Parallel()
-		s := start(t, options(t, 3))
-		before := makeDrops(t, s, released)
-		upgrade(t, s, s.Nodes[0])
-		upgrade(t, s, s.Nodes[1])
-		before.run("cluster transfer n1")
-		during := makeDrops(t, s, released)
-		during.run("cluster transfer n3")
-		for _, d := range []*oldDrops{before, during} {
-			d.awaitPurge("due")
-			d.wantKept()
-		}
-		upgrade(t, s, s.Nodes[2])
-		checkConverted(before)
-		checkConverted(during)
 	})
 }
 
@@ -96,20 +64,13 @@ type oldDrops struct {
 	writer, masked string
 }
 
-// makeDrops creates tables and drops each in a different way. It sends the drops to the first node, and runs commands
-// with the released binary.
-func makeDrops(t *testing.T, s *cluster.Cluster, released string) *oldDrops {
+// makeDrops creates tables and drops each in a different way.
+func makeDrops(t *testing.T, s *cluster.Cluster) *oldDrops {
 	c := s.At(0)
 	d := &oldDrops{t: t, cluster: s, ns: must.Namespace(t, c), files: map[string][]string{}}
 	run := func(line string) string {
 		t.Helper()
-		cmd := exec.CommandContext(patient(t), released, strings.Fields(line)...)
-		cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+s.Nodes[0].URL, "FLOEBERG_KEY="+cluster.Key)
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("%s: %v: %s", line, err, out)
-		}
-		return string(out)
+		return outputOfRelease(t, s.Nodes[0], line)
 	}
 	create := func(name, location string) *client.Table {
 		t.Helper()
@@ -128,7 +89,7 @@ func makeDrops(t *testing.T, s *cluster.Cluster, released string) *oldDrops {
 		must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.TablePath(d.ns, name)})
 	}
 	purge := func(name string) { must.Do(t, c, http.StatusNoContent, purgeRequest(c, d.ns, name)) }
-	await.True(t, "the command version of the release", func() bool { return scrape(t, s.Nodes[0])["floeberg_command_version"] >= 6 })
+	s.AwaitVersion(t, cluster.FifthRelease.Version)
 
 	run("warehouse update default --purge-delay 7d")
 	create("plain", "")
@@ -195,9 +156,8 @@ func (d *oldDrops) awaitPurge(name string) {
 	delete(d.files, name)
 }
 
-// wantKept asserts that no table has lost a file, except for the table whose purge is due. It also asserts that the API key d.writer, to which the
-// mask applies, can't register the masked table under another name.
-func (d *oldDrops) wantKept() {
+// wantFiles asserts that no table has lost a file, except for the table whose purge is due.
+func (d *oldDrops) wantFiles() {
 	d.t.Helper()
 	for name, files := range d.files {
 		for _, file := range files {
@@ -206,6 +166,12 @@ func (d *oldDrops) wantKept() {
 			}
 		}
 	}
+}
+
+// wantKept calls wantFiles. It also asserts that the API key d.writer, to which the mask applies, can't register the masked table under another name.
+func (d *oldDrops) wantKept() {
+	d.t.Helper()
+	d.wantFiles()
 	if d.files["masked"] != nil {
 		writer := d.cluster.Client().With(func(o *client.Options) { o.Token = d.writer })
 		must.Do(d.t, writer, http.StatusForbidden, d.registration(writer, "unmasked", d.masked))

@@ -27,7 +27,7 @@ func randomText(seed, size int) string {
 	return string(text)
 }
 
-// TestHistoryAcrossAnUpgrade writes history with the third release, in a mixed cluster, and after the upgrade. Each point in time must stay
+// TestHistoryAcrossAnUpgrade writes history with the third release and after the upgrade. Each point in time must stay
 // readable. Then one warehouse exceeds the history's size limit, and loses its older history. The other warehouse's history must stay readable,
 // also after a restore.
 func TestHistoryAcrossAnUpgrade(t *testing.T) {
@@ -58,8 +58,8 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	set := func(c *client.Client, name, value string) {
 		must.Do(t, c, http.StatusOK, client.CommitRequest(c, "n", "t", nil, []client.Object{client.SetProperty(name, value)}))
 	}
-	awaitMetric("floeberg_command_version", float64(cluster.ThirdRelease.Version))
-	run("warehouse create busy --root " + root + "/busy")
+	nodes.AwaitVersion(t, cluster.ThirdRelease.Version)
+	outputOfRelease(t, nodes.Nodes[0], "warehouse create busy --root "+root+"/busy")
 	large := randomText(0, 20_000)
 	for _, c := range []*client.Client{in("default", 0), in("busy", 0)} {
 		must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "n"))
@@ -84,15 +84,9 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 			}
 		}
 	}
-	for _, n := range nodes.Nodes {
-		write()
-		read("busy")
-		noErrors(t, n.Term(await.Timeout))
-		n.Binary = ""
-		noErrors(t, n.Start())
-		noErrors(t, nodes.AwaitReady(trial.Context(t)))
-	}
-	awaitMetric("floeberg_command_version", float64(command.NewestVersion))
+	write()
+	nodes.UpgradeAll(t)
+	nodes.AwaitVersion(t, command.NewestVersion)
 	write()
 	read("busy")
 

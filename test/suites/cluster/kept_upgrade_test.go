@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
@@ -29,9 +30,7 @@ func TestUpgradeDeletesNoKeptFile(t *testing.T) {
 			root := "file://" + t.TempDir()
 			s := start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Warehouse: root})
 			c, n := s.Client(), s.Nodes[0]
-			await.True(t, "the release's command version", func() bool {
-				return release.Version == 1 || scrape(t, n)["floeberg_command_version"] == float64(release.Version)
-			})
+			s.AwaitVersion(t, release.Version)
 			ns := must.Namespace(t, c)
 			keepFiles(t, c, ns)
 			hasHold := release.Version >= cluster.SeventhRelease.Version
@@ -40,12 +39,8 @@ func TestUpgradeDeletesNoKeptFile(t *testing.T) {
 			}
 			kept := slices.DeleteFunc(filesBelow(t, root), func(file string) bool { return !strings.Contains(file, ns) })
 
-			n.Binary = ""
-			if err := errors.Join(n.Term(await.Timeout), n.Start()); err != nil {
-				t.Fatal(err)
-			}
-			awaitCluster(t, s)
-			await.True(t, "the upgrade", func() bool { return scrape(t, n)["floeberg_command_version"] >= float64(cluster.LastRelease.Version) })
+			s.UpgradeAll(t)
+			s.AwaitVersion(t, command.NewestVersion)
 			outputOf(t, n, "maintenance update --interval 1s --delete-delay 0s")
 			var warehouse management.Warehouse
 			asJSON(t, &warehouse, n.URL, "warehouse", "show", "default")

@@ -1,4 +1,4 @@
-//go:build upgrades || long_upgrades
+//go:build upgrades
 
 package cluster_test
 
@@ -6,11 +6,9 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
@@ -24,23 +22,11 @@ func (l *purgeLake) dropHeld(c *client.Client, name string) {
 	await.True(l.t, "the purge of "+name+" to begin", func() bool { return l.proxy.Met() > before })
 }
 
-// In a mixed cluster, each version finishes the purges that the other version began.
+// Beside the last release, each version finishes the purges that the other version began.
 func TestPurgesInAMixedCluster(t *testing.T) {
 	t.Parallel()
-	for _, release := range cluster.Releases[1:] {
-		t.Run(release.Number, func(t *testing.T) {
-			if release.Number != cluster.LastRelease.Number {
-				long.Only(t)
-			}
-			t.Parallel()
-			purgeInAMixedCluster(t, release)
-		})
-	}
-}
-
-func purgeInAMixedCluster(t *testing.T, release cluster.Release) {
 	l := newPurgeLake(t)
-	s := start(t, cluster.Options{Binary: release.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3})
+	s := start(t, cluster.Options{Binary: cluster.LastRelease.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3})
 	upgrade := func(n *cluster.Node) {
 		if n.Running() {
 			l.must(n.Term(await.Timeout))
@@ -56,20 +42,16 @@ func purgeInAMixedCluster(t *testing.T, release cluster.Release) {
 		l.proxy.Set()
 		l.proxy.Up(t)
 	}
-	const noDelay = "warehouse update default --purge-delay 0s"
 	l.create(s.Client(), "stays")
 
 	upgrade(s.Nodes[0])
-	outputOf(t, s.Nodes[0], noDelay)
+	outputOf(t, s.Nodes[0], "warehouse update default --purge-delay 0s")
 	l.dropHeld(s.At(0), "of_this_program")
 	stop(s.Nodes[0])
 	l.wantPurged(s.But(0))
 
 	upgrade(s.Nodes[0])
 	upgrade(s.Nodes[1])
-	if release.Version >= command.HistoryVersion { // Each version has its own stored form of a purge delay of 0.
-		outputOf(t, s.Nodes[2], noDelay)
-	}
 	l.dropFailing(s.At(2), "failed")
 	l.dropHeld(s.At(2), "of_the_release")
 	stop(s.Nodes[2])

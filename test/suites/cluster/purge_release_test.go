@@ -34,8 +34,7 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 				l.create(c, "waiting")
 				must.Do(t, c, http.StatusNoContent, purgeRequest(c, l.ns, "waiting"))
 				awaitTask(t, c, l.ns, "running1", "running", await.Timeout)
-				var backup listed
-				asJSON(t, &backup, n.URL, "backup", "create")
+				backup := backupOfRelease(t, n)
 				l.must(n.Kill9())
 				l.proxy.Set()
 

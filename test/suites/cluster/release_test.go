@@ -47,8 +47,7 @@ func restoreAcross(t *testing.T, release cluster.Release) {
 	c := old.Client()
 	ns := must.Namespace(t, c)
 	name, made := must.Table(t, c, ns)
-	var first, second listed
-	asJSON(t, &first, old.Nodes[0].URL, "backup", "create")
+	first := backupOfRelease(t, old.Nodes[0])
 	requirements, updates := made.Append("main", 7)
 	updates = append(updates, client.Object{"action": "set-location", "location": made.Metadata.Location + "-moved"})
 	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates))
@@ -64,6 +63,7 @@ func restoreAcross(t *testing.T, release cluster.Release) {
 	}
 	awaitFolders(t, c, ns, name, 2) // up to version 2, the snapshot has only the table's last location
 	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("a", "b")}))
+	var second listed
 	asJSON(t, &second, addr, "backup", "create")
 
 	last := start(t, options(3, ""))
@@ -73,7 +73,7 @@ func restoreAcross(t *testing.T, release cluster.Release) {
 		t.Errorf("%+v", restored)
 	}
 	older := start(t, options(1, released))
-	code, _, stderr := floeberg(t, older.Nodes[0].URL, "backup", "restore", "--yes", "--cluster-id", second.ClusterID, second.ID)
+	code, _, stderr := runBinary(t, released, older.Nodes[0].URL, "backup", "restore", "--yes", "--cluster-id", second.ClusterID, second.ID)
 	if release.Version == command.NewestVersion {
 		if code != 0 || must.Load(t, older.Client(), ns, name).Metadata.Properties["a"] != "b" {
 			t.Errorf("the release does not restore a snapshot of its own version: exit code %d, %s", code, stderr)

@@ -21,13 +21,15 @@ func TestChartFromTheLastRelease(t *testing.T) {
 	c.createTable()
 	id := c.clusterID()
 
-	c.upgradeImage()
+	if !c.upgradeImage() {
+		t.Error("commits have failed during the upgrade")
+	}
 
 	c.checkSameCluster(id)
 }
 
-// TestChartFromTheSixthRelease upgrades the chart and the image of release 0.6, and then does planned maintenance on all machines
-// while a client writes.
+// TestChartFromTheSixthRelease upgrades the chart and the image of release 0.6. The upgraded pods refuse commits until the last one
+// is upgraded, and the status says why. The test then does planned maintenance on all machines while a client writes.
 func TestChartFromTheSixthRelease(t *testing.T) {
 	c := startChartCluster(t)
 	c.installSixthRelease()
@@ -35,7 +37,10 @@ func TestChartFromTheSixthRelease(t *testing.T) {
 	id := c.clusterID()
 
 	c.run("echo '  backup-store: s3://lake-backups/floeberg' >>values.yaml") // The chart requires it now.
+	c.shell.Start("watcher", "until grep -qs upgrade-required status.json; do floeberg cluster status -o json >status.json || true; sleep 0.2; done")
 	c.upgradeImage()
+	c.run("grep upgrade-required status.json")
+	c.shell.Await("the end of the refusals", `floeberg cluster status -o json | jq -e 'all(.problems[]?; .code != "upgrade-required")'`)
 
 	c.step("drain", func(c *chartCluster) {
 		c.underWriter(func() {
@@ -64,18 +69,17 @@ func (c *chartCluster) checkSameCluster(id string) {
 	}
 }
 
-// upgradeImage follows the manual's upgrade to this checkout's chart and image. No commit may fail or be lost.
-func (c *chartCluster) upgradeImage() {
+// upgradeImage follows the manual's upgrade to this checkout's chart and image. No acknowledged commit may be lost. It reports whether
+// all commits have succeeded.
+func (c *chartCluster) upgradeImage() bool {
 	c.run("sed -i 's," + chartOldImage + "," + chartImage + ",' values.yaml")
 	allCommitted := c.underWriter(func() { c.paste(c.section("Upgrade the pods")[0]) })
-	if !allCommitted {
-		c.t.Error("commits have failed during the upgrade")
-	}
 	images := c.run("kubectl -n lake get pods -o jsonpath={..spec.containers..image}")
 	if strings.Count(images, chartImage) != 3 {
 		c.t.Fatalf("the pods have the images %s", images)
 	}
 	c.run(chartWriter + "check")
+	return allCommitted
 }
 
 // unpackRelease puts a release's chart and program into the directory "old", and builds its image. It returns the shell blocks of that

@@ -5,6 +5,7 @@ package failover
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -32,13 +33,16 @@ func TestDataOfEachRelease(t *testing.T) {
 
 func openData(t *testing.T, release cluster.Release) {
 	c := cluster.Start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Args: []string{"--backup-store", "file://" + t.TempDir()}})
-	awaitVersion(t, c, float64(release.Version))
+	c.AwaitVersion(t, release.Version)
 	all := c.Client()
 	ns := check.Namespace(t, all)
 	createWide(t, all, ns)
 	written := []func(){useFeatures(t, c), sameMetadata(t, all, all.TablePath(ns, "wide")), sameMetadata(t, all, all.NamespacePath(ns)+"/views/v")}
-	if release.Version >= command.HistoryVersion {
-		written = append(written, useFoldersAndHistory(t, c))
+	undrop := func() {}
+	if release.Version >= cluster.ThirdRelease.Version {
+		var read func()
+		read, undrop = useFoldersAndHistory(t, c)
+		written = append(written, read)
 	}
 	checkAll := func() {
 		t.Helper()
@@ -46,23 +50,43 @@ func openData(t *testing.T, release cluster.Release) {
 			again()
 		}
 	}
+	checkAll() // This also waits for the purge, which the binary under test would not run before the raise.
 
 	must(t, c.Nodes[0].Kill9())
-	startWith(t, c, 0, "", manual...)
+	c.UpgradeAll(t, manual...)
 	if release.Version < command.NewestVersion {
 		awaitWarning(t, c, `waits for "floeberg cluster upgrade finish"`)
 	}
 	checkAll()
-	must(t, uses(t.Context(), c, 0, float64(release.Version)))
+	must(t, c.Nodes[0].Uses(t.Context(), release.Version))
 
 	run(t, c, "cluster", "upgrade", "finish")
-	awaitVersion(t, c, float64(command.NewestVersion))
+	c.AwaitVersion(t, command.NewestVersion)
 	must(t, c.Nodes[0].Term(await.Timeout))
 	startWith(t, c, 0, "")
 	checkAll()
+	undrop()
+	checkKeyRecords(t, c, release)
 	check.Append(t, all, ns, "wide")
 	verifyWide(t, all, ns)
 	must(t, c.Verify(trial.Context(t)))
+}
+
+// checkKeyRecords creates a key beside those of a release. The first two releases stored no creator with a key, and no specific verb in its
+// audit records.
+func checkKeyRecords(t *testing.T, c *cluster.Cluster, release cluster.Release) {
+	t.Helper()
+	sparse := release.Version <= cluster.SecondRelease.Version
+	run(t, c, "key", "create", "newer", "--group", "reader")
+	listed := run(t, c, "audit", "list", "--principal", "bootstrap", "--action", "ManageKeys", "--changes")
+	if strings.Contains(listed, " ManageKeys ") != sparse || !strings.Contains(listed, " CreateKey ") {
+		t.Errorf("the changes of keys by both programs:\n%s", listed)
+	}
+	var made management.KeyList
+	must(t, check.Do(t, c.Client(), http.StatusOK, client.Get("/management/v1/keys?created_by=bootstrap")).Decode(&made))
+	if sparse && (len(made.Keys) != 1 || len(made.Warnings) != 1) {
+		t.Errorf("keys by their creator: %+v", made)
+	}
 }
 
 // sameMetadata loads a table or a view, and returns a function. The function loads the table or view again, and checks that the metadata has
@@ -84,9 +108,9 @@ func sameMetadata(t *testing.T, c *client.Client, path string) func() {
 	}
 }
 
-// useFoldersAndHistory writes the records of command versions 3 and 4: it moves one table and drops another. It returns a function that checks these
-// records.
-func useFoldersAndHistory(t *testing.T, c *cluster.Cluster) (checkAll func()) {
+// useFoldersAndHistory writes the records of command versions 3 and 4: it moves one table and drops another. It returns a function that reads these
+// records, and one that brings the dropped table back.
+func useFoldersAndHistory(t *testing.T, c *cluster.Cluster) (read, undrop func()) {
 	t.Helper()
 	all := c.Client()
 	ns := check.Namespace(t, all)
@@ -96,9 +120,8 @@ func useFoldersAndHistory(t *testing.T, c *cluster.Cluster) (checkAll func()) {
 	must(t, check.Do(t, all, http.StatusOK, client.Get("/management/v1/history")).Decode(&before))
 	move := client.Object{"action": "set-location", "location": first.Metadata.Location + "-moved"}
 	check.Do(t, all, http.StatusOK, client.CommitRequest(all, ns, moved, nil, []client.Object{move}))
-	drop := client.Request{Method: http.MethodDelete, Path: all.TablePath(ns, dropped)}
-	check.Do(t, all, http.StatusNoContent, drop)
-	return func() {
+	check.Do(t, all, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: all.TablePath(ns, dropped)})
+	read = func() {
 		t.Helper()
 		var got management.Folders
 		must(t, check.Do(t, all, http.StatusOK, client.Get("/management/v1/warehouses/default/namespaces/"+ns+"/tables/"+moved+"/folders")).Decode(&got))
@@ -109,10 +132,12 @@ func useFoldersAndHistory(t *testing.T, c *cluster.Cluster) (checkAll func()) {
 		if location := check.Load(t, past, ns, moved).Metadata.Location; location != first.Metadata.Location {
 			t.Errorf("before its move, the table was in %s, want %s", location, first.Metadata.Location)
 		}
+	}
+	return read, func() {
+		t.Helper()
 		run(t, c, "table", "undrop", ns+"."+dropped)
 		if id := check.Load(t, all, ns, dropped).Metadata.UUID; id != last.Metadata.UUID {
 			t.Errorf("table %s has come back, want %s", id, last.Metadata.UUID)
 		}
-		check.Do(t, all, http.StatusNoContent, drop)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	check "github.com/floeberg/floeberg/test/helpers/must"
@@ -20,7 +19,7 @@ import (
 )
 
 // TestLabelsSurviveTheUpgrade labels tables and a view with release 0.6, the last release that stores column labels by field
-// id. The labels must stay on their columns in a mixed cluster, after the upgrade, and in a cluster that is restored from
+// id. The labels must stay on their columns before and after the raise of the command version, and in a cluster that is restored from
 // that release's backup.
 func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	parallel(t)
@@ -28,7 +27,7 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	args := []string{"--read-restrictions", "--backup-store", "file://" + t.TempDir()}
 	warehouse := "file://" + t.TempDir()
 	c := cluster.Start(t, cluster.Options{Binary: release.MustBinary(t), Warehouse: warehouse, Args: args})
-	awaitVersion(t, c, float64(release.Version))
+	c.AwaitVersion(t, release.Version)
 	old := createLabelled(t, c)
 	var backup struct {
 		ID        string
@@ -36,16 +35,10 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	}
 	must(t, json.Unmarshal([]byte(run(t, c, "backup", "create", "--output", "json")), &backup))
 
-	for i := 1; i < len(c.Nodes); i++ {
-		must(t, c.Nodes[i].Term(await.Timeout))
-		startWith(t, c, i, "")
-	}
-	checkMixedLabels(old, old.through(c.At(1)))
-
-	must(t, c.Nodes[0].Term(await.Timeout))
-	startWith(t, c, 0, "")
-	awaitVersion(t, c, float64(command.NewestVersion))
-	old.wantEmailAt("tables/mixed", 2)
+	c.UpgradeAll(t, manual...)
+	old.checkOriginal("tables/seed", "tables/model", "views/v")
+	run(t, c, "cluster", "upgrade", "finish")
+	c.AwaitVersion(t, command.NewestVersion)
 	old.checkRebuilds(c)
 	must(t, c.Verify(trial.Context(t)))
 
@@ -53,7 +46,7 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 		must(t, node.Kill9())
 	}
 	restored := cluster.Start(t, cluster.Options{Nodes: 1, Warehouse: warehouse, Args: args})
-	awaitVersion(t, restored, float64(command.NewestVersion))
+	restored.AwaitVersion(t, command.NewestVersion)
 	run(t, restored, "backup", "restore", "--yes", "--cluster-id", backup.ClusterID, backup.ID)
 	old.through(restored.Client()).checkRebuilds(restored)
 }
@@ -92,19 +85,6 @@ func createLabelled(t *testing.T, c *cluster.Cluster) labelled {
 	l.past = fmt.Sprint("default@r", history.NewestRevision)
 	l.send(http.StatusNoContent, http.MethodDelete, "tables/dropped", nil)
 	return l
-}
-
-// checkMixedLabels checks that each version obeys the labels that the other version writes and moves.
-func checkMixedLabels(old, upgraded labelled) {
-	upgraded.create(http.StatusOK, "first", "id", "email")
-	upgraded.label("table=first")
-	old.rename("first", "second")
-	upgraded.rename("second", "mixed")
-	for _, node := range []labelled{old, upgraded} {
-		node.wantEmailAt("tables/mixed", 2)
-		node.checkOriginal("tables/seed", "tables/model", "views/v")
-		node.create(http.StatusBadRequest, "model__dbt_tmp", "email", "id")
-	}
 }
 
 // checkRebuilds rebuilds each table and view with the columns in a different order. It checks that the label stays on the column "email".

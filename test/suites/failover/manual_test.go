@@ -1,8 +1,9 @@
-//go:build upgrades || long_upgrades
+//go:build upgrades
 
 package failover
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,36 +20,35 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/load"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	check "github.com/floeberg/floeberg/test/helpers/must"
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// manual holds the flags for a manual upgrade. The first two releases don't support them.
+// manual holds the flags for a manual upgrade.
 var manual = []string{"--upgrade", "manual"}
 
-// TestManualUpgrade starts a cluster of each release, and upgrades all nodes with --upgrade manual. It then downgrades the nodes to the
-// original release, and keeps their data directories. Finally it upgrades the nodes again, and finishes the upgrade. Each version must read
-// the records that the other version has written, and no request may fail.
+// TestManualUpgrade upgrades all nodes with --upgrade manual: from the last release to the binary under test, and from that binary to the next
+// release. It then downgrades the nodes, and keeps their data directories. Finally it upgrades the nodes again, and finishes the upgrade.
+// Each version must read the records that the other version has written, and no request may fail.
 func TestManualUpgrade(t *testing.T) {
 	parallel(t)
-	for _, release := range cluster.Releases {
-		t.Run(release.Number, func(t *testing.T) {
-			// The last release may have the newest command version, which leaves no upgrade to finish. So CI also runs the version before.
-			if release.Version < command.NewestVersion-1 {
-				long.Only(t)
-			}
-			t.Parallel()
-			goBackAndFinish(t, release)
-		})
-	}
+	t.Run("from the last release", func(t *testing.T) {
+		t.Parallel()
+		goBackAndFinish(t, cluster.LastRelease.MustBinary(t), "", command.NewestVersion)
+	})
+	t.Run("to the next release", func(t *testing.T) {
+		t.Parallel()
+		next, err := cluster.NextBinary()
+		must(t, err)
+		goBackAndFinish(t, "", next, command.NewestVersion+1)
+	})
 }
 
-func goBackAndFinish(t *testing.T, release cluster.Release) {
-	released := release.MustBinary(t)
+// goBackAndFinish takes the same arguments as upgrade.
+func goBackAndFinish(t *testing.T, older, newer string, raised uint32) {
 	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
-	c := cluster.Start(t, cluster.Options{Binary: released, Args: []string{
+	c := cluster.Start(t, cluster.Options{Binary: older, Args: []string{
 		"--backup-store", "file://" + t.TempDir(), "--log-archive-interval", "1s",
 		"--raft-snapshot-threshold", "50", "--raft-snapshot-interval", "1s",
 	}})
@@ -56,8 +56,8 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	tr.Go(c.Client(), trial.Workers/2)
 	metrics, err := c.Nodes[0].Metrics(t.Context())
 	must(t, err)
-	old := metrics["floeberg_newest_command_version"]
-	awaitVersion(t, c, old)
+	old := uint32(metrics["floeberg_newest_command_version"])
+	c.AwaitVersion(t, old)
 	var written []func() // each function checks the records that one version wrote
 	useAndCheck := func() {
 		t.Helper()
@@ -65,7 +65,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 		for _, again := range written {
 			again()
 		}
-		awaitVersion(t, c, old)
+		c.AwaitVersion(t, old)
 	}
 	installOnAll := func(binary string, args ...string) {
 		t.Helper()
@@ -78,53 +78,35 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 		startWith(t, c, leader, binary, args...)
 	}
 
-	installOnAll("", manual...)
+	installOnAll(newer, manual...)
 	run(t, c, "warehouse", "update", "default", "--purge-delay", "0s")
-	older := release.Version < command.NewestVersion
-	if older {
+	if old < raised {
 		awaitWarning(t, c, `waits for "floeberg cluster upgrade finish", because --upgrade is manual on n1, n2, n3`)
 	}
 	useAndCheck()
-	if release.Number == cluster.FirstRelease.Number {
-		refused := check.Send(t, c.Client(), client.Request{
-			Method: http.MethodPatch, Path: "/management/v1/labels?namespace=a&table=b", Body: client.Object{"labels": client.Object{"pii": "yes"}},
-		})
-		if refused.Status != http.StatusServiceUnavailable || !strings.Contains(string(refused.Body), "floeberg cluster upgrade finish") {
-			t.Errorf("labels before the upgrade is finished: %s", refused)
-		}
-	}
 
-	// Only a clean stop empties the journal. The first release can't read the journal, so it must refuse to start after a kill.
+	// Each version must also read the other's files after a kill.
 	killed := c.Follower(t)
 	tr.Inject(c.Nodes[killed].Kill9)
-	if release.Number == cluster.FirstRelease.Number {
-		wantRefusal(t, c.Nodes[killed], released, "format 2")
-	} else {
-		startWith(t, c, killed, released)
-		tr.Inject(c.Nodes[killed].Kill9)
-	}
-	startWith(t, c, killed, "", manual...)
+	startWith(t, c, killed, older)
+	tr.Inject(c.Nodes[killed].Kill9)
+	startWith(t, c, killed, newer, manual...)
 
-	installOnAll(released)
+	installOnAll(older)
 	useAndCheck()
 	must(t, c.Verify(trial.Context(t)))
-	installOnAll("", manual...)
+	installOnAll(newer, manual...)
 	useAndCheck()
 
 	for range 2 {
-		if said := run(t, c, "cluster", "upgrade", "finish"); !strings.Contains(said, fmt.Sprint("command version ", command.NewestVersion)) {
+		if said := run(t, c, "cluster", "upgrade", "finish"); !strings.Contains(said, fmt.Sprint("command version ", raised)) {
 			t.Errorf("cluster upgrade finish: %s", said)
 		}
 	}
-	awaitVersion(t, c, float64(command.NewestVersion))
+	c.AwaitVersion(t, raised)
 	tr.Verify(trial.NoFailure)
 	for _, again := range written {
 		again()
-	}
-	// The first two releases wrote audit records without a specific verb.
-	listed := run(t, c, "audit", "list", "--principal", "bootstrap", "--action", "ManageKeys", "--changes")
-	if strings.Contains(listed, " ManageKeys ") != (release.Version <= cluster.SecondRelease.Version) || !strings.Contains(listed, " CreateKey ") {
-		t.Errorf("the changes of keys by both programs:\n%s", listed)
 	}
 	await.Success(t, "the finish in an audit log", func() error {
 		for _, n := range c.Nodes {
@@ -136,10 +118,10 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	})
 	back := c.Follower(t)
 	must(t, c.Nodes[back].Term(await.Timeout))
-	if older {
-		wantRefusal(t, c.Nodes[back], released, fmt.Sprint("version ", command.NewestVersion))
+	if old < raised {
+		wantRefusal(t, c.Nodes[back], older, fmt.Sprint("version ", raised))
 	} else {
-		startWith(t, c, back, released)
+		startWith(t, c, back, older)
 	}
 }
 
@@ -219,12 +201,12 @@ func findWarning(t *testing.T, c *cluster.Cluster, text string) error {
 	return nil
 }
 
-// run runs a command of the binary under test against the cluster, and returns its output.
+// run runs a command against the cluster, with the binary of the first node, and returns its output.
 func run(t *testing.T, c *cluster.Cluster, args ...string) string {
 	t.Helper()
 	binary, err := cluster.Binary()
 	must(t, err)
-	cmd := exec.CommandContext(trial.Context(t), binary, args...)
+	cmd := exec.CommandContext(trial.Context(t), cmp.Or(c.Nodes[0].Binary, binary), args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+strings.Join(c.URLs(), ","), "FLOEBERG_KEY="+cluster.Key)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	check "github.com/floeberg/floeberg/test/helpers/must"
@@ -18,12 +18,11 @@ import (
 // upgrade, and after a restore of that release's backup, they must be listed, and must protect until they are removed.
 func TestRecordsOfDroppedObjectsSurviveTheUpgrade(t *testing.T) {
 	parallel(t)
-	release, err := cluster.FindRelease("0.7")
-	must(t, err)
+	release := cluster.SeventhRelease
 	args := []string{"--read-restrictions", "--backup-store", "file://" + t.TempDir()}
 	warehouse := "file://" + t.TempDir()
 	c := cluster.Start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Warehouse: warehouse, Args: args})
-	awaitVersion(t, c, float64(release.Version))
+	c.AwaitVersion(t, release.Version)
 	old := createLabelled(t, c)
 	old.recordRenames(c)
 	var backup struct {
@@ -32,13 +31,12 @@ func TestRecordsOfDroppedObjectsSurviveTheUpgrade(t *testing.T) {
 	}
 	must(t, json.Unmarshal([]byte(run(t, c, "backup", "create", "--output", "json")), &backup))
 
-	must(t, c.Nodes[0].Term(await.Timeout))
-	startWith(t, c, 0, "")
+	c.UpgradeAll(t)
 	old.checkRecords(c)
 	must(t, c.Nodes[0].Kill9())
 
 	restored := cluster.Start(t, cluster.Options{Nodes: 1, Warehouse: warehouse, Args: args})
-	awaitVersion(t, restored, float64(release.Version))
+	restored.AwaitVersion(t, command.NewestVersion)
 	run(t, restored, "backup", "restore", "--yes", "--cluster-id", backup.ClusterID, backup.ID)
 	old.through(restored.Client()).checkRecords(restored)
 }
@@ -62,7 +60,6 @@ func (l labelled) recordRenames(c *cluster.Cluster) {
 	}})
 	l.send(http.StatusNoContent, http.MethodDelete, "views/was_view", nil)
 	l.send(http.StatusNoContent, http.MethodDelete, "views/v", nil)
-	l.wantOutput(run(l.t, c, "mask", "list"), "phone with replace-with-null") // the new CLI works with the old node
 }
 
 func (l labelled) checkRecords(c *cluster.Cluster) {
