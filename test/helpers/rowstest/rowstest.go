@@ -1,4 +1,4 @@
-// Package rowstest writes real rows for tables in a local directory.
+// Package rowstest writes and reads real rows for tables in a local directory.
 package rowstest
 
 import (

@@ -38,6 +38,8 @@ type task struct {
 	LastError    string   `json:"last_error"`
 	FilesDeleted int      `json:"files_deleted"`
 	FilesKept    int      `json:"files_kept"`
+
+	RetryAt time.Time `json:"retry_at"`
 }
 
 const tasksPath = "/management/v1/tasks"

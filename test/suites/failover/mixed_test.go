@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/load"
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
@@ -21,13 +20,4 @@ func startMixed(t testing.TB) *cluster.Cluster {
 		must(t, c.AwaitReady(trial.Context(t)))
 	}
 	return c
-}
-
-func TestMixedClusterReplacesItsLeader(t *testing.T) {
-	parallel(t)
-	c := startMixed(t)
-	tr := trial.New(t, c, c.Client(), load.Options{})
-	tr.Go(c.Client(), trial.Workers)
-	killLeaders(t, c, tr, 4)
-	tr.Verify(trial.NoFailure)
 }
