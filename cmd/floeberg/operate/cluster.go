@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -39,8 +40,8 @@ func clusterMembersCommand(connect cli.Connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "members",
 		Short: "List the nodes with role, health, addresses, version and lag",
-		Long: `List the nodes with role, health, addresses, version and lag. The exit code is 1 if the
-cluster can't accept changes, or a voter is unhealthy or unreachable.`,
+		Long: `List the nodes with role, health, addresses, version and lag. The exit code is 1 if there
+is no leader, or a voter is unhealthy or unreachable.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			list, err := client.Call(cmd.Context(), r.Client, management.OpListMembers)
@@ -75,12 +76,15 @@ a degraded voter, don't change it.`,
 			if status.Successor != "" {
 				return errors.New("this cluster has a successor, and accepts no changes")
 			}
+			if slices.ContainsFunc(status.Problems, func(p management.HealthProblem) bool { return p.Code == "upgrade-required" }) {
+				return errors.New("this cluster accepts no changes until its upgrade is final")
+			}
 			return checkMembers(status.Members)
 		}),
 	}
 }
 
-// checkMembers returns an error if the cluster can't accept changes or a voter is not healthy.
+// checkMembers returns an error if there is no leader or a voter is not healthy.
 func checkMembers(members []management.Member) error {
 	leads := false
 	var unfit []string

@@ -75,7 +75,7 @@ func wantChangesRefused(t *testing.T, s *cluster.Cluster, i int, ns, table strin
 	if message := upgradeRequired(t, c); !namesNextStep(message) {
 		t.Errorf("the problem upgrade-required at %s is %q", n.ID, message)
 	}
-	if _, stdout, _ := floeberg(t, n.URL, "cluster", "status"); !strings.HasPrefix(stdout, "critical") || !namesNextStep(stdout) {
+	if code, stdout, _ := floeberg(t, n.URL, "cluster", "status"); code != 1 || !strings.HasPrefix(stdout, "critical") || !namesNextStep(stdout) {
 		t.Errorf("cluster status at %s:\n%s", n.ID, stdout)
 	}
 	await.True(t, "the next step in the warnings of /ready", func() bool { return slices.ContainsFunc(readyWarnings(t, n), namesNextStep) })
