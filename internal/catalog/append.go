@@ -76,7 +76,7 @@ func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identi
 	}
 	defer v.Close()
 	e, err := tables.find(v, wh.Name, id)
-	if err != nil {
+	if err != nil || ledger.RequireWritable(v) != nil { // An older leader would commit a forwarded append.
 		return snapshotFiles{}, false
 	}
 	t, err := q.cache.Table(v, e.record.Id, e.revision)

@@ -288,3 +288,17 @@ func TestAppendAfterItsDeadline(t *testing.T) {
 	wantKind(t, err, ledger.KindCommitUnknown)
 	a.check(c)
 }
+
+// An older leader would commit the append. If its response were lost, this node could not withdraw the append, and so not learn the outcome.
+func TestNoAppendIsForwardedOnOldData(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	a, empty := s.appendedOnce(s.node())
+	c := s.follower(func(context.Context, []byte) ([]byte, error) {
+		t.Error("the append was forwarded")
+		return nil, cluster.ErrUnavailable
+	})
+	s.log.missesUpgrade.Store(true)
+	_, err := c.CommitTable(t.Context(), ledger.Change{}, "", a.onto(empty, 2))
+	wantKind(t, err, ledger.KindUnavailable)
+}
