@@ -40,7 +40,7 @@ func (l *lake) copyRecords(from *lake) {
 // Below command.OldestWritten a node serves reads. It refuses reads of history only if the state has none.
 func TestReadsBeforeTheRaise(t *testing.T) {
 	t.Parallel()
-	for version, historyStatus := range map[uint32]int{1: 503, command.OldestWritten - 1: 200} {
+	for version, historyStatus := range map[uint32]int{1: 406, command.OldestWritten - 1: 200} {
 		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
 			t.Parallel()
 			source, l := newLake(t), newEmptyLakeAt(t, version)

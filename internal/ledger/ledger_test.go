@@ -156,6 +156,21 @@ func TestNoChangeOfOldData(t *testing.T) {
 	}
 }
 
+// Clients retry an unavailable node, and the console's home page does without history only if it is unsupported.
+func TestMissingHistoryIsNoOutage(t *testing.T) {
+	t.Parallel()
+	log := &failingLog{Log: fsmtest.NewLogAt(t, command.FirstVersion)}
+	log.Put(t, state.ClusterKey(), &state.Cluster{Id: "c1"})
+	v, err := New(log, Options{}).Local()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close()
+	if err := RequireHistory(v); KindOf(err) != KindUnsupported {
+		t.Errorf("got %v of kind %q", err, KindOf(err))
+	}
+}
+
 // A node whose own state is old must not refuse a change that the current state allows.
 func TestRefusalsComeFromCurrentState(t *testing.T) {
 	t.Parallel()

@@ -7,12 +7,12 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// RequireHistory refuses a read of history if the state has none. History then begins when the upgrade is final.
+// RequireHistory refuses a read of history if the state has none. The kind is KindUnsupported, so that clients don't retry.
 func RequireHistory(v *state.View) error {
 	if v.HasHistory() {
 		return nil
 	}
-	return RequireWritable(v)
+	return Refuse(KindUnsupported, "History begins when the upgrade is final; floeberg cluster status has the next step")
 }
 
 // Forgotten returns the refusal for a point in time that history does not reach.
