@@ -28,7 +28,7 @@ func Decode(raw []byte) ([]byte, error) {
 	}
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
-	number := 0
+	number, wasUTF8 := 0, utf8.Valid(raw)
 	for line := range bytes.Lines(text) {
 		number++
 		switch {
@@ -36,6 +36,8 @@ func Decode(raw []byte) ([]byte, error) {
 			return nil, fmt.Errorf("line %d has a NUL byte, as in binary data, UTF-32, or UTF-16 without a byte-order mark: %w", number, ErrEncoding)
 		case !utf8.Valid(line):
 			return nil, fmt.Errorf("line %d is not UTF-8: %w", number, ErrEncoding)
+		case !wasUTF8 && bytes.ContainsRune(line, utf8.RuneError): // The decoder of UTF-16 replaces invalid bytes with this character.
+			return nil, fmt.Errorf("line %d has a damaged character: %w", number, ErrEncoding)
 		}
 	}
 	return text, nil

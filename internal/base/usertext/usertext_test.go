@@ -34,6 +34,8 @@ func TestDecodeNamesTheLineAndTheCause(t *testing.T) {
 		"a wrong mark":          {"\ufeffhush\xfc", "line 1 is not UTF-8"},
 		"UTF-16 without a mark": {"\xfc\x00a\x00", "line 1 has a NUL byte"},
 		"UTF-32":                {"\xff\xfe\x00\x00a\x00\x00\x00", "line 1 has a NUL byte"},
+		"half a surrogate pair": {"\xff\xfea\x00\n\x00\x00\xd8b\x00", "line 2 has a damaged character"},
+		"UTF-16 that is cut":    {"\xff\xfea\x00b", "line 1 has a damaged character"},
 		"zeros after a crash":   {"a\nhush\x00\x00", "line 2 has a NUL byte"},
 	} {
 		_, err := usertext.Decode([]byte(tc.saved))
