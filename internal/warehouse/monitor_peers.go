@@ -3,6 +3,7 @@ package warehouse
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -47,6 +48,9 @@ func (m *Monitor) Handle(_ context.Context, request []byte) ([]byte, error) {
 	var name string
 	if err := json.Unmarshal(request, &name); err != nil {
 		return nil, err
+	}
+	if name == "" {
+		return nil, errors.New("the request names no warehouse")
 	}
 	// Call hasChecked first. In the other order, a check that fails between the two calls would count as passed.
 	checked, err := m.hasChecked(name)

@@ -12,6 +12,10 @@ import (
 
 // writeSummary prints the state of the cluster in one sentence. If a problem needs an operator, it also prints the most severe one and its runbook.
 func writeSummary(w io.Writer, s *management.ClusterStatus) {
+	if s.Problems == nil {
+		fmt.Fprint(w, "This node reports no list of problems: ask an upgraded node with --addr\n\n")
+		return
+	}
 	worst := s.WorstProblem()
 	if worst == nil {
 		fmt.Fprintf(w, "%s\n\n", s.Summary())

@@ -43,6 +43,7 @@ func TestStatusBeginsWithTheSummaryAndTheWorstProblem(t *testing.T) {
 	leaderless := threeNodes(critical)
 	leaderless.Leader = nil
 	wantStatusText(t, leaderless, `^No leader: the cluster accepts no changes\ncritical: A bucket is full`)
+	wantStatusText(t, management.ClusterStatus{}, `^This node reports no list of problems`)
 }
 
 func TestStatusHasOneLineForEachFailingStore(t *testing.T) {

@@ -31,7 +31,7 @@ var (
 	})
 	kindMissing = health.Register(health.Kind{
 		Code: "checks-missing", Severity: health.Info,
-		Summary: "A node is starting, so its checks are missing",
+		Summary: "A node is starting or not upgraded yet, so its checks are missing",
 		Runbook: "troubleshooting.md#a-health-check-fails-or-is-missing",
 	})
 )

@@ -110,7 +110,7 @@ func nodeProblems(reply peers.Reply[report]) []health.Problem {
 	problems := reply.Response.Problems
 	switch {
 	case errors.Is(reply.Err, calls.ErrRefused):
-		problems = []health.Problem{kindMissing.Problemf("the checks of node %s are missing, because it is starting: ask that node for the status", reply.Node)}
+		problems = []health.Problem{kindMissing.Problemf("the checks of node %s are missing, because it is starting or not upgraded yet", reply.Node)}
 	case reply.Err != nil:
 		problems = []health.Problem{kindFailed.Problemf("node %s did not return the results of its checks: %v", reply.Node, reply.Err)}
 	}
