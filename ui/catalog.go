@@ -68,7 +68,8 @@ func entryColumns(kind client.Kind) sortable[management.Overview] {
 	count := func(of func(*client.Summary) client.Count) func(*entry) int64 {
 		return func(e *entry) int64 {
 			n := of(client.SummaryOf(e.Counts))
-			if e.Filtered || !n.Known && e.Counts != nil {
+			isUnknown := !n.Known && e.Counts != nil
+			if e.Filtered || isUnknown {
 				return -1
 			}
 			return int64(n.N)

@@ -126,7 +126,8 @@ func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.Prop
 		return declined()
 	}
 	var err error
-	if files.store, err = q.files.Store(ctx, one.warehouse); err == nil {
+	files.store, err = q.files.Store(ctx, one.warehouse)
+	if err == nil {
 		one.added, err = files.appended(ctx, one.Snapshot)
 	}
 	if err != nil {

@@ -135,7 +135,12 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 		return nil, nil, err
 	}
 	base, err := newest(v)
-	err = cmp.Or(err, ledger.RequireWritable(v), ledger.RefuseInDrill(v))
+	if err == nil {
+		err = ledger.RefuseInDrill(v)
+	}
+	if err == nil {
+		err = ledger.RequireWritable(v)
+	}
 	v.Close()
 	if err != nil {
 		return nil, nil, err

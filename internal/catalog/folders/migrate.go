@@ -135,7 +135,8 @@ type olderTable struct {
 // migrateTable records the folders of one table, even in a read-only warehouse. It does not change the table's metadata or files.
 func (m *Migration) migrateTable(ctx context.Context, key []byte) (err error) {
 	t := &olderTable{key: key}
-	if t.warehouse, t.namespace, t.name, err = state.TableName(key); err != nil {
+	t.warehouse, t.namespace, t.name, err = state.TableName(key)
+	if err != nil {
 		return err
 	}
 	id, paths, err := m.pathsEver(ctx, t)
@@ -190,7 +191,8 @@ func (t *olderTable) complete(p *ledger.Plan, id []byte, paths []iceberg.NamedLo
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	if p.Nothing = !ok || rec.FoldersComplete || !bytes.Equal(rec.Id, id); p.Nothing {
+	p.Nothing = !ok || rec.FoldersComplete || !bytes.Equal(rec.Id, id)
+	if p.Nothing {
 		return nil
 	}
 	wh, whRevision, err := readWarehouse(p.View, t.warehouse)

@@ -50,8 +50,11 @@ func (s *Server) Create(ctx context.Context, ch ledger.Change, ttl time.Duration
 	rec.Id, rec.Hash = hashSecret(t.Secret[:])
 	key := state.JoinTokenKey(rec.Id)
 	_, err = s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
+		if err := ledger.RefuseInDrill(p.View); err != nil {
+			return err
+		}
 		others, err := s.valid(p.View)
-		if err := cmp.Or(err, ledger.RefuseInDrill(p.View)); err != nil {
+		if err != nil {
 			return err
 		}
 		if len(others) >= maxTokens {
