@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/internal/base/usertext"
@@ -57,7 +56,7 @@ func ReadList(r io.Reader, catalog string) ([]Row, error) {
 // checkHead returns an error unless head, the beginning of a file, has the columns of a list of tables. It ignores an
 // incomplete last line.
 func checkHead(head []byte) error {
-	text, err := listText(bytes.TrimRightFunc(head, func(r rune) bool { return r == utf8.RuneError })) // head may end within a character
+	text, err := listText(head, usertext.DecodeHead)
 	if err != nil {
 		return err
 	}
@@ -74,7 +73,7 @@ func checkHead(head []byte) error {
 // ParseList parses a list of tables in the formats that SQL clients and spreadsheets save. If the rows have a catalog name, as in a
 // JDBC catalog, the catalog argument selects which rows to return. Errors include the line number.
 func ParseList(raw []byte, catalog string) ([]Row, error) {
-	text, err := listText(raw)
+	text, err := listText(raw, usertext.Decode)
 	if err != nil {
 		return nil, err
 	}

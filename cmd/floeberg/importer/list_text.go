@@ -9,8 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // record is a row of a list, with the line on which it begins.
@@ -37,14 +35,14 @@ var separators = []rune{'\t', '|', ';', ',', '│'}
 const linesToGuess = 100
 
 // listText returns the text of a list. If the file has another format, the error names that format.
-func listText(raw []byte) ([]byte, error) {
+func listText(raw []byte, decode func([]byte) ([]byte, error)) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(raw, []byte("PK\x03\x04")), bytes.HasPrefix(raw, []byte("\xd0\xcf\x11\xe0")):
 		return nil, errors.New("it is a workbook or an archive: save the list as CSV")
 	case bytes.HasPrefix(raw, []byte("SQLite format")):
 		return nil, errors.New("it is a database: export the rows of iceberg_tables with sqlite3 -header")
 	}
-	return usertext.Decode(raw)
+	return decode(raw)
 }
 
 // readRecords splits the text of a list. It leaves out empty rows, rulers and footers.

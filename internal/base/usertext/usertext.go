@@ -20,11 +20,19 @@ var ErrEncoding = errors.New("save the file as UTF-8")
 
 // Decode returns the text of a file in UTF-8, without its byte-order mark, and with LF in place of CRLF and CR. The file must be
 // UTF-8, or UTF-16 with a byte-order mark. Errors name the line but don't quote it, because the text may be a secret.
-func Decode(raw []byte) ([]byte, error) {
+func Decode(raw []byte) ([]byte, error) { return decode(raw, false) }
+
+// DecodeHead is Decode for the beginning of a file, which may end within a character.
+func DecodeHead(head []byte) ([]byte, error) { return decode(head, true) }
+
+func decode(raw []byte, isHead bool) ([]byte, error) {
 	// The fallback is Nop, because a UTF-8 decoder would silently replace invalid bytes.
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), raw)
 	if err != nil {
 		return nil, err
+	}
+	if isHead {
+		text = bytes.TrimRightFunc(text, func(r rune) bool { return r == utf8.RuneError })
 	}
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
