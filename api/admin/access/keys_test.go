@@ -80,7 +80,7 @@ func TestKeysByCreator(t *testing.T) {
 	post(stolen.Key, "", `{"name":"later","groups":["reader"],"tenant":"acme"}`)
 
 	got, warning := list(admin, "?created_by="+leaked.ID)
-	if !slices.Equal(got, []string{"later by victim", "victim by leaked"}) || !strings.Contains(warning, "no creator for 4 ") {
+	if !slices.Equal(got, []string{"later by victim", "victim by leaked"}) || !strings.Contains(warning, "no creator is recorded for 4 ") {
 		t.Errorf("got %q, %q", got, warning)
 	}
 	if got, _ := list(victim.Key, ""); !slices.Equal(got, []string{"earlier by victim", "later by victim", "victim by nobody", "victim by nobody"}) {
