@@ -27,8 +27,6 @@ func NewKeyCache(store Store, t *iceberg.Table, memoryBytes int64) (*KeyCache, e
 // Match returns the rows of a data file that the given equality deletes remove. It returns a refusal if clients disagree on these
 // rows. The caller must pass only deletes that apply to the file. After an error, the cache must not be used.
 func (c *KeyCache) Match(ctx context.Context, file *scan.File, deletes []Sequenced) (*Positions, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	m, data := &c.matcher, Sequenced{File: file, SequenceNumber: math.MaxInt64}
 	var unread []Sequenced
 	for _, d := range deletes {

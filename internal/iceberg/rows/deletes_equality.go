@@ -42,8 +42,6 @@ func MatchKeys(ctx context.Context, store Store, t *iceberg.Table, data, deletes
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	m := &matcher{store: store, table: t, mapping: mapping, data: data, matches: make([]Match, len(data)), limit: memoryBytes}
 	deletes = slices.Clone(deletes)
 	slices.SortStableFunc(deletes, func(a, b Sequenced) int { return cmp.Compare(a.SequenceNumber, b.SequenceNumber) })

@@ -1,23 +1,16 @@
 package rows
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"slices"
-	"sync"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-const (
-	// headReadBytes is the size of a read from a column. It is smaller than the usual readBufferBytes, because a Head needs only the first page
-	// of each column.
-	headReadBytes = 64 << 10
-	// headColumnsAtOnce is the number of columns whose first pages are fetched together.
-	headColumnsAtOnce = 8
-)
+// headReadBytes is the size of a read from a column. It is smaller than the usual partBytes, because a Head needs only the first page of
+// each column.
+const headReadBytes = 64 << 10
 
 // errFull ends the reading of a file.
 var errFull = errors.New("no further row is needed")
@@ -78,7 +71,7 @@ func (h *Head) addFile(ctx context.Context, in Input) error {
 	a := newAssembler(h.layout.columns, h.bytesLeft)
 	return r.batches(ctx, func(first int64, rows int) error {
 		if first == 0 {
-			if err := r.readFirstPages(); err != nil {
+			if err := r.readFirstPages(ctx); err != nil {
 				return err
 			}
 		}
@@ -118,7 +111,6 @@ func (h *Head) open(ctx context.Context, in Input) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	src.readBytes = headReadBytes
 	f, err := openFile(src, data.Records, h.layout.mapping)
 	if err != nil {
 		return nil, err
@@ -133,19 +125,18 @@ func (h *Head) open(ctx context.Context, in Input) (*reader, error) {
 			}
 		}
 	}
+	src.preview = true
 	return f.newReader(h.layout.columns, identities)
 }
 
-// readFirstPages reads several columns at once, to hide the store's latency.
-func (r *reader) readFirstPages() error {
-	for chunks := range slices.Chunk(r.chunks, headColumnsAtOnce) {
-		var reads sync.WaitGroup
-		errs := make([]error, len(chunks))
-		for i := range chunks {
-			reads.Go(func() { errs[i] = chunks[i].readFirstPage() })
-		}
-		reads.Wait()
-		if err := cmp.Or(errs...); err != nil {
+// readFirstPages reads several columns at once, because a page can be larger than the first part of its chunk.
+func (r *reader) readFirstPages(ctx context.Context) error {
+	noBytes := func(int) int64 { return 0 } // The first batch needs all of these pages anyway.
+	read := func(_ context.Context, i int) (struct{}, error) { return struct{}{}, r.chunks[i].readFirstPage() }
+	pages := newReadAhead(ctx, len(r.chunks), 0, noBytes, read)
+	defer pages.stop()
+	for i := range r.chunks {
+		if _, err := pages.get(i); err != nil {
 			return err
 		}
 	}

@@ -65,6 +65,8 @@ func (f *file) newStrictReader(columns []*column) (*reader, error) {
 // batches calls visit for each batch, with the position of its first row. visit must call read once for each column.
 func (r *reader) batches(ctx context.Context, visit func(first int64, rows int) error) error {
 	defer r.closeChunks()
+	parts := newPartReader(ctx, r.file, r.leafStreams())
+	defer parts.ahead.stop()
 	position, limit := int64(0), int64(firstBatchRows)
 	for g := range r.file.footer.RowGroups {
 		group := &r.file.footer.RowGroups[g]
@@ -76,6 +78,9 @@ func (r *reader) batches(ctx context.Context, visit func(first int64, rows int) 
 			if err := r.openColumn(i, group); err != nil {
 				return fmt.Errorf("column %s: %w", p.column.name, err)
 			}
+		}
+		if err := parts.feed(g); err != nil {
+			return err
 		}
 		encodedRow := max(group.TotalByteSize/left, 1)
 		for left > 0 {
@@ -98,6 +103,22 @@ func (r *reader) batches(ctx context.Context, visit func(first int64, rows int) 
 		r.closeChunks()
 	}
 	return nil
+}
+
+// leafStreams returns the leaves that openColumn opens.
+func (r *reader) leafStreams() (leaves []leafStream) {
+	for i, p := range r.columns {
+		if p.leaf == nil {
+			continue
+		}
+		leaves = append(leaves, leafStream{p.leaf, &r.chunks[i].stream})
+		if p.shredded != nil {
+			for _, leaf := range p.shredded.leaves {
+				leaves = append(leaves, leafStream{leaf.node, &leaf.chunk.stream})
+			}
+		}
+	}
+	return leaves
 }
 
 func (r *reader) openColumn(i int, group *format.RowGroup) error {

@@ -54,7 +54,7 @@ func (r *chunkReader) open(src *source, leaf *node, group *format.RowGroup, pool
 // memory returns the size of the buffers for the current page, the dictionary and the reads from the store.
 func (r *chunkReader) memory() int {
 	p := r.page
-	buffered := int(min(r.check.meta.TotalCompressedSize, int64(r.stream.source.readBytes))) + cap(r.stream.joined)
+	buffered := int(min(r.check.meta.TotalCompressedSize, r.stream.source.readBytes())) + cap(r.stream.joined)
 	return buffered + cap(p.rep) + cap(p.def) + 4*cap(p.indexes) + p.values.memory() + p.dictionary.memory()
 }
 

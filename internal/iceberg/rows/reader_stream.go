@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// readBufferBytes is the size of a read from a column of a large file.
-	readBufferBytes = 1 << 20
+	// pagePartsAtOnce limits the parts of one large page that are requested together.
+	pagePartsAtOnce = 8
 	// maxHeaderBytes limits the header of a page. Some writers put long bounds there.
 	maxHeaderBytes = 16 << 20
 )
@@ -26,19 +26,31 @@ type pageStream struct {
 	offset, end int64
 	// joined is the memory for a window that has bytes of two reads.
 	joined []byte
+	// parts has the numbers of the reads in ahead that return the rest of the chunk. It is empty in a preview.
+	parts []int
+	ahead *readAhead[[]byte]
 }
 
-func newPageStream(src *source, meta *format.ColumnMetaData) (pageStream, error) {
-	start := meta.DataPageOffset
+// locateChunk returns the range of a chunk in its file.
+func locateChunk(src *source, meta *format.ColumnMetaData) (start, end int64, _ error) {
+	start = meta.DataPageOffset
 	if at := meta.DictionaryPageOffset; at > 0 && at < start {
 		start = at
 	}
 	if start < 0 || meta.TotalCompressedSize < 0 || meta.TotalCompressedSize > src.size-start {
-		return pageStream{}, damaged("the column is outside the file")
+		return 0, 0, damaged("the column is outside the file")
 	}
-	s := pageStream{source: src, codec: meta.Codec, offset: start, end: start + meta.TotalCompressedSize}
+	return start, start + meta.TotalCompressedSize, nil
+}
+
+func newPageStream(src *source, meta *format.ColumnMetaData) (pageStream, error) {
+	start, end, err := locateChunk(src, meta)
+	if err != nil {
+		return pageStream{}, err
+	}
+	s := pageStream{source: src, codec: meta.Codec, offset: start, end: end}
 	if src.whole != nil {
-		s.window, s.offset = src.whole[start:s.end], s.end
+		s.window, s.offset = src.whole[start:end], end
 	}
 	return s, nil
 }
@@ -47,20 +59,33 @@ func (s *pageStream) ended() bool { return len(s.window) == 0 && s.offset == s.e
 
 // fill extends the window to size bytes, or to the end of the chunk.
 func (s *pageStream) fill(size int) error {
-	if len(s.window) >= size || s.offset == s.end {
-		return nil
+	for len(s.window) < size && s.offset < s.end {
+		more, err := s.readMore(size - len(s.window))
+		if err != nil {
+			return err
+		}
+		s.offset += int64(len(more))
+		if len(s.window) > 0 {
+			s.joined = append(append(slices.Grow(s.joined[:0], size), s.window...), more...)
+			more = s.joined
+		}
+		s.window = more
 	}
-	length := min(int64(max(size-len(s.window), s.source.readBytes)), s.end-s.offset)
-	more, err := s.source.readRange(s.offset, int(length))
-	if err != nil {
-		return err
-	}
-	if s.offset += length; len(s.window) > 0 {
-		s.joined = append(append(s.joined[:0], s.window...), more...)
-		more = s.joined
-	}
-	s.window = more
 	return nil
+}
+
+// readMore returns the next bytes of the chunk. They may be more or fewer than the missing ones.
+func (s *pageStream) readMore(missing int) ([]byte, error) {
+	if len(s.parts) == 0 {
+		return s.source.readRange(s.offset, min(max(int64(missing), s.source.readBytes()), s.end-s.offset))
+	}
+	// The plan assumes small pages, so it may not have reached these parts.
+	for _, i := range s.parts[:min((missing+partBytes-1)/partBytes, pagePartsAtOnce, len(s.parts))] {
+		s.ahead.request(i)
+	}
+	next := s.parts[0]
+	s.parts = s.parts[1:]
+	return s.ahead.get(next)
 }
 
 // next returns the header and the stored body of the next page. The body is valid until the next call.

@@ -145,11 +145,21 @@ func (r *shreddedReader) addMember(group *node) (*shreddedValue, error) {
 
 // open begins to read a row group. The leaves use no pool of pages, because each page would grow to the size of the largest leaf.
 func (r *shreddedReader) open(src *source, group *format.RowGroup) error {
+	buffers := 0
 	for _, leaf := range r.leaves {
 		leaf.vector, leaf.memory = vector{}, 0
 		if err := leaf.chunk.open(src, leaf.node, group, nil); err != nil {
 			return err
 		}
+		buffers += leaf.chunk.memory()
+	}
+	return r.checkMemory(buffers) // The first parts of all leaves are read together.
+}
+
+func (r *shreddedReader) checkMemory(bytes int) error {
+	if bytes > maxShreddedBytes {
+		return refuse("the variant is shredded into %d columns, which need more than %d MiB of memory; write these rows again in smaller files",
+			len(r.leaves), maxShreddedBytes>>20)
 	}
 	return nil
 }
@@ -179,9 +189,8 @@ func (r *shreddedReader) read(v *vector, rows int, deleted []bool, spare *values
 		memory -= leaf.memory
 		leaf.memory = leaf.chunk.memory() + cap(leaf.vector.rep) + cap(leaf.vector.def) + leaf.vector.memory()
 		memory += leaf.memory
-		if memory > maxShreddedBytes {
-			return 0, refuse("the variant is shredded into %d columns, which need more than %d MiB of memory; write these rows again in smaller files",
-				len(r.leaves), maxShreddedBytes>>20)
+		if err := r.checkMemory(memory); err != nil {
+			return 0, err
 		}
 	}
 	if err := r.rebuildBatch(v, deleted, spare); err != nil {
