@@ -51,6 +51,8 @@ type Dialect interface {
 	StartUpload(ctx context.Context, location string) (Transfer, error)
 	// PartBytes is the size of the parts.
 	PartBytes() int
+	// PartsAtOnce is how many parts of one upload may be on their way.
+	PartsAtOnce() int
 
 	// DropCredentials forgets credentials that the store has rejected.
 	DropCredentials()

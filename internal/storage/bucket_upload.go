@@ -12,7 +12,8 @@ import (
 )
 
 // Transfer is an upload of more than one part. Each method makes one attempt; the parameter again is true if an earlier attempt
-// may have succeeded without a response. An abandoned attempt may still be running during the next attempt.
+// may have succeeded without a response. An abandoned attempt may still be running during the next attempt. Send is called for up to
+// Dialect.PartsAtOnce parts concurrently.
 type Transfer interface {
 	// Send sends a part and returns the store's tag for that part. In some stores, the last part completes the object. In such a store, Send
 	// returns ErrTaken if an object with the same name already exists.
@@ -35,13 +36,23 @@ type UploadPart struct {
 }
 
 // bucketUpload sends a part only once it has received the next part, because some stores must know which part is the last. An
-// object of one part is written with Put.
+// object of one part is written with Put. Parts are sent in the background, so that the caller can produce the next ones meanwhile.
 type bucketUpload struct {
 	store    *Bucket
 	location string
 	transfer Transfer // nil until there is a second part
 	tags     []string // of the parts sent
 	held     *UploadPart
+	// sending has the parts that are on their way, in their order.
+	sending []*partSend
+}
+
+// partSend is a part on its way. Its tag and its error are set when done is closed.
+type partSend struct {
+	cancel context.CancelFunc
+	done   chan struct{}
+	tag    string
+	err    error
 }
 
 // Begin implements Backend.
@@ -104,6 +115,9 @@ func (u *bucketUpload) Finish(ctx context.Context) error {
 	if err := u.send(ctx); err != nil {
 		return err
 	}
+	if err := u.awaitParts(0); err != nil {
+		return err
+	}
 	// Extend the timeout for each part, because stores assemble the whole object before they respond.
 	const perPart = 1 << 20
 	return uploadFailure(u.store.runner.Retry(ctx, func(n int) error {
@@ -114,18 +128,39 @@ func (u *bucketUpload) Finish(ctx context.Context) error {
 	}))
 }
 
-// send sends the held part.
+// send begins to send the held part, as soon as the store allows another one. It returns the error of an earlier part.
 func (u *bucketUpload) send(ctx context.Context) error {
-	part := *u.held
-	return uploadFailure(u.store.runner.Retry(ctx, func(n int) error {
-		tag, err := RunAttempt(ctx, u.store, int64(len(part.Body)), func(ctx context.Context, _ *Budget) (string, error) {
-			return u.transfer.Send(ctx, part, n > 1)
-		})
-		if err == nil {
-			u.tags = append(u.tags, tag)
-		}
+	if err := u.awaitParts(u.store.Dialect.PartsAtOnce() - 1); err != nil {
 		return err
-	}))
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	part, s := *u.held, &partSend{cancel: cancel, done: make(chan struct{})}
+	u.sending = append(u.sending, s)
+	go func() {
+		defer close(s.done)
+		defer cancel()
+		s.err = uploadFailure(u.store.runner.Retry(ctx, func(n int) (err error) {
+			s.tag, err = RunAttempt(ctx, u.store, int64(len(part.Body)), func(ctx context.Context, _ *Budget) (string, error) {
+				return u.transfer.Send(ctx, part, n > 1)
+			})
+			return err
+		}))
+	}()
+	return nil
+}
+
+// awaitParts waits until at most left parts are on their way. If a part has failed, it waits for all of them, because a part that arrives
+// after the abort may stay in the store.
+func (u *bucketUpload) awaitParts(left int) (err error) {
+	for len(u.sending) > left {
+		s := u.sending[0]
+		<-s.done
+		u.sending, u.tags = u.sending[1:], append(u.tags, s.tag)
+		if s.err != nil && err == nil {
+			err, left = s.err, 0
+		}
+	}
+	return err
 }
 
 // uploadFailure converts an error of a Transfer to an error of an Upload. ErrNotFound means that the upload itself is gone:
@@ -144,6 +179,10 @@ func (u *bucketUpload) Abort(ctx context.Context) error {
 	if u.transfer == nil {
 		return nil
 	}
+	for _, s := range u.sending {
+		s.cancel()
+	}
+	_ = u.awaitParts(0) // The parts are no longer needed.
 	_, err := RetryAttempts(ctx, u.store, 0, func(ctx context.Context, _ *Budget) (nothing, error) {
 		return nothing{}, u.transfer.Abort(ctx)
 	})

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"net/http"
 	"testing"
 	"time"
 
@@ -20,16 +21,26 @@ func TestUploadsCutShortAreEnded(t *testing.T) {
 	t.Parallel()
 	server := s3server.Start(t)
 	server.CreateBucket(t, "bucket")
+	transport := &http.Transport{}
+	t.Cleanup(transport.CloseIdleConnections)
+	arrived := make(chan struct{}, 100)
+	watcher := &faultInjector{next: transport, script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
+		response, err := transport.RoundTrip(r)
+		if r.URL.Query().Has("partNumber") && err == nil {
+			arrived <- struct{}{}
+		}
+		return response, err
+	}}
 	store, err := provider.Open("s3://bucket/a", storage.Config{S3: storage.S3Config{
 		Endpoint: server.Endpoint, Region: server.Region,
-		AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, PathStyle: true,
+		AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, PathStyle: true, Transport: watcher,
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = store.Close() })
 
-	// started is a running upload. Once the test has written three parts to body, the upload has sent the first two.
+	// started is a running upload. Once the test has written three parts to body, the upload sends the first two.
 	type started struct {
 		body *io.PipeWriter
 		done chan error
@@ -44,6 +55,13 @@ func TestUploadsCutShortAreEnded(t *testing.T) {
 		}()
 		if _, err := w.Write(bytes.Repeat([]byte("x"), 16<<20)); err != nil {
 			t.Fatal(err)
+		}
+		for range 2 {
+			select {
+			case <-arrived:
+			case err := <-s.done:
+				t.Fatal(err)
+			}
 		}
 		return s
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -30,6 +31,67 @@ func step(r *http.Request) string {
 		return "abort"
 	}
 	return r.Method
+}
+
+// joinSteps joins steps to one text. It sorts consecutive parts, because they are sent concurrently.
+func joinSteps(steps []string) string {
+	steps, begin := slices.Clone(steps), 0
+	for i, s := range steps {
+		if !strings.HasPrefix(s, "part ") {
+			begin = i + 1
+		}
+		slices.Sort(steps[begin : i+1])
+	}
+	return strings.Join(steps, ", ")
+}
+
+// Two parts are on their way at once, and the third follows when the first has arrived.
+func TestUploadSendsTwoPartsAtOnce(t *testing.T) {
+	t.Parallel()
+	second := make(chan struct{})
+	var firstArrived atomic.Bool
+	f := newFakeS3(t, func(f *fakeS3, _ int, _ http.ResponseWriter, r *http.Request) bool {
+		switch step(r) {
+		case "part 1":
+			select {
+			case <-second:
+				firstArrived.Store(true)
+			case <-f.released:
+			}
+		case "part 2":
+			close(second)
+		case "part 3":
+			if !firstArrived.Load() {
+				t.Error("the third part was sent before the first had arrived")
+			}
+		}
+		return false
+	})
+	body := noise(11 << 20)
+	if _, err := open(t, bucketRoot, f.config()).Upload(t.Context(), place, bytes.NewReader(body)); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := f.object("x"); got != string(body) {
+		t.Errorf("the object has %d bytes, or its parts in another order", len(got))
+	}
+}
+
+// If the source breaks, the upload is aborted without waiting for a part that hangs.
+func TestUploadCancelsItsParts(t *testing.T) {
+	t.Parallel()
+	f := newFakeS3(t, func(f *fakeS3, _ int, _ http.ResponseWriter, r *http.Request) bool {
+		return step(r) == "part 1" && f.hang(r)
+	})
+	cfg := f.config()
+	cfg.Timeouts.Attempt = time.Hour
+	broken := errors.New("the source broke")
+	_, err := open(t, bucketRoot, cfg).Upload(t.Context(), place, &dribble{r: bytes.NewReader(noise(11 << 20)), end: broken})
+	if _, there := f.object("x"); !errors.Is(err, broken) || there {
+		t.Errorf("Upload: %v; there is an object: %v", err, there)
+	}
+	if !slices.Contains(f.seen(), "DELETE x") {
+		t.Errorf("the requests %v have no abort", f.seen())
+	}
 }
 
 // TestUploadFaults checks the outcome of a multipart upload in which some requests fail.
@@ -59,7 +121,7 @@ func TestUploadFaults(t *testing.T) {
 			fault: func(_ *fakeS3, kind string, _ int, w http.ResponseWriter, _ *http.Request) bool {
 				return kind == "part 2" && refuse(w, 500, "InternalError")
 			},
-			want: storage.ErrUnavailable, seen: "begin, part 1, part 2, part 2, part 2, part 2, part 2, abort",
+			want: storage.ErrUnavailable, seen: "begin, part 1, part 2, part 2, part 2, part 2, part 2, part 3, abort",
 		},
 		"no right to write": {
 			fault: func(_ *fakeS3, kind string, _ int, w http.ResponseWriter, _ *http.Request) bool {
@@ -123,7 +185,7 @@ func TestUploadFaults(t *testing.T) {
 			if !errors.Is(err, tc.want) {
 				t.Fatalf("Upload: %v, want %v", err, tc.want)
 			}
-			if diff := cmp.Diff(tc.seen, strings.Join(seen, ", ")); diff != "" {
+			if diff := cmp.Diff(tc.seen, joinSteps(seen)); diff != "" {
 				t.Errorf("requests (-want +got)\n%s", diff)
 			}
 			got, there := f.object("x")
@@ -165,7 +227,7 @@ func TestS3UploadConflict(t *testing.T) {
 			t.Errorf("the second Upload: %v", err)
 		}
 		const upload = "begin, part 1, part 2, complete"
-		if diff := cmp.Diff(upload+", abort, "+upload, strings.Join(seen, ", ")); diff != "" {
+		if diff := cmp.Diff(upload+", abort, "+upload, joinSteps(seen)); diff != "" {
 			t.Errorf("requests after status %d (-want +got)\n%s", status, diff)
 		}
 		if got, _ := fake.object("x"); got != string(body) {

@@ -34,7 +34,7 @@ type Store interface {
 	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
 
 	// Upload writes an object while reading it from body, and returns its size when the object is durable. The size need not be
-	// known in advance. Upload buffers a few megabytes at a time, and the object appears only when it is complete. Like Put, Upload
+	// known in advance. Upload buffers at most 32 MiB at a time, and the object appears only when it is complete. Like Put, Upload
 	// never replaces an object. After ErrUnavailable the object may exist, so retry under another name. If reading body fails, the
 	// upload ends without creating an object.
 	//

@@ -15,7 +15,8 @@ const blockBytes = 4 << 20
 type Upload interface {
 	// PartBytes returns the size of each part except the last one.
 	PartBytes() int
-	// Part sends the next part. The caller must not change body, even after the call has returned.
+	// Part sends the next part. It may return while the part is on its way, and a later call then reports a failure. So ctx must last
+	// for the whole upload, and the caller must never change body.
 	Part(ctx context.Context, body []byte) error
 	// Finish makes the object visible and durable. It never replaces an object (ErrExists).
 	Finish(ctx context.Context) error
@@ -55,23 +56,40 @@ func (f *router) upload(ctx context.Context, b Backend, location string, body io
 	}()
 	for last := false; !last; {
 		// Each part needs a new buffer: an abandoned attempt may still read the old one.
-		part := make([]byte, u.PartBytes())
-		n, err := io.ReadFull(body, part)
+		part, err := readPart(body, u.PartBytes(), size == 0)
 		switch {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 			last = true
 		case err != nil:
 			return size, err
 		}
-		if n == 0 && size > 0 {
+		if len(part) == 0 && size > 0 {
 			break
 		}
-		if err := f.timed(ctx, "upload", func() error { return u.Part(ctx, part[:n]) }); err != nil {
+		if err := f.timed(ctx, "upload", func() error { return u.Part(ctx, part) }); err != nil {
 			return size, err
 		}
-		size += int64(n)
+		size += int64(len(part))
 	}
 	return size, f.timed(ctx, "upload", func() error { return u.Finish(ctx) })
+}
+
+// readPart reads size bytes into a new buffer, with the errors of io.ReadFull. The buffer for the first part begins small, because many
+// objects are small, and several of them may be uploaded at once.
+func readPart(body io.Reader, size int, first bool) (part []byte, err error) {
+	const firstBytes, growth = 64 << 10, 16
+	length := size
+	if first {
+		length = min(firstBytes, size)
+	}
+	for ; len(part) < size && err == nil; length = min(growth*length, size) {
+		grown := make([]byte, length)
+		filled := copy(grown, part)
+		var n int
+		n, err = io.ReadFull(body, grown[filled:])
+		part = grown[:filled+n]
+	}
+	return part, err
 }
 
 // AbortAfter aborts an upload that failed with err, and returns err. It aborts the upload even if the caller's context has ended,

@@ -17,6 +17,8 @@ import (
 // PartBytes returns the block size. A blob can have 50,000 blocks, so this size allows a blob of 390 GiB.
 func (*dialect) PartBytes() int { return 8 << 20 }
 
+func (*dialect) PartsAtOnce() int { return 2 }
+
 // transfer uploads blocks, and then commits the list of blocks to create the blob. Azure deletes uncommitted blocks after a week,
 // or when the next blob of that name is written.
 type transfer struct {

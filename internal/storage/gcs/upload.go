@@ -17,6 +17,9 @@ import (
 // PartBytes is a multiple of 256 KiB, as Google requires.
 func (*dialect) PartBytes() int { return 8 << 20 }
 
+// PartsAtOnce is 1, because a session takes its bytes in order.
+func (*dialect) PartsAtOnce() int { return 1 }
+
 // transfer is a resumable upload, which appends bytes to a session. The session reports how many bytes it has received, and
 // whether the upload is complete.
 type transfer struct {

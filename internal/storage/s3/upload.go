@@ -25,6 +25,9 @@ type transfer struct {
 // PartBytes is S3's minimum. With S3's maximum of 10,000 parts, an object can have 48 GiB.
 func (*dialect) PartBytes() int { return 5 << 20 }
 
+// PartsAtOnce is small, because the parts share the bandwidth, and each must arrive within its timeout.
+func (*dialect) PartsAtOnce() int { return 2 }
+
 func (d *dialect) StartUpload(ctx context.Context, location string) (storage.Transfer, error) {
 	bucket, key := storepath.SplitBucket(location)
 	id, err := d.core.NewMultipartUpload(ctx, bucket, key, minio.PutObjectOptions{ContentType: storage.ContentType(key), ServerSideEncryption: d.encryption})
