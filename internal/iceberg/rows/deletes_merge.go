@@ -13,6 +13,13 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
+const (
+	// mergeBytes limits the memory for the delete files that are written at once. Each counts for fileMergeBytes, for
+	// positionMergeBytes with each position, and for a mask of its data file. A larger one is written alone.
+	mergeBytes                         = 16 << 20
+	fileMergeBytes, positionMergeBytes = 1 << 20, 32
+)
+
 // DeleteOutput is a new delete file with all deleted positions of one data file.
 type DeleteOutput struct {
 	Output
@@ -23,7 +30,7 @@ type DeleteOutput struct {
 
 // MergeDeletes writes one delete file for each input: position deletes, or a deletion vector from format version 3 on. It skips an
 // input whose deletes are already in a single delete file of its own. newPath returns the location of the next new file, without
-// its extension. Each new file is read back and verified.
+// its extension. Several files are written at once, and each is read back and verified.
 //
 // MergeDeletes deletes nothing: after an error, files may exist at the locations that newPath returned.
 func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, newPath func() string) (files []DeleteOutput, err error) {
@@ -34,10 +41,19 @@ func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []I
 	if err := checkInputs(inputs); err != nil {
 		return nil, err
 	}
-	positions := newPositionDeletes(store, inputs)
+	positions := newPositionDeletes(ctx, store, inputs)
+	defer positions.ahead.stop()
+	writes, started := newPipeline[DeleteOutput](ctx, mergeBytes), 0
+	defer writes.stop()
+	defer writes.running.Wait() // A canceled upload could still arrive after the caller has deleted the new files.
+	collectNext := func() error {
+		file, err := writes.collect(len(files))
+		files = append(files, file)
+		return err
+	}
 	for i := range inputs {
 		in := &inputs[i]
-		mask, err := positions.take(ctx, &in.Task)
+		mask, err := positions.take(ctx, i)
 		if err != nil {
 			return nil, &FileError{&in.Task.File, err}
 		}
@@ -46,19 +62,33 @@ func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []I
 		if in.Matched != nil {
 			deleted.Or(in.Matched)
 		}
-		if count := int64(deleted.GetCardinality()); count == 0 || count == before && !in.MovesDeletes && isMerged(&in.Task, count) {
+		count := int64(deleted.GetCardinality())
+		isUnchanged := count == before && !in.MovesDeletes && isMerged(&in.Task, count)
+		if count == 0 || isUnchanged {
 			continue
 		}
-		file := DeleteOutput{DataPath: in.Task.File.Path, ContentOffset: -1, ContentSize: -1}
-		if t.FormatVersion() > 2 {
-			err = file.writeVector(ctx, store, newPath()+".puffin", deleted, mask.rows)
-		} else {
-			err = file.writePositions(ctx, &outputs{store: store, layout: l, newPath: func() string { return newPath() + ".parquet" }}, deleted)
+		bytes := fileMergeBytes + count*positionMergeBytes + mask.rows/8
+		for len(files) < started && !writes.hasRoom(bytes) {
+			if err := collectNext(); err != nil {
+				return nil, err
+			}
 		}
-		if err != nil {
+		path, data, asVector := newPath(), &in.Task.File, t.FormatVersion() > 2
+		writes.start(started, bytes, func(ctx context.Context) (file DeleteOutput, err error) {
+			file = DeleteOutput{DataPath: data.Path, ContentOffset: -1, ContentSize: -1}
+			if asVector {
+				err = file.writeVector(ctx, store, path+".puffin", deleted, data.Records)
+			} else {
+				err = file.writePositions(ctx, &outputs{store: store, layout: l, newPath: func() string { return path + ".parquet" }}, deleted)
+			}
+			return file, err
+		})
+		started++
+	}
+	for len(files) < started {
+		if err := collectNext(); err != nil {
 			return nil, err
 		}
-		files = append(files, file)
 	}
 	return files, nil
 }

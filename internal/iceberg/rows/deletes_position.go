@@ -48,52 +48,89 @@ func (m *rowMask) appendRange(dst []bool, first int64, rows int) []bool {
 	return dst
 }
 
-// positionDeletes reads position deletes and deletion vectors. It reads each delete file once, and
+// deletesAheadBytes limits the position deletes and deletion vectors that are read ahead.
+const deletesAheadBytes = 2 * wholeFileBytes
+
+// positionDeletes reads position deletes and deletion vectors. It reads each delete file once, ahead of its first data file, and
 // keeps its positions for later data files.
 type positionDeletes struct {
-	store Store
-	// pending maps the path of a data file to the file's mask. A call of take() removes the entry.
-	pending map[string]*rowMask
-	// unread maps the path of each unread delete file to the masks of the data files to which it applies.
-	unread map[string]map[string]*rowMask
+	// masks has the mask of each input, until take returns it.
+	masks []*rowMask
+	// reads is in the order of first use. next is the first one whose positions are not in the masks yet.
+	reads []deleteRead
+	next  int
+	ahead *readAhead[*source]
 }
 
-func newPositionDeletes(store Store, inputs []Input) *positionDeletes {
-	d := &positionDeletes{store: store, pending: map[string]*rowMask{}, unread: map[string]map[string]*rowMask{}}
+// deleteRead is a position delete file or a deletion vector.
+type deleteRead struct {
+	file *scan.File
+	// input is the index of the first input to which the file applies.
+	input int
+	// masks has the mask of each data file to which the file applies, by its path.
+	masks map[string]*rowMask
+}
+
+// newPositionDeletes begins to read the deletes of some inputs. The caller must stop the reading ahead.
+func newPositionDeletes(ctx context.Context, store Store, inputs []Input) *positionDeletes {
+	d := &positionDeletes{masks: make([]*rowMask, len(inputs))}
+	shared := map[string]map[string]*rowMask{} // the masks of each Parquet file
 	for i := range inputs {
 		task := &inputs[i].Task
-		mask := &rowMask{rows: task.File.Records}
-		d.pending[task.File.Path] = mask
+		d.masks[i] = &rowMask{rows: task.File.Records}
 		for _, f := range task.Deletes {
-			if f.Content != scan.PositionDeletes || isDeletionVector(f) {
-				continue
+			masks := shared[f.Path]
+			if masks == nil || isDeletionVector(f) {
+				masks = map[string]*rowMask{}
+				d.reads = append(d.reads, deleteRead{f, i, masks})
 			}
-			if d.unread[f.Path] == nil {
-				d.unread[f.Path] = map[string]*rowMask{}
+			if !isDeletionVector(f) {
+				shared[f.Path] = masks
 			}
-			d.unread[f.Path][task.File.Path] = mask
+			masks[task.File.Path] = d.masks[i]
 		}
 	}
+	size := func(i int) int64 { return d.reads[i].bytes() }
+	read := func(ctx context.Context, i int) (*source, error) {
+		f := d.reads[i].file
+		if !isDeletionVector(f) {
+			return newSource(ctx, store, f.Path, f.Size)
+		}
+		blob, err := fetchDeletionVector(ctx, store, f, inputs[d.reads[i].input].Task.File.Path)
+		return &source{whole: blob}, err
+	}
+	d.ahead = newReadAhead(ctx, len(d.reads), deletesAheadBytes, size, read)
+	d.ahead.advance()
 	return d
 }
 
-// take returns the deleted positions of a data file, and forgets them.
-func (d *positionDeletes) take(ctx context.Context, task *scan.Task) (*rowMask, error) {
-	mask := d.pending[task.File.Path]
-	for _, f := range task.Deletes {
-		var err error
+// bytes returns the size of the read.
+func (r *deleteRead) bytes() int64 {
+	if isDeletionVector(r.file) {
+		return min(max(r.file.ContentSize, 0), maxDeletionVectorBytes)
+	}
+	return sourceBytes(r.file)
+}
+
+// take returns the deleted positions of an input, and forgets them. The inputs must be taken in their order.
+func (d *positionDeletes) take(ctx context.Context, input int) (*rowMask, error) {
+	for ; d.next < len(d.reads) && d.reads[d.next].input <= input; d.next++ {
+		read := &d.reads[d.next]
+		src, err := d.ahead.get(d.next)
 		switch {
-		case isDeletionVector(f):
-			err = readDeletionVector(ctx, d.store, f, task.File.Path, mask)
-		case f.Content == scan.PositionDeletes && d.unread[f.Path] != nil:
-			err = d.readFile(ctx, f, d.unread[f.Path])
-			delete(d.unread, f.Path)
+		case err != nil:
+		case isDeletionVector(read.file):
+			err = decodeDeletionVector(src.whole, read.file, d.masks[read.input])
+		default:
+			err = decodePositions(ctx, src, read.file, read.masks)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("delete file %s: %w", f.Path, err)
+			return nil, fmt.Errorf("delete file %s: %w", read.file.Path, err)
 		}
+		read.masks = nil
 	}
-	delete(d.pending, task.File.Path)
+	mask := d.masks[input]
+	d.masks[input] = nil
 	return mask, nil
 }
 
@@ -110,8 +147,9 @@ func positionColumns() []*column {
 	return []*column{paths, positions}
 }
 
-func (d *positionDeletes) readFile(ctx context.Context, deletes *scan.File, byPath map[string]*rowMask) error {
-	f, err := openDeleteFile(ctx, d.store, deletes)
+// decodePositions sets the positions of a position delete file in the masks of its data files.
+func decodePositions(ctx context.Context, src *source, deletes *scan.File, byPath map[string]*rowMask) error {
+	f, err := openFile(src, deletes.Records, nil)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (f *DeleteOutput) writeVector(ctx context.Context, store Store, path string
 	return nil
 }
 
-// vectorBlob returns the blob that readDeletionVector reads. All positions fit into 32 bits, so it has one bitmap.
+// vectorBlob returns the blob that decodeDeletionVector reads. All positions fit into 32 bits, so it has one bitmap.
 func vectorBlob(deleted *roaring.Bitmap) ([]byte, error) {
 	deleted.RunOptimize()
 	bitmap, err := deleted.ToBytes()
@@ -70,7 +70,11 @@ func (f *DeleteOutput) verifyVector(ctx context.Context, store Store, size int64
 	}
 	found := &rowMask{rows: rows}
 	stored := &scan.File{Path: f.Path, ReferencedFile: f.DataPath, Records: f.Records, ContentOffset: f.ContentOffset, ContentSize: f.ContentSize}
-	if err := readDeletionVector(ctx, store, stored, f.DataPath, found); err != nil {
+	blob, err := fetchDeletionVector(ctx, store, stored, f.DataPath)
+	if err != nil {
+		return err
+	}
+	if err := decodeDeletionVector(blob, stored, found); err != nil {
 		return err
 	}
 	if !roaring.FromDense(found.bits, true).Equals(deleted) {

@@ -23,19 +23,20 @@ func isDeletionVector(f *scan.File) bool {
 	return f.Content == scan.PositionDeletes && f.Format == "puffin"
 }
 
-// readDeletionVector sets the positions of a deletion vector in mask. The blob in the Puffin file
-// has a length, a magic number, a bitmap and a checksum.
-func readDeletionVector(ctx context.Context, store Store, f *scan.File, dataPath string, mask *rowMask) error {
+// fetchDeletionVector returns the blob of a data file's deletion vector.
+func fetchDeletionVector(ctx context.Context, store Store, f *scan.File, dataPath string) ([]byte, error) {
 	if f.ReferencedFile != dataPath {
-		return refuse("the deletion vector is for the data file %q", f.ReferencedFile)
+		return nil, refuse("the deletion vector is for the data file %q", f.ReferencedFile)
 	}
 	if f.ContentOffset < 0 || f.ContentSize < 12 || f.ContentSize > maxDeletionVectorBytes {
-		return damaged("the manifest has a deletion vector of %d bytes at offset %d", f.ContentSize, f.ContentOffset)
+		return nil, damaged("the manifest has a deletion vector of %d bytes at offset %d", f.ContentSize, f.ContentOffset)
 	}
-	blob, err := store.ReadRange(ctx, f.Path, f.ContentOffset, int(f.ContentSize))
-	if err != nil {
-		return err
-	}
+	return store.ReadRange(ctx, f.Path, f.ContentOffset, int(f.ContentSize))
+}
+
+// decodeDeletionVector sets the positions of a deletion vector in mask. The blob in the Puffin file
+// has a length, a magic number, a bitmap and a checksum.
+func decodeDeletionVector(blob []byte, f *scan.File, mask *rowMask) error {
 	body, checksum := blob[4:len(blob)-4], binary.BigEndian.Uint32(blob[len(blob)-4:])
 	bitmap, ok := bytes.CutPrefix(body, []byte(vectorMagic))
 	switch {

@@ -57,7 +57,9 @@ func (h *Head) Add(ctx context.Context, in Input) error {
 }
 
 func (h *Head) addFile(ctx context.Context, in Input) error {
-	positions, err := newPositionDeletes(h.store, []Input{in}).take(ctx, &in.Task)
+	deletes := newPositionDeletes(ctx, h.store, []Input{in})
+	defer deletes.ahead.stop()
+	positions, err := deletes.take(ctx, 0)
 	if err != nil {
 		return err
 	}

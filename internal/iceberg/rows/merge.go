@@ -19,8 +19,8 @@ type merger struct {
 	buffers    readBuffers
 }
 
-// copyFile copies the rows of a data file that are not deleted.
-func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source, error)) error {
+// copyFile copies the rows of a data file that are not deleted. index is the file's position among the inputs.
+func (m *merger) copyFile(ctx context.Context, index int, in *Input, fetch func() (*source, error)) error {
 	src, err := fetch()
 	if err != nil {
 		return err
@@ -29,7 +29,7 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 	if err != nil {
 		return err
 	}
-	positions, err := m.positions.take(ctx, &in.Task)
+	positions, err := m.positions.take(ctx, index)
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,8 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	files := &outputs{store: store, layout: l, newPath: newPath}
-	m := &merger{store: store, layout: l, to: files, positions: newPositionDeletes(store, inputs)}
+	m := &merger{store: store, layout: l, to: files, positions: newPositionDeletes(ctx, store, inputs)}
+	defer m.positions.ahead.stop()
 	if l.order != nil {
 		m.to, files.sortOrderID = newSorter(l, space, files), l.order.id
 	}
@@ -82,7 +83,7 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 	}
 	for i, fetch := range prefetch(ctx, store, len(inputs), func(i int) *scan.File { return &inputs[i].Task.File }) {
 		var ofSink sinkError
-		if err := m.copyFile(ctx, &inputs[i], fetch); errors.As(err, &ofSink) {
+		if err := m.copyFile(ctx, i, &inputs[i], fetch); errors.As(err, &ofSink) {
 			return nil, ofSink.error
 		} else if err != nil {
 			return nil, &FileError{&inputs[i].Task.File, err}
