@@ -19,6 +19,9 @@ import (
 // maxNamings limits the references from a snapshot's position delete files to data files. Each reference takes 24 bytes.
 const maxNamings = 2_000_000
 
+// smallDeleteBytes is the size up to which a position delete file needs little memory while it is read.
+const smallDeleteBytes = 256 << 10
+
 var errTooManyNamings = refused("the files of position deletes name data files more than %d times; merge them with Spark's rewrite_position_delete_files", maxNamings)
 
 // namedFiles describes the data files that one position delete file refers to.
@@ -50,7 +53,11 @@ type positionIndex struct {
 // indexPositions builds an index of position delete files. It reads only the files that are not cached yet.
 func (e *deleteTargets) indexPositions(ctx context.Context, store Store, files []scan.PositionFile) (*positionIndex, error) {
 	var count atomic.Int64
-	contents, err := parallel.Map(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, f scan.PositionFile) (namedFiles, error) {
+	atOnce := smallReadsAtOnce
+	if slices.ContainsFunc(files, func(f scan.PositionFile) bool { return f.Size > smallDeleteBytes }) {
+		atOnce = readAtOnce
+	}
+	contents, err := parallel.Map(ctx, parallel.AtOnce(atOnce), files, func(ctx context.Context, f scan.PositionFile) (namedFiles, error) {
 		if named, known := e.named[f.Path]; known {
 			return named, nil
 		}

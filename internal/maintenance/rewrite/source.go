@@ -16,8 +16,10 @@ import (
 const (
 	// maxFileBytes limits a manifest list or a manifest that is read.
 	maxFileBytes = 128 << 20
-	// readAtOnce limits the manifests that are fetched together, and readAtOnceBytes their size.
-	readAtOnce, readAtOnceBytes = 8, 16 << 20
+	// readAtOnce limits the files that are read together, and smallReadsAtOnce the files if their sizes are limited too.
+	readAtOnce, smallReadsAtOnce = 8, 32
+	// readAtOnceBytes limits the size of the manifests that are fetched together.
+	readAtOnceBytes = 16 << 20
 )
 
 // source reads the manifests of the snapshot from which a rewrite starts.
@@ -141,7 +143,7 @@ func (s *source) spec(id int) *types.PartitionSpec {
 func (s *source) fetch(ctx context.Context, manifests []*manifest.Listed, visit func(l *manifest.Listed, body []byte) error) error {
 	for len(manifests) > 0 {
 		n, size := 1, manifests[0].Length
-		for ; n < min(len(manifests), readAtOnce) && size+manifests[n].Length <= readAtOnceBytes; n++ {
+		for ; n < min(len(manifests), smallReadsAtOnce) && size+manifests[n].Length <= readAtOnceBytes; n++ {
 			size += manifests[n].Length
 		}
 		bodies, err := parallel.Map(ctx, parallel.AtOnce(n), manifests[:n], func(ctx context.Context, l *manifest.Listed) ([]byte, error) {
