@@ -15,7 +15,7 @@ import (
 const gapGrowthShare, maxMissedGaps = 20, 12
 
 // movesMain reports whether a part commits snapshots, which would conflict with a writer's update in progress.
-func movesMain(part worker.Part) bool { return !isCleanup(part) }
+func movesMain(part worker.Part) bool { return !part.IsCleanup() }
 
 // writeGaps decides when a scheduled run may commit to the main branch.
 type writeGaps struct {

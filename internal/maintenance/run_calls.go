@@ -204,7 +204,7 @@ func (r *run) refreshClaimants(ctx context.Context) error {
 		return err
 	})
 	// A rewrite needs no search for claims: it deletes only its own new files, after a refused commit.
-	rewrites := len(r.order.Parts) > 0 && !isCleanup(r.order.Parts[0])
+	rewrites := len(r.order.Parts) > 0 && !r.order.Parts[0].IsCleanup()
 	if err == nil && !r.input.DryRun && !rewrites {
 		err = r.search.beforeDeletion(ctx, r.attempt)
 	}

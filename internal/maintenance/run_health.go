@@ -86,7 +86,7 @@ func isUnfinished(result *state.JobResult) bool {
 	if result.Outcome == worker.Done {
 		return false
 	}
-	code, deletes := result.Code, isCleanup(worker.Part(result.Job))
+	code, deletes := result.Code, worker.Part(result.Job).IsCleanup()
 	if result.Job == string(worker.Retain) && code != worker.CodeOther { // Users rely on it, so a branch must not stop it silently.
 		return true
 	}

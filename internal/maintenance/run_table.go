@@ -116,7 +116,7 @@ func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
 	case r.input.DryRun && changes:
 		return nil, skip("a dry run changes nothing")
 	}
-	refusal := m.refusal(t, len(r.order.Parts) > 0 && isCleanup(r.order.Parts[0]))
+	refusal := m.refusal(t, len(r.order.Parts) > 0 && r.order.Parts[0].IsCleanup())
 	if r.input.DryRun && r.readsDespite(refusal, t) {
 		return t, nil
 	}
@@ -138,8 +138,6 @@ func (r *run) readsDespite(refusal error, t *iceberg.Table) bool {
 	}
 	return r.measuresOnly || !t.HasKafkaSegments()
 }
-
-func isCleanup(part worker.Part) bool { return part == worker.Expire || part == worker.Orphans }
 
 // interruption returns a reason if maintenance is paused, or if a part of a scheduled run has been switched off.
 func (r *run) interruption(m *maintained) (string, error) {

@@ -19,6 +19,9 @@ const (
 	Retain Part = "retain"
 )
 
+// IsCleanup reports whether the part deletes files that it has not written itself.
+func (p Part) IsCleanup() bool { return p == Expire || p == Orphans }
+
 // AllParts returns the parts in the order in which they run. The order matters, because each part creates work for the later parts.
 func AllParts() []Part { return []Part{Compact, Manifests, Expire, Orphans} }
 

@@ -137,6 +137,9 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int)
 	}
 }
 
+// memoryLimit returns the soft limit that Serve has set: three quarters of the worker's memory.
+func memoryLimit() int64 { return debug.SetMemoryLimit(-1) }
+
 // usedMemory returns the bytes that the Go runtime holds.
 func usedMemory() int64 {
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}

@@ -22,12 +22,18 @@ type worker struct {
 	*Order
 	node  Node
 	store *ownStore
+	// cache is the store below the field store.
+	cache *manifestCache
 	// parallelism is the number of groups that a compaction rewrites at once.
 	parallelism int
 	// lost is the error from a failed call to the node. Once it is set, the run is over.
 	lost error
 	// orphans are the files that the last search has found.
 	orphans []storage.Object
+}
+
+func newWorker(order *Order, node Node, cache *manifestCache, parallelism int) *worker {
+	return &worker{Order: order, node: node, store: &ownStore{store: cache}, cache: cache, parallelism: parallelism}
 }
 
 // table is a Table with its decoded metadata.
@@ -76,14 +82,15 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	if err != nil {
 		return err
 	}
-	if begun.Order.Brief {
-		store = &manifestCache{Store: store, bodies: map[string][]byte{}}
-	}
-	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}, parallelism: parallelism}
+	w := newWorker(begun.Order, node, newManifestCache(store, cacheBytes()), parallelism)
 	if w.PreviewRows > 0 || w.Retention != nil && len(w.Parts) == 0 {
 		return errors.Join(w.sendPreview(ctx), store.Close())
 	}
-	for _, part := range w.Parts {
+	firstCleanup := slices.IndexFunc(w.Parts, Part.IsCleanup)
+	for i, part := range w.Parts {
+		if i == firstCleanup { // A manifest may have been lost during a long compaction, and a part that deletes must notice that.
+			w.cache.empty()
+		}
 		if err := w.runPart(ctx, part); err != nil {
 			return errors.Join(err, store.Close())
 		}
@@ -163,6 +170,7 @@ func (w *worker) delete(ctx context.Context, locations []string) error {
 	if w.DryRun {
 		return nil
 	}
+	w.cache.evict(locations)
 	for batch := range slices.Chunk(locations, deleteBatch) {
 		if _, err := w.call(ctx, &Call{Op: OpDelete, Files: batch}); err != nil {
 			return err
