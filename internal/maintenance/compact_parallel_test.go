@@ -2,6 +2,9 @@ package maintenance_test
 
 import (
 	"context"
+	"encoding/binary"
+	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,16 +15,19 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// addPartitions commits seven partitions of six files each. Before the commit, the function spoil can modify the last file of each partition.
+// partitionCount is more than a worker compacts at once.
+const partitionCount = 16
+
+// addPartitions commits partitions of six files each. Before the commit, the function change can modify the files of each partition.
 // addPartitions returns the row ids in the first five files of each partition.
-func (l *lake) addPartitions(spoil func(partition byte, last *manifest.Record)) (ids []int64) {
+func (l *lake) addPartitions(change func(partition byte, files []*manifest.Record)) (ids []int64) {
 	l.commit("t", `[{"action":"add-spec","spec":{"spec-id":1,"fields":[{"source-id":1,"field-id":1000,"name":"tens","transform":"truncate[10]"}]}}]`)
 	var all []*manifest.Record
-	for partition := range byte(7) {
+	for partition := range byte(partitionCount) {
 		n := 10 * int64(partition)
 		ids = append(ids, n, n+1, n+2, n+3, n+4)
 		files := l.dataFiles(n, n+1, n+2, n+3, n+4, n+5)
-		spoil(partition, files[5])
+		change(partition, files)
 		value, _ := (&types.Type{Kind: types.KindLong}).ReadValue(string([]byte{byte(n), 7: 0}))
 		for _, f := range files {
 			f.Partition = []manifest.PartitionValue{{Value: value, Valid: true}}
@@ -42,9 +48,9 @@ func TestParallelCompaction(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		l.parallelism.Store(3)
-		want := l.addPartitions(func(_ byte, last *manifest.Record) { *last = *l.dataFile(nil) })
-		l.expect(worker.Compact, "compact partial: compacted 35 data files", "has a null")
-		if ids, _ := l.newIDs(); !slices.Equal(ids, want) || l.countCompactedFiles() != 7 {
+		want := l.addPartitions(func(_ byte, files []*manifest.Record) { files[5] = l.dataFile(nil) })
+		l.expect(worker.Compact, "compact partial: compacted 80 data files", "has a null")
+		if ids, _ := l.newIDs(); !slices.Equal(ids, want) || l.countCompactedFiles() != partitionCount {
 			t.Errorf("%d new files have the rows %v", l.countCompactedFiles(), ids)
 		}
 	})
@@ -65,9 +71,9 @@ func TestStoppedParallelCompactionLeavesOnlyCommittedFiles(t *testing.T) {
 				return &worker.Reply{Refused: "not now"}, nil
 			}, 3)
 		}})
-		l.addPartitions(func(partition byte, last *manifest.Record) {
-			if partition == 3 {
-				*last = *l.dataFile(nil)
+		l.addPartitions(func(partition byte, files []*manifest.Record) {
+			if partition == 10 { // This group starts only after others have ended.
+				files[5] = l.dataFile(nil)
 			}
 		})
 		l.expect(worker.Compact, "compact partial", "not now")
@@ -75,4 +81,56 @@ func TestStoppedParallelCompactionLeavesOnlyCommittedFiles(t *testing.T) {
 			t.Errorf("%d new files are left for the rows %v", l.countCompactedFiles(), ids)
 		}
 	})
+}
+
+// pad enlarges a Parquet file by a hole in front of its footer.
+func (l *lake) pad(r *manifest.Record, bytes int64) {
+	l.t.Helper()
+	body, err := os.ReadFile(path(r.Path))
+	l.check(err)
+	footer := len(body) - 8 - int(binary.LittleEndian.Uint32(body[len(body)-8:]))
+	file, err := os.OpenFile(path(r.Path), os.O_WRONLY, 0)
+	l.check(err)
+	_, err = file.WriteAt(body[footer:], int64(footer)+bytes)
+	l.check(errors.Join(err, file.Close()))
+	r.Size += bytes
+}
+
+func TestSmallPartitionsShareAPlace(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		cpus, fileMiB int64
+		bloomFilter   bool
+		atOnce        int
+	}{
+		"small":             {cpus: 1, atOnce: 8},
+		"small, four CPUs":  {cpus: 4, atOnce: 8},
+		"Bloom filter":      {cpus: 1, bloomFilter: true, atOnce: 2},
+		"medium":            {cpus: 1, fileMiB: 2, atOnce: 3},
+		"large":             {cpus: 1, fileMiB: 10, atOnce: 1},
+		"large, three CPUs": {cpus: 3, fileMiB: 10, atOnce: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inDistantLake(t, "upload", func(t *testing.T, l *lake, uploads *traffic) {
+				l.parallelism.Store(tc.cpus)
+				if tc.bloomFilter {
+					l.set("write.parquet.bloom-filter-enabled.column.id", "true")
+				}
+				l.addPartitions(func(_ byte, files []*manifest.Record) {
+					for _, f := range files {
+						l.pad(f, tc.fileMiB<<20)
+					}
+				})
+				l.expect(worker.Compact, "compact done: compacted 96 data files")
+				got, turns := uploads.counts(), (partitionCount+tc.atOnce-1)/tc.atOnce
+				if callsPerFile := got.all / partitionCount; got.atOnce != tc.atOnce || got.inARow != turns*callsPerFile {
+					t.Errorf("the calls of the uploads are %+v, want %d turns of %d files", got, turns, tc.atOnce)
+				}
+				if ids, _ := l.newIDs(); len(ids) != 96 {
+					t.Errorf("the new files have the rows %v", ids)
+				}
+			})
+		})
+	}
 }

@@ -8,11 +8,19 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
+// groupsAtOnce limits the groups that are rewritten at once, unless the worker has more CPUs.
+const groupsAtOnce = 8
+
 // compactPool rewrites groups in parallel. Its goroutines use only the store, so the calls to the node stay sequential.
+// It has one place for each CPU. Small groups share a place, because they mostly wait for the store.
 type compactPool struct {
 	worker *worker
 	table  *iceberg.Table
 	groups []rewrite.Group
+
+	memory groupMemory
+	// capacity is the memory of all places, and reserved that of the running attempts.
+	capacity, reserved int64
 
 	started, running int
 	// ended receives finished attempts. Its capacity is the number of attempts that may run at once.
@@ -24,12 +32,18 @@ type groupAttempt struct {
 	group    rewrite.Group
 	made     *rewrite.Compacted
 	uploaded []string
+	reserved int64
 	// err is the error of this attempt. The field earlier is the most severe error of the group's previous attempts.
 	err, earlier error
 }
 
 func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compactPool {
-	return &compactPool{worker: w, table: t, groups: groups, ended: make(chan groupAttempt, min(w.parallelism, len(groups)))}
+	places := max(min(w.parallelism, len(groups)), 1)
+	memory := newGroupMemory(t, places)
+	return &compactPool{
+		worker: w, table: t, groups: groups, memory: memory, capacity: int64(places) * memory.place,
+		ended: make(chan groupAttempt, max(places, groupsAtOnce)),
+	}
 }
 
 // next waits until any group has finished, and returns that group's result. The result is nil if nothing in the group was rewritten. If a file
@@ -42,7 +56,7 @@ func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 	}
 	for {
 		a := <-p.ended
-		p.running--
+		p.running, p.reserved = p.running-1, p.reserved-a.reserved
 		if a.err == nil {
 			return a.made, a.earlier
 		}
@@ -64,7 +78,11 @@ func (p *compactPool) canStart() bool {
 	if p.started == len(p.groups) || p.running == cap(p.ended) {
 		return false
 	}
-	return p.running == 0 || p.groups[p.started].KeepsFiles == p.groups[p.started-1].KeepsFiles
+	if p.running == 0 {
+		return true
+	}
+	g := &p.groups[p.started]
+	return g.KeepsFiles == p.groups[p.started-1].KeepsFiles && p.reserved+p.memory.of(g) <= p.capacity
 }
 
 func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error) {
@@ -72,10 +90,13 @@ func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error)
 	// table.
 	store := *p.worker.store
 	store.uploaded = nil
-	p.running++
+	reserved := p.memory.of(&g)
+	p.running, p.reserved = p.running+1, p.reserved+reserved
+	// The group gets the same share of the space for sorting as of the pool's memory.
+	shares := min(int((p.capacity+reserved-1)/reserved), len(p.groups))
 	go func() {
-		made, err := rewrite.Compact(ctx, inputStore{&store}, p.table, g, dataFolder(p.table), cap(p.ended))
-		p.ended <- groupAttempt{group: g, made: made, uploaded: store.uploaded, err: err, earlier: earlier}
+		made, err := rewrite.Compact(ctx, inputStore{&store}, p.table, g, dataFolder(p.table), shares)
+		p.ended <- groupAttempt{group: g, made: made, uploaded: store.uploaded, reserved: reserved, err: err, earlier: earlier}
 	}()
 }
 

@@ -27,8 +27,8 @@ type Process struct {
 	CPUs int
 }
 
-// groupMB is the memory that a compaction needs for each group of files that it rewrites in parallel. It covers a sort, a Parquet
-// row group, and the garbage that both produce.
+// groupMB is the memory that a compaction needs for each large group of files that it rewrites in parallel. It covers a sort, a
+// Parquet row group, and the garbage that both produce.
 const groupMB = 512
 
 // maxStderrBytes is how much of a worker's error output is kept.

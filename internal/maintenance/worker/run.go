@@ -24,7 +24,7 @@ type worker struct {
 	store *ownStore
 	// cache is the store below the field store.
 	cache *manifestCache
-	// parallelism is the number of groups that a compaction rewrites at once.
+	// parallelism is the number of large groups that a compaction rewrites at once.
 	parallelism int
 	// lost is the error from a failed call to the node. Once it is set, the run is over.
 	lost error
@@ -69,7 +69,7 @@ func codeOf(err error) string {
 // failure to the node and does not return it.
 func Run(ctx context.Context, node Node) error { return RunParallel(ctx, node, 1) }
 
-// RunParallel asks a node for its order and carries it out, like Run. A compaction rewrites up to parallelism groups of
+// RunParallel asks a node for its order and carries it out, like Run. A compaction rewrites up to parallelism large groups of
 // files at once. parallelism must be positive.
 func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	begun, err := node(ctx, &Call{Op: OpBegin})
