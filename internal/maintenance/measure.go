@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -32,9 +34,11 @@ func (m Maintain) MeasureKind() tasks.Kind {
 type measurement struct {
 	attempt *tasks.Attempt
 	access  *Access
-	// left is the list of tables that have no result yet, and total counts all tables. The field begun is set while a worker measures left[0].
+	// left has the tables that wait for a worker. lanes has the tables that the running worker measures, by the numbers of its lanes.
 	left  []measured
+	lanes map[int]measured
 	total int
+	// begun is the time at which the running worker has asked for its order.
 	begun time.Time
 }
 
@@ -42,10 +46,12 @@ type measurement struct {
 type measured struct {
 	*run
 	dropped bool
+	// alone is true if a worker has died while it measured this table together with others.
+	alone bool
 }
 
 func (m Maintain) measure(ctx context.Context, attempt *tasks.Attempt) error {
-	s := &measurement{attempt: attempt}
+	s := &measurement{attempt: attempt, lanes: map[int]measured{}}
 	err := readIn(ctx, m.Ledger, m.Catalog, ledger.Read{}, attempt.Task.Warehouse, func(tx *catalog.Tx) error { return s.findTables(m, tx) })
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
 		return nil
@@ -72,29 +78,48 @@ func (s *measurement) findTables(m Maintain, tx *catalog.Tx) error {
 		s.total++
 		if usage := table.schedule.Usage; usage.GetForecast() == nil || usage.MeasuredMs <= s.attempt.Task.CreatedMs {
 			input := &state.MaintenanceInput{TableId: t.Record.Id, DryRun: true}
-			s.left = append(s.left, measured{&run{Maintain: m, attempt: s.attempt, input: input, name: t.Name, measuresOnly: true}, t.Dropped})
+			r := &run{Maintain: m, attempt: s.attempt, input: input, name: t.Name, measuresOnly: true}
+			s.left = append(s.left, measured{run: r, dropped: t.Dropped})
 		}
 		return nil
 	})
 }
 
-// startWorker runs a worker until it exits. By then, at least one more table has a result.
+// startWorker runs a worker until it exits.
 func (s *measurement) startWorker(ctx context.Context, workers *Workers) error {
-	remote, left := s.doRemote, len(s.left)
+	remote := s.doRemote
 	if s.access.OwnCredentials {
 		remote = nil
 	}
-	s.begun = time.Time{}
+	s.assign(0)
 	err := workers.work(ctx, s.do, remote)
-	switch died := errors.Is(err, worker.ErrDied); {
-	case died && (len(s.left) == left || !s.begun.IsZero()):
-		return s.accept(ctx, &state.TableUsage{Problem: err.Error()})
-	case died:
-		return nil
-	case err == nil && len(s.left) == left:
+	switch {
+	case errors.Is(err, worker.ErrDied):
+		return s.afterDeath(ctx, err)
+	case err == nil && len(s.lanes) > 0:
 		return errors.New("the worker can't measure tables; upgrade floeberg worker")
 	}
 	return err
+}
+
+// assign gives the next table to a lane.
+func (s *measurement) assign(lane int) {
+	s.left[0].access = s.access
+	s.lanes[lane], s.left = s.left[0], s.left[1:]
+}
+
+// afterDeath handles the tables of a worker that has died. A single table gets the cause as its problem. Several tables are measured again,
+// one at a time, because any of them can be the cause, or they may only have needed too much memory together.
+func (s *measurement) afterDeath(ctx context.Context, cause error) error {
+	for lane, table := range s.lanes {
+		if len(s.lanes) == 1 {
+			return s.accept(ctx, lane, &state.TableUsage{Problem: cause.Error()})
+		}
+		table.alone = true
+		s.left = slices.Insert(s.left, 0, table)
+	}
+	clear(s.lanes)
+	return nil
 }
 
 func (s *measurement) doRemote(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
@@ -107,8 +132,9 @@ func (s *measurement) doRemote(ctx context.Context, c *worker.Call) (*worker.Rep
 
 // do implements worker.Node.
 func (s *measurement) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+	table, assigned := s.lanes[c.Lane]
 	switch {
-	case len(s.left) == 0:
+	case !assigned:
 		return nil, errors.New("the worker has gone on after its last table")
 	case c.Op == worker.OpBegin:
 		s.begun = time.Now()
@@ -116,34 +142,43 @@ func (s *measurement) do(ctx context.Context, c *worker.Call) (*worker.Reply, er
 		return &worker.Reply{Order: &worker.Order{DryRun: true, Measure: true, Forecast: true, Root: s.access.Root, Storage: s.access.Config}}, nil
 	case c.Op == worker.OpStep:
 		return &worker.Reply{}, nil
-	case c.Op == worker.OpUsage:
-		err := s.accept(ctx, c.Usage)
-		if len(s.left) == 0 || time.Since(s.begun) > measureTimeSlice {
-			s.begun = time.Time{}
+	case c.Op == worker.OpLane:
+		if table.alone || len(s.left) == 0 {
+			return &worker.Reply{}, nil
 		}
-		return &worker.Reply{More: !s.begun.IsZero()}, err
+		lane := slices.Max(slices.Collect(maps.Keys(s.lanes))) + 1
+		s.assign(lane)
+		return &worker.Reply{Lane: lane}, nil
+	case c.Op == worker.OpUsage:
+		if err := s.accept(ctx, c.Lane, c.Usage); err != nil {
+			return nil, err
+		}
+		more := len(s.left) > 0 && s.left[0].alone == table.alone && time.Since(s.begun) <= measureTimeSlice
+		if more {
+			s.assign(c.Lane)
+		}
+		return &worker.Reply{More: more}, nil
 	}
-	s.left[0].access = s.access
-	reply, err := s.left[0].do(ctx, c)
+	reply, err := table.do(ctx, c)
 	if err == nil && reply.Table != nil {
-		reply.Table.Dropped = s.left[0].dropped
+		reply.Table.Dropped = table.dropped
 	}
 	return reply, err
 }
 
-// accept stores the result of the table that the worker has just measured, and moves on to the next table.
-func (s *measurement) accept(ctx context.Context, usage *state.TableUsage) error {
-	if err := s.left[0].saveUsage(ctx, usage); err != nil {
+// accept stores the result of the table in a lane, and frees the lane.
+func (s *measurement) accept(ctx context.Context, lane int, usage *state.TableUsage) error {
+	if err := s.lanes[lane].saveUsage(ctx, usage); err != nil {
 		return err
 	}
-	s.left = s.left[1:]
+	delete(s.lanes, lane)
 	s.showProgress()
 	return nil
 }
 
 func (s *measurement) showProgress() {
 	s.attempt.Progress(func(p *state.TaskProgress) {
-		p.Step = fmt.Sprintf("measured %d of %d tables", s.total-len(s.left), s.total)
+		p.Step = fmt.Sprintf("measured %d of %d tables", s.total-len(s.left)-len(s.lanes), s.total)
 	})
 }
 

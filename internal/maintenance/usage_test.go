@@ -214,26 +214,94 @@ func TestForecastHasTheBytesOfACompaction(t *testing.T) {
 	})
 }
 
-func TestOneWorkerMeasuresManyTables(t *testing.T) {
-	t.Parallel()
-	inLake(t, func(t *testing.T, l *lake) {
-		for i := range 20 {
-			l.create(fmt.Sprintf("u%02d", i), nil)
+// addTables creates the tables u00, u01 and so on, each with one snapshot.
+func (l *lake) addTables(n int) {
+	for i := range n {
+		name := fmt.Sprintf("u%02d", i)
+		l.fill(name, l.create(name, nil), 1, 1+i%3)
+	}
+}
+
+// wantAllMeasured measures all tables, and compares the result of each with the files in its directory.
+func (l *lake) wantAllMeasured(tables int) {
+	l.t.Helper()
+	measured, all := l.measure(), l.files()
+	for name, u := range measured {
+		own := slices.DeleteFunc(slices.Clone(all), func(f string) bool { return !strings.HasPrefix(f, l.root+"/ns/"+name+"/") })
+		if s := u.Stats; s.Problem != "" || s.Files != int64(len(own)) || s.LiveBytes+s.HeldBytes != l.sizeOf(own) {
+			l.t.Errorf("%s has %v, want %d bytes in %d files", name, s, l.sizeOf(own), len(own))
 		}
-		results := 0
-		l.once(func(c *worker.Call) bool {
-			if c.Op == worker.OpUsage {
-				results++
-			}
-			return results == 5
-		}, func() error { return errors.New("killed") })
+	}
+	if len(measured) != tables {
+		l.t.Errorf("%d tables were measured, want %d", len(measured), tables)
+	}
+}
+
+func TestOneWorkerMeasuresEightTablesAtOnce(t *testing.T) {
+	t.Parallel()
+	inDistantLake(t, "get", func(t *testing.T, l *lake, requests *traffic) {
+		l.addTables(24)
+		l.wantAllMeasured(25)
+		if got, want := requests.counts(), (requestCounts{all: 48, inARow: 6, atOnce: 8}); got != want || l.runs.Load() != 1 {
+			t.Errorf("%d workers have made the reads %+v, want %+v", l.runs.Load(), got, want)
+		}
+	})
+}
+
+func TestMeasuredTableReachesOnlyItsOwnDirectories(t *testing.T) {
+	t.Parallel()
+	inDistantLake(t, "get", func(t *testing.T, l *lake, _ *traffic) {
+		list := l.overwrite("").list
+		l.create("u", nil)
+		l.addSnapshot("u", 1, list)
+		tables := l.measure()
+		l.contains(tables["u"].Stats.Problem, list+" is not in a directory that the table has alone")
+		if u := tables["t"].Stats; u.Problem != "" || u.LiveBytes == 0 {
+			t.Errorf("the owner of the manifest list has %v", u)
+		}
+	})
+}
+
+// A node that does not know OpLane refuses it, and a worker that does not know it never sends it.
+func TestMeasurementWithoutLanes(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(_ *testing.T, s *site) {
+		s.start(&node{name: "a", work: func(ctx context.Context, node worker.Node) error {
+			return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+				if c.Op == worker.OpLane {
+					return &worker.Reply{Refused: "unknown operation"}, nil
+				}
+				return node(ctx, c)
+			})
+		}})
+		l := &lake{site: s}
+		l.addTables(3)
+		l.wantAllMeasured(3)
+	})
+}
+
+func TestOnlyTheTableThatKillsItsWorkerHasAProblem(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		l := &lake{site: s}
+		s.start(&node{name: "a", work: func(ctx context.Context, node worker.Node) error {
+			return l.work(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+				reply, err := node(ctx, c)
+				if err == nil && reply.Table != nil && strings.Contains(reply.Table.MetadataLocation, "/u03/") {
+					return nil, &worker.ExitError{Message: "killed"}
+				}
+				return reply, err
+			})
+		}})
+		l.addTables(20)
 		tables := l.measure()
 		for name, u := range tables {
 			if failed := name == "u03"; failed != strings.Contains(u.Stats.Problem, "killed") || failed != (u.Stats.LiveBytes == 0) {
 				t.Errorf("%s has %v", name, u.Stats)
 			}
 		}
-		if len(tables) != 21 || l.runs.Load() != 2 {
+		// Two workers die. Two more measure the other tables of the first, and then the remaining tables.
+		if len(tables) != 20 || l.runs.Load() > 4 {
 			t.Errorf("%d workers have measured %d tables", l.runs.Load(), len(tables))
 		}
 	})

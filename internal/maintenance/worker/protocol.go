@@ -49,6 +49,9 @@ const (
 	// OpUsage stores the measurement in Call.Usage. If Reply.More is set, the worker must measure another table. The next load returns that
 	// table.
 	OpUsage Op = "usage"
+	// OpLane asks for a further table to measure at the same time. If there is one, the node returns a positive Reply.Lane. All calls about
+	// that table and its successors have this Call.Lane. The first table is in lane 0.
+	OpLane Op = "lane"
 	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that a worker must still verify by listing the files.
 	OpRewritten Op = "rewritten"
 	OpRounds    Op = "rounds"
@@ -72,6 +75,7 @@ type Call struct {
 
 	FitForEngine bool              `json:"FitForEngine,omitempty"`
 	Usage        *state.TableUsage `json:"Usage,omitempty"`
+	Lane         int               `json:"Lane,omitempty"`
 
 	Round   *state.ErasureRound `json:"Round,omitempty"`
 	Caveats []string            `json:"Caveats,omitempty"`
@@ -86,6 +90,7 @@ type Reply struct {
 	Refused  string `json:"Refused,omitempty"`
 	Conflict bool   `json:"Conflict,omitempty"`
 	More     bool   `json:"More,omitempty"`
+	Lane     int    `json:"Lane,omitempty"`
 	Expired  int    `json:"Expired,omitempty"`
 	Order    *Order `json:"Order,omitempty"`
 	Table    *Table `json:"Table,omitempty"`

@@ -82,6 +82,9 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	if err != nil {
 		return err
 	}
+	if begun.Order.Measure && len(begun.Order.Parts) == 0 {
+		return errors.Join(measureInLanes(ctx, begun.Order, node, store), store.Close())
+	}
 	w := newWorker(begun.Order, node, newManifestCache(store, cacheBytes()), parallelism)
 	if w.PreviewRows > 0 || w.Retention != nil && len(w.Parts) == 0 {
 		return errors.Join(w.sendPreview(ctx), store.Close())

@@ -51,6 +51,7 @@ func (w *worker) measureTables(ctx context.Context) error {
 			return w.lost
 		}
 		more = reply.More
+		w.cache.empty()
 	}
 	return nil
 }
