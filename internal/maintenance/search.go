@@ -14,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
@@ -112,7 +111,7 @@ func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, table
 	if err := s.read(ctx, found); err != nil {
 		return err
 	}
-	if errors.Is(found.failure, storage.ErrUnavailable) {
+	if found.isUnavailable() {
 		return found.failure
 	}
 	return s.in(found.warehouse).change(ctx, found.store)
@@ -270,41 +269,60 @@ func anyHasEnded(tx *catalog.Tx, tables []*catalog.Unsearched) (bool, error) {
 	return false, nil
 }
 
-// searchTables searches the tables, and returns those that it can't read. Once the store is found to be down, it marks
-// the remaining tables as unreadable without trying, because each read would wait through all retries.
-func (w *warehouseSearch) searchTables(ctx context.Context, logger *slog.Logger, tables []*catalog.Unsearched, since uint64, needsStore bool) (failed []*catalog.Unsearched, _ error) {
-	var outage error
+// searchTables searches the tables, and returns those that it can't read. Once the store is found to be down, it marks the remaining tables as
+// unreadable without trying, because each read would wait through all retries. The first table is read alone, to spare a dead store the others.
+func (w *warehouseSearch) searchTables(
+	ctx context.Context, logger *slog.Logger, tables []*catalog.Unsearched, since uint64, needsStore bool,
+) (failed []*catalog.Unsearched, _ error) {
+	var left []*usedFiles
 	for _, t := range tables {
-		id := string(t.Record.Id)
-		if w.done[id] == t.Revision && !t.Whole {
-			continue
+		if done := w.done[string(t.Record.Id)]; done != t.Revision || t.Whole {
+			left = append(left, newUsedFiles(t, w.name, max(since, done)))
 		}
-		found := newUsedFiles(t, w.name, max(since, w.done[id]))
+	}
+	var outage error
+	for size := 1; len(left) > 0; size = min(searchTablesAtOnce, len(left)) {
+		batch := left[:size]
+		left = left[size:]
 		if outage != nil {
-			found.fail(outage)
-		} else if err := w.read(ctx, found); err != nil {
+			for _, found := range batch {
+				found.fail(outage)
+			}
+		} else if err := w.readTogether(ctx, batch); err != nil {
 			return nil, err
 		}
-		if outage == nil && errors.Is(found.failure, storage.ErrUnavailable) {
+		if outage == nil && slices.ContainsFunc(batch, (*usedFiles).isUnavailable) {
 			outage = probeStore(ctx, w.ledger, w.catalog, w.name)
 		}
 		if outage != nil && needsStore {
 			return nil, outage
 		}
-		if found.failure != nil && t.Failure == nil {
-			logger.Warn("failed to search a table for files from other directories", "other_warehouse", w.name, "other_table", t.Name.String(), "error", found.failure)
-		}
-		if found.isNews() {
-			if err := w.change(ctx, found.store); err != nil {
+		for _, found := range batch {
+			if err := w.record(ctx, logger, found); err != nil {
 				return nil, err
 			}
+			if found.failure != nil {
+				failed = append(failed, found.Unsearched)
+			}
 		}
-		if found.failure != nil {
-			failed = append(failed, t)
-		}
-		w.done[id] = t.Revision
+		clear(batch) // Free the directories of these tables.
 	}
 	return failed, nil
+}
+
+// record stores the claims and the failure of one table.
+func (w *warehouseSearch) record(ctx context.Context, logger *slog.Logger, found *usedFiles) error {
+	if found.failure != nil && found.Failure == nil {
+		logger.Warn("failed to search a table for files from other directories",
+			"other_warehouse", w.name, "other_table", found.Name.String(), "error", found.failure)
+	}
+	if found.isNews() {
+		if err := w.change(ctx, found.store); err != nil {
+			return err
+		}
+	}
+	w.done[string(found.Record.Id)] = found.Revision
+	return nil
 }
 
 // change applies a transaction in the warehouse. It needs no task lease, because concurrent searches are safe.

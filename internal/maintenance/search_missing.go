@@ -24,6 +24,7 @@ func (s *search) missingFileHolds(ctx context.Context, found *usedFiles, outline
 	if err != nil {
 		return false, err
 	}
+	t.walker.Store = found.limits.apply(t.walker.Store)
 	var waitsForAdoption bool // Another catalog may still expire the table's snapshots.
 	err = readIn(ctx, s.ledger, s.catalog, ledger.Read{}, found.warehouse, func(tx *catalog.Tx) (err error) {
 		waitsForAdoption, err = deletion.NeedsAdoption(tx.View, found.Record, deletion.WasRegistered(found.Record, t.meta))

@@ -3,6 +3,7 @@ package maintenance
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -33,6 +34,8 @@ type usedFiles struct {
 	failure error
 	// holds is true if the failure must hold deletion, unless an owner has released the hold.
 	holds bool
+	// limits is nil unless readTogether reads the table.
+	limits *readLimits
 }
 
 func newUsedFiles(t *catalog.Unsearched, warehouse string, since uint64) *usedFiles {
@@ -66,6 +69,7 @@ func (s *search) readAfter(ctx context.Context, found *usedFiles, since uint64) 
 	}
 	t, err := openTable(ctx, s.ledger, s.catalog, found.warehouse, found.Record, since)
 	if err == nil {
+		t.walker.Store = found.limits.apply(t.walker.Store)
 		err = t.walk(ctx, reach.Known{}, found.visitor(t.walker.Folders, fail))
 	}
 	if err == nil && lacksFiles && !found.holds && found.Left == nil {
@@ -128,6 +132,8 @@ func (u *usedFiles) add(directory string) {
 		u.directories = parents
 	}
 }
+
+func (u *usedFiles) isUnavailable() bool { return errors.Is(u.failure, storage.ErrUnavailable) }
 
 func (u *usedFiles) isNews() bool { return len(u.directories) > 0 || u.failure != nil || u.Whole }
 

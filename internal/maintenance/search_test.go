@@ -1,14 +1,20 @@
 package maintenance_test
 
 import (
+	"context"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // withOther creates a second table. The returned function lets the helpers for t act on that one.
@@ -121,6 +127,71 @@ func TestUseSurvivesDropAndRegister(t *testing.T) {
 				}
 				l.trimAfter(8 * day)
 				l.purgeLender(lent)
+			})
+		})
+	}
+}
+
+// distantStore counts the catalog's reads of the manifests and manifest lists below a prefix.
+type distantStore struct {
+	storage.Store
+	prefix string
+	traffic
+}
+
+func (s *distantStore) Get(ctx context.Context, location string, most int64) ([]byte, error) {
+	if strings.HasPrefix(location, s.prefix) && strings.HasSuffix(location, ".avro") {
+		s.request()
+	}
+	return s.Store.Get(ctx, location, most)
+}
+
+func TestSearchReadsSeveralTablesAtOnce(t *testing.T) {
+	t.Parallel()
+	const tables = 17 // The first is read alone, and the others in two batches.
+	for name, tc := range map[string]struct {
+		manifests     int
+		manifestBytes int64
+		want          requestCounts
+	}{
+		"one manifest":    {manifests: 1, want: requestCounts{all: 2 * tables, inARow: 2 + 2*2, atOnce: 8}},
+		"many manifests":  {manifests: 16, want: requestCounts{all: 17 * tables, inARow: 2 + 2*(1+4), atOnce: 32}},
+		"large manifests": {manifests: 2, manifestBytes: 2 << 20, want: requestCounts{all: 3 * tables, inARow: 2 + 2*(1+8), atOnce: 8}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(t *testing.T, l *lake) {
+				store := &distantStore{Store: l.store, prefix: l.root + "/ns/a"}
+				l.store = store
+				for i := range tables {
+					table := fmt.Sprint("a", i)
+					location := l.create(table, nil)
+					var listed []manifesttest.File
+					for m := range tc.manifests {
+						body := manifesttest.Manifest(1, []manifesttest.Entry{{Path: fmt.Sprintf("%s/hive/%s/%d.parquet", l.root, table, m)}})
+						file := l.write(fmt.Sprintf("%s/metadata/m%d.avro", location, m), body)
+						listed = append(listed, manifesttest.File{Path: file, Length: max(int64(len(body)), tc.manifestBytes)})
+					}
+					l.addSnapshot(table, 1, l.write(location+"/metadata/snap-1.avro", manifesttest.List(1, listed)))
+				}
+				l.twoOldSnapshots()
+				l.expect(worker.Expire, "expired 1 snapshot")
+				if got := store.counts(); got != tc.want {
+					t.Errorf("the reads are %+v, want %+v", got, tc.want)
+				}
+				v, err := l.log.State()
+				l.check(err)
+				defer v.Close()
+				claims := 0
+				for e, err := range state.All[state.Claim](v, state.SpaceRange(state.SpaceClaim)) {
+					l.check(err)
+					if directory, _ := state.LocationIn(e.Key); directory == l.root+"/hive/"+e.Record.Name {
+						claims++
+					}
+				}
+				if claims != tables {
+					t.Errorf("%d tables have their claim, want %d", claims, tables)
+				}
 			})
 		})
 	}
