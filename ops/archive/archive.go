@@ -61,19 +61,26 @@ func (a *Archive) location(s Segment) string { return storepath.Join(a.folder(),
 
 // List returns the segments, sorted by their first index. If several segments have the same first index, the longest comes first.
 func (a *Archive) List(ctx context.Context) ([]Segment, error) {
+	segments, _, err := a.listWithSizes(ctx)
+	return segments, err
+}
+
+// listWithSizes is like List, and also returns the size of each segment's object.
+func (a *Archive) listWithSizes(ctx context.Context) ([]Segment, map[Segment]int64, error) {
 	var out []Segment
+	sizes := map[Segment]int64{}
 	for object, err := range a.opts.Store.List(ctx, a.folder()) {
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if s, ok := parseName(object.Location); ok {
-			out = append(out, s)
+			out, sizes[s] = append(out, s), object.Size
 		}
 	}
 	slices.SortFunc(out, func(a, b Segment) int {
 		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(b.Last, a.Last), cmp.Compare(b.Term, a.Term))
 	})
-	return out, nil
+	return out, sizes, nil
 }
 
 // Write archives consecutive committed entries. prevTerm is the term of the entry before the first one, or 0 if it is
@@ -115,14 +122,25 @@ func (a *Archive) encrypt(data []byte) ([]byte, error) {
 
 // Read reads and checks a segment.
 func (a *Archive) Read(ctx context.Context, s Segment) (Header, []fsm.Entry, error) {
+	data, err := a.download(ctx, s)
+	if err != nil {
+		return Header{}, nil, err
+	}
+	return a.decode(s, data)
+}
+
+// download returns the object of a segment.
+func (a *Archive) download(ctx context.Context, s Segment) ([]byte, error) {
 	const frame = 1 << 20 // more than the encryption adds
 	data, err := a.opts.Store.Get(ctx, a.location(s), maxRawBytes+frame)
 	if errors.Is(err, storage.ErrTooLarge) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	if err != nil {
-		return Header{}, nil, err
-	}
+	return data, err
+}
+
+// decode decrypts, decompresses and checks the object of a segment.
+func (a *Archive) decode(s Segment, data []byte) (_ Header, _ []fsm.Entry, err error) {
 	if s.Encrypted {
 		if data, err = a.decrypt(data); err != nil {
 			return Header{}, nil, fmt.Errorf("%s: %w", s.name(), err)

@@ -12,4 +12,6 @@
 // finished, at most writes some entries twice. The only exception is a cluster that lost its quorum and was recovered by
 // force. It may have lost archived entries and reuses their indexes in a higher term; readers follow the higher term.
 // After a revert of all machines even the terms repeat, so the cluster continues in another folder; see package backup.
+//
+// Archive.After downloads up to 16 segments or 32 MiB at once, and decodes each segment only when the log reaches it.
 package archive

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 
 	"github.com/floeberg/floeberg/fsm"
 )
@@ -18,13 +17,15 @@ type Position struct{ Index, Term uint64 }
 // entries, the sequence ends with the damaged segment's error.
 func (a *Archive) After(ctx context.Context, from Position) iter.Seq2[[]fsm.Entry, error] {
 	return func(yield func([]fsm.Entry, error) bool) {
-		segments, err := a.List(ctx)
+		segments, sizes, err := a.listWithSizes(ctx)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
+		r := &reader{archive: a, segments: segments, sizes: sizes}
 		for {
-			next, err := a.entriesAfter(ctx, segments, from)
+			r.skipThrough(from.Index)
+			next, err := r.entriesAfter(ctx, from)
 			if err != nil {
 				yield(nil, err)
 				return
@@ -34,7 +35,6 @@ func (a *Archive) After(ctx context.Context, from Position) iter.Seq2[[]fsm.Entr
 			}
 			last := next[len(next)-1]
 			from = Position{last.Index, last.Term}
-			segments = slices.DeleteFunc(segments, func(s Segment) bool { return s.Last <= from.Index })
 		}
 	}
 }
@@ -50,21 +50,18 @@ type candidate struct {
 // entriesAfter returns entries that come after the position from. It takes them from a single segment. If several segments continue
 // the log, it picks the segment with the highest term. If another segment has a higher term for one of the entries, the result ends
 // before that entry.
-func (a *Archive) entriesAfter(ctx context.Context, segments []Segment, from Position) ([]fsm.Entry, error) {
+func (r *reader) entriesAfter(ctx context.Context, from Position) ([]fsm.Entry, error) {
 	var found []candidate
 	var broken error
 	later := uint64(0)
-	for _, s := range segments {
+	for _, s := range r.segments {
 		if s.First > from.Index+1 {
 			if later == 0 {
 				later = s.First
 			}
 			continue
 		}
-		if s.Last <= from.Index {
-			continue
-		}
-		h, entries, err := a.Read(ctx, s)
+		h, entries, err := r.read(ctx, s)
 		switch {
 		case errors.Is(err, ErrDamaged):
 			broken = errors.Join(broken, err)
@@ -85,17 +82,17 @@ func (a *Archive) entriesAfter(ctx context.Context, segments []Segment, from Pos
 	default:
 		return nil, nil
 	}
-	return a.truncateDiverged(ctx, segments, from, chooseHistory(found))
+	return r.truncateDiverged(ctx, from, chooseHistory(found))
 }
 
 // truncateDiverged cuts off the entries in run at the first index for which another segment has an entry with a higher term.
-func (a *Archive) truncateDiverged(ctx context.Context, segments []Segment, from Position, run []fsm.Entry) ([]fsm.Entry, error) {
-	for _, s := range segments {
+func (r *reader) truncateDiverged(ctx context.Context, from Position, run []fsm.Entry) ([]fsm.Entry, error) {
+	for _, s := range r.segments {
 		last := run[len(run)-1]
 		if s.First <= from.Index+1 || s.First > last.Index || s.Term <= last.Term {
 			continue
 		}
-		_, entries, err := a.Read(ctx, s)
+		_, entries, err := r.read(ctx, s)
 		if errors.Is(err, ErrDamaged) {
 			continue
 		}
