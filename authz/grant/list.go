@@ -17,9 +17,8 @@ type Query struct {
 	// Holder is group:NAME, key:NAME or user:NAME; "" selects all.
 	Holder string
 	By     authz.Principal
-	// Around optionally narrows the scan to the top-level namespace of this path. Set it only if every wanted grant is on that
-	// namespace, below it, or on the warehouse.
-	Around []string
+	// Around optionally narrows the scan. Set it only if every wanted grant is on, above or below one of these resources.
+	Around []authz.Resource
 	// Wanted reports whether to list a holder's grants on a resource. The holder has the form that Holder.Stored returns.
 	Wanted func(holder string, on authz.Resource) bool
 	// Visible is a second filter, which is called after Wanted. Unlike Wanted, it also receives the kind of the object that the grant is on.
@@ -50,8 +49,8 @@ func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledge
 	var parts []state.KeyRange
 	if len(aliases) == 1 {
 		keys = state.GrantName{Warehouse: q.Warehouse, Holder: aliases[0].Stored()}.Tree()
-		parts = append(parts, keys)
-	} else if parts, err = rangesAround(v, q.Warehouse, q.Around); err != nil {
+		parts = rangesOfHolder(q.Warehouse, aliases[0].Stored(), q.Around)
+	} else if parts, err = rangesAround(v, q.Warehouse, q.Around...); err != nil {
 		return nil, err
 	}
 	out := &List{Index: v.Index}

@@ -11,7 +11,7 @@ import (
 // Over returns the grants on a resource and on its ancestors, the topmost first. The map's keys are holders, in the form that
 // authz.Principal.Holders returns.
 func Over(v *state.View, r authz.Resource, wanted func(holder, tenant string) bool) (map[string][]Grant, error) {
-	parts, err := rangesAround(v, r.Warehouse, r.Namespace)
+	parts, err := rangesAround(v, r.Warehouse, r)
 	if err != nil {
 		return nil, err
 	}

@@ -4,46 +4,120 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"sync"
 
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// rangesAround returns sorted key ranges that contain all grants on a namespace, on its ancestors and on its contents.
-func rangesAround(v *state.View, warehouse string, namespace []string) ([]state.KeyRange, error) {
-	if len(namespace) == 0 {
+// rangesAround returns sorted key ranges that contain the grants on the given resources, on their ancestors and on their contents. The
+// ranges of a single resource do not overlap. Without resources, the result is the range of the whole warehouse.
+func rangesAround(v *state.View, warehouse string, around ...authz.Resource) ([]state.KeyRange, error) {
+	if isWholeWarehouse(around) {
 		return []state.KeyRange{state.GrantsOf(warehouse)}, nil
 	}
-	holders, err := state.Cached(v.Caches.Grants, warehouse, "holders by top namespace", func() (map[string][]string, error) { return holdersByTop(v, warehouse) })
+	index, err := holderIndexOf(v, warehouse)
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	var ranges []state.KeyRange
-	for _, holder := range holders[""] {
-		ranges = append(ranges, ledger.OneKey(state.GrantName{Warehouse: warehouse, Holder: holder}.Key()))
-	}
-	for _, holder := range holders[namespace[0]] {
-		ranges = append(ranges, state.GrantName{Warehouse: warehouse, Holder: holder, Namespace: namespace[:1]}.Tree())
-	}
-	slices.SortFunc(ranges, func(a, b state.KeyRange) int { return bytes.Compare(a.Start, b.Start) })
-	return ranges, nil
+	return holderRanges(around, index.on, index.below), nil
 }
 
-// holdersByTop maps each top-level namespace of a warehouse to the holders with grants on or below it. The key "" stands for
-// the warehouse itself. This index is needed because grants are stored in the order of their holders.
-func holdersByTop(v *state.View, warehouse string) (holders map[string][]string, failed error) {
-	holders = map[string][]string{}
-	err := v.Scan(state.GrantsOf(warehouse), func(key []byte, _ state.Value) bool {
+// rangesOfHolder is like rangesAround, but only for the grants of one holder.
+func rangesOfHolder(warehouse, holder string, around []authz.Resource) []state.KeyRange {
+	if isWholeWarehouse(around) {
+		return []state.KeyRange{state.GrantName{Warehouse: warehouse, Holder: holder}.Tree()}
+	}
+	only := func(state.GrantName) []string { return []string{holder} }
+	return holderRanges(around, only, only)
+}
+
+func isWholeWarehouse(around []authz.Resource) bool {
+	return len(around) == 0 || slices.ContainsFunc(around, func(r authz.Resource) bool { return len(r.Namespace) == 0 })
+}
+
+// holderRanges builds the ranges around resources. The functions return the holders that may have a grant on a name, or below it.
+func holderRanges(around []authz.Resource, on, below func(state.GrantName) []string) (ranges []state.KeyRange) {
+	for _, r := range around {
+		for _, n := range append(ancestors(r.GrantName("")), r.GrantName("")) {
+			for _, holder := range on(n) {
+				n.Holder = holder
+				ranges = append(ranges, ledger.OneKey(n.Key()))
+			}
+		}
+		for _, holder := range below(r.GrantName("")) {
+			ranges = append(ranges, r.GrantName(holder).Below())
+		}
+	}
+	slices.SortFunc(ranges, func(a, b state.KeyRange) int { return bytes.Compare(a.Start, b.Start) })
+	return ranges
+}
+
+// ancestors returns the names of the warehouse and the namespaces that contain n. They have no holder.
+func ancestors(n state.GrantName) (all []state.GrantName) {
+	count := len(n.Namespace)
+	if n.Entry != "" {
+		count++
+	}
+	for depth := range count {
+		all = append(all, state.GrantName{Warehouse: n.Warehouse, Namespace: n.Namespace[:depth]})
+	}
+	return all
+}
+
+// holderIndex finds the holders of a warehouse's grants by name. It is needed because grants are stored in the order of their holders.
+type holderIndex struct {
+	// mu makes concurrent requests wait for one scan of the grants. The maps never change once they are set.
+	mu                sync.Mutex
+	onName, belowName map[string][]string
+}
+
+// on returns the holders with a grant on n.
+func (x *holderIndex) on(n state.GrantName) []string { return x.onName[indexKey(n)] }
+
+// below returns the holders with a grant on the contents of n.
+func (x *holderIndex) below(n state.GrantName) []string { return x.belowName[indexKey(n)] }
+
+func indexKey(n state.GrantName) string {
+	return string(state.GrantName{Namespace: n.Namespace, Entry: n.Entry}.Key())
+}
+
+// holderIndexOf returns the cached index of a warehouse, and fills it on first use.
+func holderIndexOf(v *state.View, warehouse string) (*holderIndex, error) {
+	x, err := state.Cached(v.Caches.Grants, warehouse, "holders by name", func() (*holderIndex, error) { return &holderIndex{}, nil })
+	if err != nil {
+		return nil, err
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.onName != nil {
+		return x, nil
+	}
+	on, below := map[string][]string{}, map[string][]string{}
+	var failed error
+	err = v.Scan(state.GrantsOf(warehouse), func(key []byte, _ state.Value) bool {
 		var n state.GrantName
-		n, failed = state.ParseGrantKey(key)
-		top := ""
-		if len(n.Namespace) > 0 {
-			top = n.Namespace[0]
+		if n, failed = state.ParseGrantKey(key); failed != nil {
+			return false
 		}
-		if known := holders[top]; len(known) == 0 || known[len(known)-1] != n.Holder {
-			holders[top] = append(known, n.Holder)
+		addHolder(on, n, n.Holder)
+		for _, above := range ancestors(n) {
+			addHolder(below, above, n.Holder)
 		}
-		return failed == nil
+		return true
 	})
-	return holders, errors.Join(err, failed)
+	if err = errors.Join(err, failed); err != nil {
+		return nil, err
+	}
+	x.onName, x.belowName = on, below
+	return x, nil
+}
+
+// addHolder adds a holder to a name's list, unless the list already ends with that holder.
+func addHolder(holders map[string][]string, n state.GrantName, holder string) {
+	key := indexKey(n)
+	if known := holders[key]; len(known) == 0 || known[len(known)-1] != holder {
+		holders[key] = append(known, holder)
+	}
 }

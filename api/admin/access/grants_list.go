@@ -65,7 +65,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 		return nil, &authz.Denial{Action: authz.ActionShowGrants, Resource: authz.GrantedOn(asked[0].GrantName(""))}
 	}
 	list, err := a.Grants.List(ctx, c.Read, grant.Query{
-		Warehouse: c.Param("warehouse"), Holder: holder, By: c.Principal, Around: asked[0].Namespace,
+		Warehouse: c.Param("warehouse"), Holder: holder, By: c.Principal, Around: asked,
 		Wanted: func(holder string, on authz.Resource) bool {
 			related := func(r authz.Resource) bool { return on.Covers(r) || r.Covers(on) }
 			return slices.ContainsFunc(shown, related) || slices.Contains(own, holder) && slices.ContainsFunc(asked, related)

@@ -68,3 +68,35 @@ func TestReadsDoNotGrow(t *testing.T) {
 		}
 	}
 }
+
+// TestGrantsOfATableDoNotGrow checks that the grants on other tables of a namespace add no reads to a table's listing. "floeberg apply"
+// requests this listing for each table.
+func TestGrantsOfATableDoNotGrow(t *testing.T) {
+	const warehouse = "/management/v1/warehouses/default"
+	n := startNode(t, nil)
+	grant := func(table, holder string) {
+		must.Do(t, n.admin, http.StatusOK, post(warehouse+"/grants", client.Object{"level": "read", "holder": holder, "path": []string{namespace, table}}))
+	}
+	must.Do(t, n.admin, http.StatusOK, client.CreateTableRequest(n.admin, namespace, "orders"))
+	grant("orders", "group:analysts")
+	const orders = "?kind=table&path=" + namespace + "%1Forders"
+	paths := []string{"/grants" + orders, "/grants" + orders + "&holder=group:analysts", "/access" + orders}
+	before := make([]cost, len(paths))
+	for round := range 2 {
+		for i := range 10 {
+			other := fmt.Sprint("other", round, "_", i)
+			must.Do(t, n.admin, http.StatusOK, client.CreateTableRequest(n.admin, namespace, other))
+			grant(other, "group:analysts")
+			grant(other, "group:"+other)
+		}
+		for i, path := range paths {
+			got := n.measure(t, n.admin, operation{path, func(int) client.Request { return client.Get(warehouse + path) }})
+			for _, column := range []int{gets, iterators, scanned} {
+				if round > 0 && got[column] > before[i][column] {
+					t.Errorf("%s: %s grew from %d to %d", path, columns[column], before[i][column], got[column])
+				}
+			}
+			before[i] = got
+		}
+	}
+}
