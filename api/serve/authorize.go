@@ -137,6 +137,17 @@ func (c *Call) OtherMay(ctx context.Context, other authz.Principal, action authz
 	return err == nil && decision.Allowed
 }
 
+// OtherRanges returns sorted ranges that contain each entry of a namespace for which OtherMay can be true.
+func (c *Call) OtherRanges(ctx context.Context, other authz.Principal, action authz.Action, in authz.Resource, kind authz.Kind) ([]state.NameRange, error) {
+	r := c.AuthzRequest(action, in)
+	r.Principal = other
+	filter, _, err := c.server.opts.Authorizer.Filter(ctx, r, kind)
+	if err != nil {
+		return nil, err
+	}
+	return filter.Ranges(), nil
+}
+
 // Recheck returns an error if the principal's credentials or permissions have changed since they were checked. It uses
 // this node's state.
 func (c *Call) Recheck(ctx context.Context) error {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
@@ -250,19 +251,50 @@ func (s *coverageScan) validKeys() []*state.APIKey {
 // object's owner sees the names of these keys even without the permission to list keys, because the owner needs the names to exempt
 // keys with --except.
 func (s *coverageScan) restrictedKeys(ctx context.Context, rule authz.Rule, objects []authz.Resource) (out Sample) {
-	listsKeys := s.listsKeys()
+	listsKeys, groups := s.listsKeys(), groupSiblings(objects)
 	for _, key := range s.validKeys() {
 		p := identity.PrincipalOf(key)
 		if !rule.Reaches(&p) {
 			continue
 		}
-		switch i := slices.IndexFunc(objects, func(on authz.Resource) bool { return s.step(ctx) && s.Loads(p, on) }); {
-		case i < 0:
-		case listsKeys || p.ID == s.By.ID || s.May(authz.ActionShowGrants, objects[i]):
+		switch on, found := s.firstLoadable(ctx, p, groups); {
+		case !found:
+		case listsKeys || p.ID == s.By.ID || s.May(authz.ActionShowGrants, on):
 			out.add(p.Name, s.named)
 		default:
 			out.Count++
 		}
 	}
 	return out
+}
+
+// groupSiblings splits objects into runs that have the same namespace and kind.
+func groupSiblings(objects []authz.Resource) (groups [][]authz.Resource) {
+	start := 0
+	for i, on := range objects {
+		if end := i + 1; end == len(objects) || objects[end].Kind != on.Kind || !slices.Equal(objects[end].Namespace, on.Namespace) {
+			groups, start = append(groups, objects[start:end]), end
+		}
+	}
+	return groups
+}
+
+// firstLoadable returns the first object that a principal may load. Most keys may load nothing in most namespaces, so it rules out the
+// names of a group with one step, and decides only about the other names.
+func (s *coverageScan) firstLoadable(ctx context.Context, p authz.Principal, groups [][]authz.Resource) (_ authz.Resource, found bool) {
+	for _, group := range groups {
+		ranges := []state.NameRange{{}} // all names
+		if len(group) > 1 && s.step(ctx) {
+			if narrower, err := s.LoadableNames(p, group[0].Parent(), group[0].Kind); err == nil {
+				ranges = narrower
+			}
+		}
+		for _, on := range group {
+			i := sort.Search(len(ranges), func(i int) bool { return ranges[i].To == "" || on.Name < ranges[i].To })
+			if i < len(ranges) && ranges[i].From <= on.Name && s.step(ctx) && s.Loads(p, on) {
+				return on, true
+			}
+		}
+	}
+	return authz.Resource{}, false
 }

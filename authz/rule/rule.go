@@ -36,6 +36,8 @@ type Rules struct {
 	Reaches func(authz.Action, authz.Resource) (bool, error)
 	// Loads reports whether the principal of an API key is permitted to load a table or view.
 	Loads func(authz.Principal, authz.Resource) bool
+	// LoadableNames returns sorted ranges that contain each table or view of a namespace for which Loads can be true.
+	LoadableNames func(p authz.Principal, in authz.Resource, kind authz.Kind) ([]state.NameRange, error)
 	// TableMetadata returns a table's metadata document, in pieces to be concatenated. The document may lack old snapshots.
 	TableMetadata func(authz.Resource) ([][]byte, error)
 }

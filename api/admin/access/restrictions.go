@@ -24,6 +24,9 @@ func (a *API) rules(ctx context.Context, c *serve.Call) *rule.Rules {
 		Grants: a.Grants, By: c.Principal, Reaches: c.ByNamespace().Reaches,
 		May:   func(action authz.Action, on authz.Resource) bool { return c.May(ctx, action, on) },
 		Loads: func(p authz.Principal, on authz.Resource) bool { return c.OtherMay(ctx, p, on.Kind.LoadAction(), on) },
+		LoadableNames: func(p authz.Principal, in authz.Resource, kind authz.Kind) ([]state.NameRange, error) {
+			return c.OtherRanges(ctx, p, kind.LoadAction(), in, kind)
+		},
 		TableMetadata: func(on authz.Resource) ([][]byte, error) {
 			t, err := a.Catalog.LoadTable(ctx, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, catalog.LoadOptions{Read: localState, RefsOnly: true})
 			if err != nil {

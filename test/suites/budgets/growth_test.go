@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -98,5 +100,45 @@ func TestGrantsOfATableDoNotGrow(t *testing.T) {
 			}
 			before[i] = got
 		}
+	}
+}
+
+// TestCoverageDoesNotTryEachKeyOnEachTable counts the authorization decisions for a namespace's mask. Each key may read only the last table.
+func TestCoverageDoesNotTryEachKeyOnEachTable(t *testing.T) {
+	const warehouse, tables, keys = "/management/v1/warehouses/default", 20, 10
+	n := startNode(t, nil)
+	for i := range tables {
+		must.Do(t, n.admin, http.StatusOK, client.CreateTableRequest(n.admin, namespace, fmt.Sprintf("t%02d", i)))
+	}
+	last := []string{namespace, fmt.Sprint("t", tables-1)}
+	must.Do(t, n.admin, http.StatusOK, post(warehouse+"/grants", client.Object{"level": "read", "holder": "group:jobs", "path": last}))
+	for i := range keys {
+		must.Do(t, n.admin, http.StatusOK, post("/management/v1/keys", client.Object{"name": fmt.Sprint("job", i), "groups": []string{"jobs"}, "force": true}))
+	}
+	mask := client.Object{"type": "mask", "column": "data", "path": []string{namespace}, "for": []string{"group:jobs"}}
+	must.Do(t, n.admin, http.StatusOK, post(warehouse+"/restrictions", mask))
+	decisions := func() int {
+		_, rest, _ := strings.Cut(string(must.Do(t, n.admin, http.StatusOK, client.Get("/metrics")).Body), "floeberg_policy_evaluation_duration_seconds_count ")
+		text, _, _ := strings.Cut(rest, "\n")
+		count, err := strconv.Atoi(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return count
+	}
+	var list struct {
+		Restrictions []struct {
+			Coverage struct{ Keys struct{ Count int } }
+		}
+	}
+	before := decisions()
+	if err := must.Do(t, n.admin, http.StatusOK, client.Get(warehouse+"/restrictions")).Decode(&list); err != nil {
+		t.Fatal(err)
+	}
+	if made := decisions() - before; made > 2*(tables+keys) {
+		t.Errorf("%d decisions for %d tables and %d keys", made, tables, keys)
+	}
+	if len(list.Restrictions) != 1 || list.Restrictions[0].Coverage.Keys.Count != keys {
+		t.Errorf("got %+v, want one mask that restricts %d keys", list.Restrictions, keys)
 	}
 }
