@@ -19,6 +19,9 @@ func (q *request) batch() (any, error) {
 	if operation == "FilterColumns" {
 		return q.columns()
 	}
+	if operation == "FilterSchemas" && len(batch) > 1 {
+		q.children = map[string]foldedNames{}
+	}
 	out := []int{}
 	for _, group := range q.groups() {
 		shows, err := q.listing(batch[group[0]].subject(), len(group))

@@ -60,7 +60,7 @@ func (q *request) namespace(n name) (object, error) {
 		if level != strings.TrimSpace(level) {
 			return o, deniedName // Trino would drop the space, and reach another namespace.
 		}
-		found, err := q.spellings(state.ChildNamespaces(o.Warehouse, o.Namespace), level)
+		found, err := q.childSpellings(o.Resource, level)
 		switch {
 		case err != nil:
 			return o, err
@@ -75,6 +75,38 @@ func (q *request) namespace(n name) (object, error) {
 	}
 	return o, nil
 }
+
+// foldedNames maps a case-folded name to the names that have this folded form.
+type foldedNames map[string][]string
+
+// childSpellings returns the names of the child namespaces that equal the given name, ignoring case. For a request with many
+// schemas, it scans the children of each parent once.
+func (q *request) childSpellings(parent authz.Resource, of string) ([]string, error) {
+	keys := state.ChildNamespaces(parent.Warehouse, parent.Namespace)
+	if q.children == nil {
+		return q.spellings(keys, of)
+	}
+	names := q.children[string(keys.Start)]
+	if names == nil {
+		names = foldedNames{}
+		var failed error
+		err := q.state.Scan(keys, func(key []byte, _ state.Value) bool {
+			var name string
+			name, failed = state.NameIn(keys, key)
+			folded := strings.Map(foldSpelling, name)
+			names[folded] = append(names[folded], name)
+			return failed == nil
+		})
+		if err = cmp.Or(err, failed); err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		q.children[string(keys.Start)] = names
+	}
+	return names[strings.Map(foldSpelling, of)], nil
+}
+
+// foldSpelling returns the same character for all spellings of r.
+func foldSpelling(r rune) rune { return slices.Min(cases(r)) }
 
 // relation finds a table or a view. It returns a denial if the namespace does not exist.
 func (q *request) relation(n name) (object, error) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/fsm"
 )
 
 func TestReadsFollowThePolicies(t *testing.T) {
@@ -113,6 +115,32 @@ func TestNamesMatchWithoutCaseAmongMany(t *testing.T) {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
+}
+
+// The test is not parallel, because it reads counters of the whole process.
+func TestFilterSchemasScansEachParentOnce(t *testing.T) {
+	l := newLake(t)
+	for _, name := range []string{"Süd", "Süd.Ost", "twin", "TWIN", "twin.a", "ırmak"} {
+		l.createNamespace(name)
+	}
+	var schemas []string
+	for i := range 30 {
+		l.createNamespace(fmt.Sprint("Team", i))
+		schemas = append(schemas, fmt.Sprint("lake/team", i))
+	}
+	schemas = append(schemas, "lake/süd", "lake/süd.ost", "lake/süd.west", "lake/twin", "lake/twin.a", "lake/irmak", "lake/missing", "lake/sales")
+	for _, user := range []string{"root", "ann"} {
+		var want []string
+		for _, schema := range schemas {
+			want = append(want, l.visible(user, "FilterSchemas", schema)...)
+		}
+		before := fsm.CountAccesses().Scanned
+		same(t, l.visible(user, "FilterSchemas", schemas...), want...)
+		if scanned := fsm.CountAccesses().Scanned - before; int(scanned) > 3*len(schemas) {
+			t.Errorf("%s: %d rows were scanned for %d schemas", user, scanned, len(schemas))
+		}
+	}
+	same(t, l.visible("root", "FilterSchemas", "lake/süd.ost", "lake/twin", "lake/irmak"), "lake/süd.ost", "lake/irmak")
 }
 
 // Trino drops empty levels and spaces from a schema name, so these names would resolve to a namespace for which no

@@ -25,6 +25,8 @@ type request struct {
 	// audited is the permission check to write to the audit log. If the request has a denied check, audited holds that check. Otherwise audited
 	// holds the request's first check.
 	audited serve.DelegatedCheck
+	// children caches the names of child namespaces, by the start of their key range. It is nil unless the request has many schemas.
+	children map[string]foldedNames
 }
 
 // denial is the error for a denied request. Its text is the reason in the audit log.
