@@ -62,6 +62,8 @@ const (
 	maxResponse = 512 << 20
 	// maxErrorText limits how much of a response body is quoted in an error. It applies to responses that are not from a catalog.
 	maxErrorText = 200
+	// idleConnections is the number of connections to each node that are kept for later reads.
+	idleConnections = 8
 )
 
 // Client calls a set of nodes. It is safe for concurrent use.
@@ -95,7 +97,7 @@ func New(opts Options) (*Client, error) {
 	if len(c.bases) == 0 {
 		return nil, errors.New("no address is given")
 	}
-	c.reads, c.changes = c.NewHTTP(2), c.NewHTTP(0)
+	c.reads, c.changes = c.NewHTTP(idleConnections), c.NewHTTP(0)
 	return c, nil
 }
 
@@ -123,7 +125,7 @@ func (c *Client) Each() map[string]*Client {
 	each := make(map[string]*Client, len(c.bases))
 	for _, base := range c.bases {
 		if _, twice := each[base]; !twice {
-			each[base] = &Client{opts: c.opts, bases: []string{base}, reads: c.NewHTTP(2), changes: c.NewHTTP(0)}
+			each[base] = &Client{opts: c.opts, bases: []string{base}, reads: c.NewHTTP(idleConnections), changes: c.NewHTTP(0)}
 		}
 	}
 	return each

@@ -91,6 +91,12 @@ func IsForbidden(err error) bool {
 	return errors.As(err, &e) && e.Status == http.StatusForbidden && e.Type != ""
 }
 
+// IsRateLimited reports whether a server still responded with 429 after the client's retries.
+func IsRateLimited(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && e.Status == http.StatusTooManyRequests
+}
+
 // IsUnsupported reports whether a server refused a listing because the namespace does not exist, or because the server lacks the feature.
 // Catalogs without views or nested namespaces respond with various statuses, and all of these count. The result is false for an error after
 // the first page, because the listing is then supported but incomplete.

@@ -102,18 +102,20 @@ func (e *exporter) addProperties(on place, properties map[string]string) {
 }
 
 func (e *exporter) addNamespaces(ctx context.Context, wh *management.Warehouse) (namespaces []place) {
-	names, err := cli.AllNames(e.catalog(wh.Name).AllNamespaces(ctx, nil))
+	names, err := cli.NamespacesBelow(ctx, e.catalog(wh.Name), nil)
 	e.fail(err)
 	for _, name := range names {
-		on := place{kindNamespace, wh.Name, name}
+		namespaces = append(namespaces, place{kindNamespace, wh.Name, name})
+	}
+	readAhead(ctx, &e.live, namespaces, func(ctx context.Context, l *live, on place) { l.properties(ctx, on) })
+	for _, on := range namespaces {
 		properties := maps.Clone(e.properties(ctx, on))
-		if properties[locationProperty] == storepath.Join(cmp.Or(e.properties(ctx, on.parent())[locationProperty], wh.Root), name[len(name)-1]) {
+		if properties[locationProperty] == storepath.Join(cmp.Or(e.properties(ctx, on.parent())[locationProperty], wh.Root), on.path[len(on.path)-1]) {
 			delete(properties, locationProperty)
 		} else if below, ok := strings.CutPrefix(properties[locationProperty], wh.Root+"/"); ok {
 			properties[locationProperty] = "./" + below
 		}
 		e.addProperties(on, properties)
-		namespaces = append(namespaces, on)
 	}
 	return namespaces
 }
@@ -192,6 +194,7 @@ func (e *exporter) checkSeesContents(ctx context.Context, warehouse place, names
 	if e.policies(ctx, "").canonical() == cedar.DefaultText && sets.Warehouse.Len() == 0 {
 		return
 	}
+	readAhead(ctx, &e.live, namespaces, func(ctx context.Context, l *live, in place) { l.tables(ctx, in) })
 	visible := slices.Clone(namespaces)
 	for _, namespace := range namespaces {
 		visible = append(visible, e.tables(ctx, namespace)...)
@@ -200,9 +203,12 @@ func (e *exporter) checkSeesContents(ctx context.Context, warehouse place, names
 		e.fail(fmt.Errorf("the export would be partial: %s has namespaces, tables or views that you don't see; "+
 			"use a key that no policy restricts, or try again if they were just created", warehouse))
 	}
-	for _, on := range visible {
-		if d := e.decide(ctx, sets, authz.ActionShowGrants, on.resource()); !d.Allowed || len(d.Failures) > 0 {
-			e.grants(ctx, on) // lets a node decide
-		}
+	undecided := slices.DeleteFunc(visible, func(on place) bool {
+		d := e.decide(ctx, sets, authz.ActionShowGrants, on.resource())
+		return d.Allowed && len(d.Failures) == 0
+	})
+	readAhead(ctx, &e.live, undecided, func(ctx context.Context, l *live, on place) { l.grants(ctx, on) })
+	for _, on := range undecided {
+		e.grants(ctx, on) // lets a node decide
 	}
 }

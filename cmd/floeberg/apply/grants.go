@@ -62,19 +62,33 @@ func (l *live) portableHolder(ctx context.Context, h management.GrantHolder) str
 	return h.String()
 }
 
+// grantsOf returns the grants of a key or user on, above and below a place. Unlike other reads, it returns its error, because an ended
+// key is refused too. Only a successful response is cached.
+func (l *live) grantsOf(ctx context.Context, on place, holder string) ([]management.Grant, error) {
+	key := "grants of " + on.String() + holder
+	if grants, known := l.cache[key].([]management.Grant); known {
+		return grants, nil
+	}
+	op, query := management.OpListGrants, on.query()
+	if l.hasWarehouse(ctx, on.warehouse) { // Otherwise the default warehouse checks the holder.
+		op = op.In(on.warehouse)
+	}
+	query.Set("holder", holder)
+	grants, err := cli.AllItems(ctx, l.client, op.With(query), func(page *management.GrantList) []management.Grant { return page.Grants })
+	if err == nil {
+		l.cache[key] = grants
+	}
+	return grants, err
+}
+
 // resolveHolder converts a holder from a TOML file to the matching stored holders, in the form KIND:ID (see exactHolder). It finds keys and
 // users through their grants on, above or below the given place, so it may omit those without such a grant. It fails if the holder is unknown.
 func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder string) []string {
 	if strings.HasPrefix(holder, authz.HolderGroup) {
 		return []string{holder}
 	}
-	op, query := management.OpListGrants, on.query()
-	if p.hasWarehouse(ctx, on.warehouse) { // Otherwise the default warehouse checks the holder.
-		op = op.In(on.warehouse)
-	}
-	query.Set("holder", holder)
 	return cached(&p.live, "holder "+on.String()+holder, func() ([]string, error) {
-		grants, err := cli.AllItems(ctx, p.client, op.With(query), func(page *management.GrantList) []management.Grant { return page.Grants })
+		grants, err := p.grantsOf(ctx, on, holder)
 		if isNoSuchKey(err) || p.isUnlistedKey(ctx, holder) {
 			if ended := p.endedGrantees(ctx, on, holder); len(ended) > 0 {
 				p.warnEnded(at, holder)

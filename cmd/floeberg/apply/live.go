@@ -23,6 +23,8 @@ type live struct {
 	client *client.Client
 	err    error
 	cache  map[string]any
+	// inherited is the cache of the live that reads ahead through this one. It is only read.
+	inherited map[string]any
 }
 
 func (l *live) fail(err error) { l.err = cmp.Or(l.err, err) }
@@ -30,6 +32,9 @@ func (l *live) fail(err error) { l.err = cmp.Or(l.err, err) }
 // cached runs request once for each key, and returns the cached result afterwards. If the response has one of the
 // ignored HTTP statuses, the result is the zero value.
 func cached[T any](l *live, key string, request func() (T, error), ignored ...int) T {
+	if result, known := l.inherited[key].(T); known {
+		return result
+	}
 	if _, known := l.cache[key]; !known && l.err == nil {
 		result, err := request()
 		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Type != "" && slices.Contains(ignored, refusal.Status) {
@@ -127,7 +132,7 @@ func (l *live) properties(ctx context.Context, on place) map[string]string {
 	return cached(l, "properties "+on.String(), func() (map[string]string, error) { return l.catalog(on.warehouse).Namespace(ctx, on.path) }, http.StatusNotFound)
 }
 
-// tables returns the tables and views of a namespace.
+// tables returns the tables and views of a namespace, sorted by name.
 func (l *live) tables(ctx context.Context, in place) []place {
 	return cached(l, "tables "+in.String(), func() (all []place, _ error) {
 		for _, kind := range []client.Kind{client.KindTable, client.KindView} {
@@ -138,6 +143,7 @@ func (l *live) tables(ctx context.Context, in place) []place {
 				all = append(all, place{kindTable, in.warehouse, name})
 			}
 		}
+		slices.SortFunc(all, place.compare)
 		return all, nil
 	})
 }
@@ -161,7 +167,7 @@ func (l *live) exists(ctx context.Context, on place) bool {
 // hasTable reports whether a table or view exists. It also finds an object that listings hide, if the caller may see the grants
 // on that object.
 func (l *live) hasTable(ctx context.Context, on place) bool {
-	if slices.ContainsFunc(l.tables(ctx, on.parent()), on.is) {
+	if _, listed := slices.BinarySearchFunc(l.tables(ctx, on.parent()), on, place.compare); listed {
 		return true
 	}
 	return cached(l, "exists "+on.String(), func() (bool, error) {

@@ -69,6 +69,14 @@ func (p place) claims(other place) bool {
 	return p.is(other) || (p.kind == kindNamespace && p.covers(other))
 }
 
+// claimants returns all places that claim p, the outermost first. The last one is p.
+func (p place) claimants() (all []place) {
+	for depth := 1; depth < len(p.path); depth++ {
+		all = append(all, place{kindNamespace, p.warehouse, p.path[:depth]})
+	}
+	return append(all, p)
+}
+
 func (p place) resource() authz.Resource {
 	r := authz.Resource{Kind: authz.KindNamespace, Warehouse: p.warehouse, Namespace: p.path}
 	switch p.kind {

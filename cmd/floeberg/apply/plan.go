@@ -69,9 +69,10 @@ type options struct {
 type plan struct {
 	live
 	options
-	sections []*section
+	sections []*section // sorted by place.compare
 	steps    []*step
 	warnings []string
+	warned   map[string]bool // the set of the warnings
 	// generations maps each warehouse to the Generation number that the next update request must send. Every change of a
 	// warehouse changes its Generation.
 	generations map[string]uint64
@@ -85,7 +86,11 @@ type plan struct {
 
 // newPlan compares the sections with the cluster and returns the steps that would make them equal. It does not change the cluster.
 func newPlan(ctx context.Context, c *client.Client, sections []*section, o options) (*plan, error) {
-	p := &plan{live: live{client: c, cache: map[string]any{}}, sections: sections, options: o, steps: []*step{}, generations: map[string]uint64{}}
+	p := &plan{
+		live: live{client: c, cache: map[string]any{}}, sections: sections, options: o, steps: []*step{},
+		generations: map[string]uint64{}, warned: map[string]bool{},
+	}
+	p.readSectionsAhead(ctx)
 	for _, s := range sections {
 		p.checkWildcards(ctx, s)
 		switch {
@@ -98,7 +103,7 @@ func newPlan(ctx context.Context, c *client.Client, sections []*section, o optio
 		}
 		p.planPolicies(ctx, s)
 		if s.kind != kindCluster && p.claimant(s.place) == s {
-			claimed := slices.DeleteFunc(slices.Clone(sections), func(other *section) bool { return !s.claims(other.place) })
+			claimed := p.claimedBy(s)
 			p.planGrants(ctx, s, claimed)
 			p.planRestrictions(ctx, s, claimed)
 		}
@@ -124,8 +129,8 @@ func (p *plan) needsPrune(s *step) {
 }
 
 func (p *plan) warnf(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !slices.Contains(p.warnings, text) {
-		p.warnings = append(p.warnings, text)
+	if text := fmt.Sprintf(format, args...); !p.warned[text] {
+		p.warnings, p.warned[text] = append(p.warnings, text), true
 	}
 }
 
@@ -148,14 +153,41 @@ func find[T any](items []*T, matches func(*T) bool) *T {
 	return nil
 }
 
+// search returns the index of the section for a place, and reports whether the files have that section.
+func (p *plan) search(on place) (int, bool) {
+	return slices.BinarySearchFunc(p.sections, on, func(s *section, on place) int { return s.compare(on) })
+}
+
 // section returns the section for a place, or an empty section if the files have none.
 func (p *plan) section(on place) *section {
-	return cmp.Or(find(p.sections, func(s *section) bool { return s.is(on) }), &section{})
+	if i, found := p.search(on); found {
+		return p.sections[i]
+	}
+	return &section{}
 }
 
 // claimant returns the outermost section that manages the grants and restrictions on a place (see place.claims), or nil.
 func (p *plan) claimant(on place) *section {
-	return find(p.sections, func(s *section) bool { return s.claims(on) })
+	for _, outer := range on.claimants() {
+		if i, found := p.search(outer); found {
+			return p.sections[i]
+		}
+	}
+	return nil
+}
+
+// claimedBy returns the section top, and the sections that top claims.
+func (p *plan) claimedBy(top *section) (claimed []*section) {
+	first, _ := p.search(top.place)
+	for _, s := range p.sections[first:] {
+		if s.warehouse != top.warehouse || len(s.path) < len(top.path) || !slices.Equal(s.path[:len(top.path)], top.path) {
+			break
+		}
+		if top.claims(s.place) {
+			claimed = append(claimed, s)
+		}
+	}
+	return claimed
 }
 
 func (p *plan) willExist(ctx context.Context, on place) bool {

@@ -51,10 +51,13 @@ func (p *plan) isKnownEmpty(ctx context.Context, warehouse string) bool {
 func (p *plan) checkKept() {
 	left := p.with(kept)
 	for _, s := range p.with(pending) {
+		if s.Risk == "" {
+			continue
+		}
 		for _, removal := range left {
 			reveals := removal.phase == phaseRevoke && s.phase >= phaseSwapPolicies
 			deletes := removal.phase == phaseKeepData && s.phase == phaseDeleteData
-			if s.Risk != "" && (reveals || deletes) && overlap(s, removal) {
+			if (reveals || deletes) && overlap(s, removal) {
 				p.refuseWithoutPrune(s.at, removal)
 			}
 		}
@@ -73,30 +76,66 @@ func (p *plan) refuseWithoutPrune(at value, removal *step) {
 // checkLockout refuses a plan that would remove the caller's permission to manage a section. The caller could then neither finish nor
 // revert the plan.
 func (p *plan) checkLockout(ctx context.Context) {
-	caller, steps := p.caller(ctx), p.with(pending)
+	caller, lost := p.caller(ctx), ownership{}
+	policySteps := slices.DeleteFunc(p.with(pending), func(s *step) bool { return s.policies == nil })
+	for _, g := range p.revoked {
+		lost.add(caller, g)
+	}
+	keptBelow := map[*section]ownership{}
 	for _, s := range p.sections {
-		owns := func(g management.Grant) bool {
-			held := g.Holder.ID == caller.ID || (g.Holder.Kind == "user" && g.Holder.String() == caller.Holder)
-			if g.Holder.Kind == "group" {
-				held = slices.Contains(caller.Groups, g.Holder.ID)
-			}
-			return held && g.Level == string(authz.LevelOwn) && placeOf(g.On).covers(s.place)
-		}
-		if !slices.ContainsFunc(p.revoked, owns) && !slices.ContainsFunc(steps, func(c *step) bool { return c.policies != nil && c.on.covers(s.place) }) {
+		if !lost.covers(s.place) && !slices.ContainsFunc(policySteps, func(c *step) bool { return c.on.covers(s.place) }) {
 			continue
 		}
 		sets, action, staysOwner := cedar.Sets{Cluster: p.policiesAfter(ctx, place{kind: kindCluster})}, authz.ActionManagePolicies, false
 		if s.kind != kindCluster {
 			sets.Warehouse, action = p.policiesAfter(ctx, place{kindWarehouse, s.warehouse, nil}), authz.ActionManageGrants
-			staysOwner = slices.ContainsFunc(p.grants(ctx, p.claimant(s.place).place), func(g management.Grant) bool {
-				return owns(g) && !slices.ContainsFunc(p.revoked, func(r management.Grant) bool { return reflect.DeepEqual(r, g) })
-			})
+			top := p.claimant(s.place)
+			if keptBelow[top] == nil {
+				keptBelow[top] = lost.others(caller, p.grants(ctx, top.place))
+			}
+			staysOwner = keptBelow[top].covers(s.place)
+		}
+		d := p.decide(ctx, sets, action, s.resource())
+		allowedByGrant := len(d.Policies) == 0 && staysOwner
+		if d.Allowed || allowedByGrant {
+			continue
 		}
 		if p.dryRun && !p.may(ctx, action, s.place) { // Another key will apply the plan.
 			continue
 		}
-		if d := p.decide(ctx, sets, action, s.resource()); !d.Allowed && (len(d.Policies) > 0 || !staysOwner) {
-			p.fail(s.at.errorf("the files would take away your own permission %s on %s: keep your grant or policy, or apply them with a key that keeps it", action, s))
+		p.fail(s.at.errorf("the files would take away your own permission %s on %s: "+
+			"keep your grant or policy, or apply them with a key that keeps it", action, s))
+	}
+}
+
+// ownership has grants that make the caller an owner, by the header of their place.
+type ownership map[string][]management.Grant
+
+// add adds a grant if it has the level own, and if the caller holds it.
+func (o ownership) add(caller *management.Caller, g management.Grant) {
+	namesUser := g.Holder.Kind == "user" && g.Holder.String() == caller.Holder
+	held := g.Holder.ID == caller.ID || namesUser
+	if g.Holder.Kind == "group" {
+		held = slices.Contains(caller.Groups, g.Holder.ID)
+	}
+	if held && g.Level == string(authz.LevelOwn) {
+		header := placeOf(g.On).String()
+		o[header] = append(o[header], g)
+	}
+}
+
+// others returns the caller's ownership by the given grants, without the grants in o.
+func (o ownership) others(caller *management.Caller, grants []management.Grant) ownership {
+	others := ownership{}
+	for _, g := range grants {
+		if !slices.ContainsFunc(o[placeOf(g.On).String()], func(in management.Grant) bool { return reflect.DeepEqual(in, g) }) {
+			others.add(caller, g)
 		}
 	}
+	return others
+}
+
+// covers reports whether one of the grants is on or above a place.
+func (o ownership) covers(on place) bool {
+	return slices.ContainsFunc(append(on.claimants(), place{kindWarehouse, on.warehouse, nil}), func(outer place) bool { return len(o[outer.String()]) > 0 })
 }

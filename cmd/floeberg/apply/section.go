@@ -40,6 +40,7 @@ func readFiles(cmd *cobra.Command, paths []string) (all []*section, _ error) {
 	if err != nil {
 		return nil, err
 	}
+	index := sectionIndex{at: map[string][]*section{}, below: map[string][]*section{}}
 	for _, name := range names {
 		text, err := cli.ReadText(cmd, name)
 		if err != nil {
@@ -51,8 +52,8 @@ func readFiles(cmd *cobra.Command, paths []string) (all []*section, _ error) {
 			return nil, err
 		}
 		for _, s := range readSections(cmd, root) {
-			for _, other := range all {
-				if s.is(other.place) || (other.at.file != f && (s.claims(other.place) || other.claims(s.place))) {
+			for _, other := range index.add(s) {
+				if s.is(other.place) || other.at.file != f {
 					s.at.refuse("%s overlaps %s at %s:%d: keep a namespace and all below it in one file, once", s, other, other.at.file.name, other.at.line())
 				}
 			}
@@ -64,6 +65,27 @@ func readFiles(cmd *cobra.Command, paths []string) (all []*section, _ error) {
 	}
 	slices.SortFunc(all, func(a, b *section) int { return a.compare(b.place) })
 	return all, nil
+}
+
+// sectionIndex finds the sections that overlap a new section. The keys of its maps are headers.
+type sectionIndex struct {
+	// at has the sections for a place, and below has the sections for the contents of a namespace.
+	at, below map[string][]*section
+}
+
+// add adds a section. It returns the earlier sections that claim the new one, or that the new one claims.
+func (x sectionIndex) add(s *section) (overlapping []*section) {
+	for _, outer := range s.claimants() {
+		header := outer.String()
+		overlapping = append(overlapping, x.at[header]...)
+		if outer.is(s.place) {
+			overlapping = append(overlapping, x.below[header]...)
+			x.at[header] = append(x.at[header], s)
+		} else {
+			x.below[header] = append(x.below[header], s)
+		}
+	}
+	return overlapping
 }
 
 func readSections(cmd *cobra.Command, root value) (all []*section) {

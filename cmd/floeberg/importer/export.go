@@ -30,17 +30,13 @@ commits. The exit code is 1 if a listed table or view could not be exported.`)
 		if err != nil {
 			return err
 		}
-		for name, err := range r.AllNamespaces(cmd.Context(), slices.Concat(namespaces...)) {
-			if err != nil {
-				return err
-			}
-			namespaces = append(namespaces, name)
+		below, err := cli.NamespacesBelow(cmd.Context(), r.Client, slices.Concat(namespaces...))
+		if err != nil {
+			return err
 		}
-		e := export{Entries: []tables.ExportedEntry{}}
-		for _, namespace := range namespaces {
-			if err := e.add(cmd.Context(), r.Client, namespace); err != nil {
-				return err
-			}
+		e, err := newExport(cmd.Context(), r.Client, append(namespaces, below...))
+		if err != nil {
+			return err
 		}
 		if err := r.Print(e, e.writeCSV); err != nil {
 			return err
@@ -59,24 +55,48 @@ type export struct {
 	Failures []string               `json:"failures,omitempty"`
 }
 
-func (e *export) add(ctx context.Context, c *client.Client, namespace client.Name) error {
+// newExport reads the tables and views that are directly in the given namespaces.
+func newExport(ctx context.Context, c *client.Client, namespaces []client.Name) (*export, error) {
+	listings, err := cli.ReadEach(ctx, namespaces, func(ctx context.Context, namespace client.Name) ([]tables.ExportedEntry, error) {
+		return listEntries(ctx, c, namespace)
+	})
+	if err != nil {
+		return nil, err
+	}
+	parts, err := cli.ReadEach(ctx, slices.Concat(listings...), func(ctx context.Context, entry tables.ExportedEntry) (export, error) {
+		name := append(slices.Clip(entry.Namespace), entry.Name)
+		file, err := metadataFile(ctx, c, entry.Kind, name)
+		switch {
+		case client.IsForbidden(err), client.IsNotFound(err):
+			return export{Failures: []string{fmt.Sprintf("%s is left out: %v", name, err)}}, nil
+		case err != nil:
+			return export{}, fmt.Errorf("%s: %w", name, err)
+		}
+		entry.MetadataLocation = file
+		return export{Entries: []tables.ExportedEntry{entry}}, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	e := &export{Entries: []tables.ExportedEntry{}}
+	for _, part := range parts {
+		e.Entries, e.Failures = append(e.Entries, part.Entries...), append(e.Failures, part.Failures...)
+	}
+	return e, nil
+}
+
+// listEntries returns the tables and views of a namespace, without their metadata files.
+func listEntries(ctx context.Context, c *client.Client, namespace client.Name) (entries []tables.ExportedEntry, _ error) {
 	for _, kind := range []client.Kind{client.KindTable, client.KindView} {
 		for name, err := range c.Entries(ctx, kind, namespace) {
 			if err != nil {
-				return err
+				return nil, err
 			}
-			switch file, err := metadataFile(ctx, c, kind, name); {
-			case client.IsForbidden(err), client.IsNotFound(err):
-				e.Failures = append(e.Failures, fmt.Sprintf("%s is left out: %v", name, err))
-			case err != nil:
-				return fmt.Errorf("%s: %w", name, err)
-			default:
-				_, last := name.Split()
-				e.Entries = append(e.Entries, tables.ExportedEntry{EntryInfo: tables.EntryInfo{Namespace: namespace, Name: last}, Kind: kind, MetadataLocation: file})
-			}
+			_, last := name.Split()
+			entries = append(entries, tables.ExportedEntry{EntryInfo: tables.EntryInfo{Namespace: namespace, Name: last}, Kind: kind})
 		}
 	}
-	return nil
+	return entries, nil
 }
 
 // metadataFile returns the location of an object's metadata file. It also works if a mask or filter prevents the caller from loading
@@ -86,9 +106,12 @@ func metadataFile(ctx context.Context, c *client.Client, kind client.Kind, name 
 	if err == nil {
 		return doc.MetadataLocation, nil
 	}
+	if !client.IsForbidden(err) {
+		return "", err
+	}
 	var origin management.ImportState
-	if client.IsForbidden(err) && c.Origin(ctx, kind, name, &origin) == nil {
-		return origin.MetadataLocation, nil
+	if originErr := c.Origin(ctx, kind, name, &origin); originErr == nil || client.IsRateLimited(originErr) {
+		return origin.MetadataLocation, originErr
 	}
 	return "", err
 }

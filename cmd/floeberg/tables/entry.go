@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -78,29 +77,37 @@ func entriesBelow(ctx context.Context, r *cli.Remote, kind client.Kind, top clie
 // listBelow recursively lists the tables or views below top. refused names the namespaces in which a listing was
 // skipped for lack of permission.
 func listBelow(ctx context.Context, r *cli.Remote, kind client.Kind, top client.Name) (all []client.Name, refused []string, _ error) {
-	for todo := []client.Name{top}; len(todo) > 0; {
-		namespace := todo[0]
+	type listing struct {
+		namespace client.Name
+		entries   []client.Name
+		refused   bool
+	}
+	listings, err := cli.Walk(ctx, top, func(ctx context.Context, namespace client.Name) (listing, []client.Name, error) {
+		l := listing{namespace: namespace}
 		children, err := cli.AllNames(r.Namespaces(ctx, namespace))
-		if len(namespace) == 0 && err != nil {
-			return nil, nil, err
+		if len(namespace) == 0 {
+			return l, children, err
 		}
-		var entries []client.Name
 		var entriesErr error
-		if len(namespace) > 0 {
-			entries, entriesErr = cli.AllNames(r.Entries(ctx, kind, namespace))
-		}
+		l.entries, entriesErr = cli.AllNames(r.Entries(ctx, kind, namespace))
 		for _, err := range []error{err, entriesErr} {
 			switch {
 			case client.IsForbidden(err):
-				refused = append(refused, namespace.String())
+				l.refused = true
 			case client.IsNotFound(err) && len(namespace) > len(top): // dropped since it was listed
 			case err != nil:
-				return nil, nil, err
+				return l, nil, err
 			}
 		}
-		all, todo = append(all, entries...), slices.Insert(todo[1:], 0, children...)
+		return l, children, nil
+	})
+	for _, l := range listings {
+		all = append(all, l.entries...)
+		if l.refused {
+			refused = append(refused, l.namespace.String())
+		}
 	}
-	return all, slices.Compact(refused), nil
+	return all, refused, err
 }
 
 func entryShowCommand[T any](

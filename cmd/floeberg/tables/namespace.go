@@ -47,16 +47,19 @@ func namespaceListCommand(connect cli.Connect) *cobra.Command {
 		if *dropped {
 			return listDropped(cmd.Context(), r, client.KindNamespace, parent)
 		}
-		below := r.Namespaces
+		var names []client.Name
+		var err error
 		if *recursive {
-			below = r.AllNamespaces
+			names, err = cli.NamespacesBelow(cmd.Context(), r.Client, parent)
+		} else {
+			names, err = cli.AllNames(r.Namespaces(cmd.Context(), parent))
+		}
+		if err != nil {
+			return err
 		}
 		list := []NamespaceInfo{}
 		rows := [][]string{}
-		for name, err := range below(cmd.Context(), parent) {
-			if err != nil {
-				return err
-			}
+		for _, name := range names {
 			list = append(list, NamespaceInfo{Namespace: name})
 			rows = append(rows, []string{name.String()})
 		}

@@ -1,21 +1,17 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net/url"
 	"strconv"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
-
-// overviewsAtOnce is the number of namespaces whose totals are requested at the same time.
-const overviewsAtOnce = 4
 
 // totals are the row count and the size of a snapshot, as reported by the snapshot's writer. An unknown value is null.
 type totals struct {
@@ -106,22 +102,25 @@ type listedTable struct {
 // printTables prints tables with their totals.
 func printTables(ctx context.Context, r *cli.Remote, names []client.Name) error {
 	list := make([]listedTable, len(names))
-	byNamespace, namespaces := map[string]map[string]*listedTable{}, map[string]client.Name{}
+	byNamespace := map[string]map[string]*listedTable{}
+	var namespaces []client.Name
 	for i, name := range names {
 		t := &list[i]
 		t.Namespace, t.Name = name.Split()
 		key := t.Namespace.String()
 		if byNamespace[key] == nil {
-			byNamespace[key], namespaces[key] = map[string]*listedTable{}, t.Namespace
+			byNamespace[key], namespaces = map[string]*listedTable{}, append(namespaces, t.Namespace)
 		}
 		byNamespace[key][t.Name] = t
 	}
-	var requests errgroup.Group
-	requests.SetLimit(overviewsAtOnce)
-	for key, tables := range byNamespace {
-		requests.Go(func() error { return addTotals(ctx, r, namespaces[key], tables) })
-	}
-	if err := requests.Wait(); err != nil {
+	failures, stopped := cli.ReadEach(ctx, namespaces, func(ctx context.Context, namespace client.Name) (failure, _ error) {
+		err := addTotals(ctx, r, namespace, byNamespace[namespace.String()])
+		if client.IsRateLimited(err) {
+			return nil, err
+		}
+		return err, nil // The other namespaces still get their totals.
+	})
+	if err := cmp.Or(append(failures, stopped)...); err != nil {
 		fmt.Fprintln(r.Err, "some rows and sizes are missing: "+cli.Printable(err.Error()))
 	}
 	rows := make([][]string, len(list))
