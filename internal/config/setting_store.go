@@ -140,7 +140,9 @@ func storeSettings() []Setting {
 			parse: parseWorkerMemory,
 		},
 		{
-			Name: "worker-cpus", Default: "1", Usage: "CPUs for the process that maintains a table; it compacts that many partitions in parallel, but at most one for each 512 MB of --worker-memory-mb",
+			Name: "worker-cpus", Default: "1",
+			Usage: "CPUs for the process that maintains a table; it compacts that many large partitions in parallel, " +
+				"but at most one for each 512 MB of --worker-memory-mb",
 			parse: parseCount(func(c *Config) *int { return &c.WorkerCPUs }, 1, MaxWorkerCPUs),
 		},
 		{

@@ -34,7 +34,7 @@ AWS_ACCESS_KEY_ID, and gets none from the node.`)
 	cmd.Flag("output").Hidden = true
 	cmd.Flag("addr").Usage = "the node to work for, not a load balancer (default $" + cli.AddrEnv + ", else " + cli.DefaultAddr + ")"
 	memory := cmd.Flags().Int("worker-memory-mb", config.DefaultWorkerMB, "memory in MB that a run may use")
-	cpus := cmd.Flags().Int("worker-cpus", 1, "CPUs that a run may use, to compact one partition for each 512 MB in parallel")
+	cpus := cmd.Flags().Int("worker-cpus", 1, "CPUs that a run may use, to compact one large partition for each 512 MB in parallel")
 	child := cmd.Flags().Int(childFlag, 0, "")
 	cmd.Flag(childFlag).Hidden = true
 	serve := cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error { return serveWorker(cmd, r, *memory, *cpus) })
