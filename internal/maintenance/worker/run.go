@@ -78,10 +78,11 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	}
 	config := begun.Order.Storage
 	config.NoLinks = true // A symbolic link could bypass ownStore and expose another table's rows.
-	store, err := provider.Open(begun.Order.Root, config)
+	opened, err := provider.Open(begun.Order.Root, config)
 	if err != nil {
 		return err
 	}
+	store := newQueuedStore(opened)
 	if begun.Order.Measure && len(begun.Order.Parts) == 0 {
 		return errors.Join(measureInLanes(ctx, begun.Order, node, store), store.Close())
 	}
