@@ -101,11 +101,13 @@ func TestSmallPartitionsShareAPlace(t *testing.T) {
 	for name, tc := range map[string]struct {
 		cpus, fileMiB int64
 		bloomFilter   bool
+		variant       bool
 		atOnce        int
 	}{
 		"small":             {cpus: 1, atOnce: 8},
 		"small, four CPUs":  {cpus: 4, atOnce: 8},
 		"Bloom filter":      {cpus: 1, bloomFilter: true, atOnce: 2},
+		"variant":           {cpus: 1, variant: true, atOnce: 1},
 		"medium":            {cpus: 1, fileMiB: 2, atOnce: 3},
 		"large":             {cpus: 1, fileMiB: 10, atOnce: 1},
 		"large, three CPUs": {cpus: 3, fileMiB: 10, atOnce: 3},
@@ -122,6 +124,11 @@ func TestSmallPartitionsShareAPlace(t *testing.T) {
 						l.pad(f, tc.fileMiB<<20)
 					}
 				})
+				if tc.variant {
+					l.commit("t", `[{"action":"upgrade-format-version","format-version":3},{"action":"add-schema","schema":{"type":"struct","fields":[
+						{"id":1,"name":"id","required":true,"type":"long"},{"id":3,"name":"added","required":false,"type":"variant"}]}},
+						{"action":"set-current-schema","schema-id":-1}]`)
+				}
 				l.expect(worker.Compact, "compact done: compacted 96 data files")
 				got, turns := uploads.counts(), (partitionCount+tc.atOnce-1)/tc.atOnce
 				if callsPerFile := got.all / partitionCount; got.atOnce != tc.atOnce || got.inARow != turns*callsPerFile {

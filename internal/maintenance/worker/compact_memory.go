@@ -1,9 +1,11 @@
 package worker
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
@@ -37,7 +39,15 @@ func newGroupMemory(t *iceberg.Table, places int) groupMemory {
 			break
 		}
 	}
+	if hasVariant(t) { // A small file may shred it into thousands of columns, which the manifests don't show.
+		m.fixed += maxPlaceBytes
+	}
 	return m
+}
+
+func hasVariant(t *iceberg.Table) bool {
+	fields, _ := t.Schema(nil).AllFields() // The rewrite reports an invalid schema.
+	return slices.ContainsFunc(fields, func(f types.NamedField) bool { return f.Type.Kind == types.KindVariant })
 }
 
 // of returns the share of a place that a group takes, in bytes. It computes with floats, because the manifests may have any numbers.
