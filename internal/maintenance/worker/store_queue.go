@@ -11,11 +11,11 @@ import (
 // readsAtOnce is the default of storage.Config.MaxConcurrent.
 const readsAtOnce = 64
 
-// queuedStore lets reads wait for their turn without a timeout. A worker may have several hundred reads ahead, and the store's own queue
+// queuedStore lets reads wait for a slot without a timeout. A worker may have several hundred reads ahead, and the store's own queue
 // would fail the last ones if the store is slow.
 type queuedStore struct {
 	storage.Store
-	turns *semaphore.Weighted
+	slots *semaphore.Weighted
 }
 
 func newQueuedStore(store storage.Store) queuedStore {
@@ -24,18 +24,18 @@ func newQueuedStore(store storage.Store) queuedStore {
 
 // Get reads a whole file.
 func (s queuedStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
-	if err := s.turns.Acquire(ctx, 1); err != nil {
+	if err := s.slots.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	defer s.turns.Release(1)
+	defer s.slots.Release(1)
 	return s.Store.Get(ctx, location, maxBytes)
 }
 
 // ReadRange reads a part of a file.
 func (s queuedStore) ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error) {
-	if err := s.turns.Acquire(ctx, 1); err != nil {
+	if err := s.slots.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	defer s.turns.Release(1)
+	defer s.slots.Release(1)
 	return s.Store.ReadRange(ctx, location, offset, length)
 }
