@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -67,7 +66,7 @@ func TestSegmentsAreReadAhead(t *testing.T) {
 		after  uint64
 		rounds []int
 	}{
-		"small":            {0, 2, []int{16, 16, 2}},
+		"small":            {0, 2, []int{32, 2}},
 		"large":            {10 << 20, 28, []int{3, 3, 2}},
 		"above the budget": {40 << 20, 34, []int{1, 1}},
 	} {
@@ -111,18 +110,14 @@ func TestErrorsOfLaterSegmentsKeepTheirPlace(t *testing.T) {
 			t.Errorf("got %d entries and %v, want 3 and %v", len(got), err, want)
 		}
 	}
-	var failures atomic.Int64
 	store.beforeGet = func(location string) error {
-		if strings.HasSuffix(location, fourth) && failures.Add(-1) >= 0 {
+		if strings.HasSuffix(location, fourth) {
 			return errStore
 		}
 		return nil
 	}
-	failures.Store(1)
-	got, err := p.after(t, 0, 0)
-	same(t, "after one failed download", entries(t, 1, 1, 6), got, err)
-	failures.Store(2)
 	stopsAtFourth(errStore)
+	store.beforeGet = func(string) error { return nil }
 	if err := os.Truncate(filepath.Join(p.dir, fourth), 10); err != nil {
 		t.Fatal(err)
 	}

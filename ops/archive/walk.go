@@ -17,15 +17,15 @@ type Position struct{ Index, Term uint64 }
 // entries, the sequence ends with the damaged segment's error.
 func (a *Archive) After(ctx context.Context, from Position) iter.Seq2[[]fsm.Entry, error] {
 	return func(yield func([]fsm.Entry, error) bool) {
-		segments, sizes, err := a.listWithSizes(ctx)
+		r, err := a.newReader(ctx, from.Index)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		r := &reader{archive: a, segments: segments, sizes: sizes}
+		defer r.ahead.Stop()
 		for {
 			r.skipThrough(from.Index)
-			next, err := r.entriesAfter(ctx, from)
+			next, err := r.entriesAfter(from)
 			if err != nil {
 				yield(nil, err)
 				return
@@ -50,7 +50,7 @@ type candidate struct {
 // entriesAfter returns entries that come after the position from. It takes them from a single segment. If several segments continue
 // the log, it picks the segment with the highest term. If another segment has a higher term for one of the entries, the result ends
 // before that entry.
-func (r *reader) entriesAfter(ctx context.Context, from Position) ([]fsm.Entry, error) {
+func (r *reader) entriesAfter(from Position) ([]fsm.Entry, error) {
 	var found []candidate
 	var broken error
 	later := uint64(0)
@@ -61,7 +61,7 @@ func (r *reader) entriesAfter(ctx context.Context, from Position) ([]fsm.Entry, 
 			}
 			continue
 		}
-		h, entries, err := r.read(ctx, s)
+		h, entries, err := r.read(s)
 		switch {
 		case errors.Is(err, ErrDamaged):
 			broken = errors.Join(broken, err)
@@ -82,17 +82,17 @@ func (r *reader) entriesAfter(ctx context.Context, from Position) ([]fsm.Entry, 
 	default:
 		return nil, nil
 	}
-	return r.truncateDiverged(ctx, from, chooseHistory(found))
+	return r.truncateDiverged(from, chooseHistory(found))
 }
 
 // truncateDiverged cuts off the entries in run at the first index for which another segment has an entry with a higher term.
-func (r *reader) truncateDiverged(ctx context.Context, from Position, run []fsm.Entry) ([]fsm.Entry, error) {
+func (r *reader) truncateDiverged(from Position, run []fsm.Entry) ([]fsm.Entry, error) {
 	for _, s := range r.segments {
 		last := run[len(run)-1]
 		if s.First <= from.Index+1 || s.First > last.Index || s.Term <= last.Term {
 			continue
 		}
-		_, entries, err := r.read(ctx, s)
+		_, entries, err := r.read(s)
 		if errors.Is(err, ErrDamaged) {
 			continue
 		}

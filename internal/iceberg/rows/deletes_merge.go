@@ -9,6 +9,7 @@ import (
 	"github.com/RoaringBitmap/roaring/v2"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
@@ -42,12 +43,12 @@ func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []I
 		return nil, err
 	}
 	positions := newPositionDeletes(ctx, store, inputs)
-	defer positions.ahead.stop()
-	writes, started := newPipeline[DeleteOutput](ctx, mergeBytes), 0
-	defer writes.stop()
-	defer writes.running.Wait() // A canceled upload could still arrive after the caller has deleted the new files.
+	defer positions.ahead.Stop()
+	writes, started := pipeline.New[DeleteOutput](ctx, mergeBytes), 0
+	defer writes.Stop()
+	defer writes.Wait() // A canceled upload could still arrive after the caller has deleted the new files.
 	collectNext := func() error {
-		file, err := writes.collect(len(files))
+		file, err := writes.Collect(len(files))
 		files = append(files, file)
 		return err
 	}
@@ -68,13 +69,13 @@ func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []I
 			continue
 		}
 		bytes := fileMergeBytes + count*positionMergeBytes + mask.rows/8
-		for len(files) < started && !writes.hasRoom(bytes) {
+		for len(files) < started && !writes.HasRoom(bytes) {
 			if err := collectNext(); err != nil {
 				return nil, err
 			}
 		}
 		path, data, asVector := newPath(), &in.Task.File, t.FormatVersion() > 2
-		writes.start(started, bytes, func(ctx context.Context) (file DeleteOutput, err error) {
+		writes.Start(started, bytes, func(ctx context.Context) (file DeleteOutput, err error) {
 			file = DeleteOutput{DataPath: data.Path, ContentOffset: -1, ContentSize: -1}
 			if asVector {
 				err = file.writeVector(ctx, store, path+".puffin", deleted, data.Records)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2"
 
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
@@ -59,7 +60,7 @@ type positionDeletes struct {
 	// reads is in the order of first use. next is the first one whose positions are not in the masks yet.
 	reads []deleteRead
 	next  int
-	ahead *readAhead[*source]
+	ahead *pipeline.ReadAhead[*source]
 }
 
 // deleteRead is a position delete file or a deletion vector.
@@ -99,8 +100,8 @@ func newPositionDeletes(ctx context.Context, store Store, inputs []Input) *posit
 		blob, err := fetchDeletionVector(ctx, store, f, inputs[d.reads[i].input].Task.File.Path)
 		return &source{whole: blob}, err
 	}
-	d.ahead = newReadAhead(ctx, len(d.reads), deletesAheadBytes, size, read)
-	d.ahead.advance()
+	d.ahead = pipeline.NewReadAhead(ctx, len(d.reads), deletesAheadBytes, size, read)
+	d.ahead.Advance()
 	return d
 }
 
@@ -116,7 +117,7 @@ func (r *deleteRead) bytes() int64 {
 func (d *positionDeletes) take(ctx context.Context, input int) (*rowMask, error) {
 	for ; d.next < len(d.reads) && d.reads[d.next].input <= input; d.next++ {
 		read := &d.reads[d.next]
-		src, err := d.ahead.get(d.next)
+		src, err := d.ahead.Get(d.next)
 		switch {
 		case err != nil:
 		case isDeletionVector(read.file):

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
@@ -58,7 +59,7 @@ func (h *Head) Add(ctx context.Context, in Input) error {
 
 func (h *Head) addFile(ctx context.Context, in Input) error {
 	deletes := newPositionDeletes(ctx, h.store, []Input{in})
-	defer deletes.ahead.stop()
+	defer deletes.ahead.Stop()
 	positions, err := deletes.take(ctx, 0)
 	if err != nil {
 		return err
@@ -135,10 +136,10 @@ func (h *Head) open(ctx context.Context, in Input) (*reader, error) {
 func (r *reader) readFirstPages(ctx context.Context) error {
 	noBytes := func(int) int64 { return 0 } // The first batch needs all of these pages anyway.
 	read := func(_ context.Context, i int) (struct{}, error) { return struct{}{}, r.chunks[i].readFirstPage() }
-	pages := newReadAhead(ctx, len(r.chunks), 0, noBytes, read)
-	defer pages.stop()
+	pages := pipeline.NewReadAhead(ctx, len(r.chunks), 0, noBytes, read)
+	defer pages.Stop()
 	for i := range r.chunks {
-		if _, err := pages.get(i); err != nil {
+		if _, err := pages.Get(i); err != nil {
 			return err
 		}
 	}

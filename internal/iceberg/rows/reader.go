@@ -66,7 +66,7 @@ func (f *file) newStrictReader(columns []*column) (*reader, error) {
 func (r *reader) batches(ctx context.Context, visit func(first int64, rows int) error) error {
 	defer r.closeChunks()
 	parts := newPartReader(ctx, r.file, r.leafStreams())
-	defer parts.ahead.stop()
+	defer parts.ahead.Stop()
 	position, limit := int64(0), int64(firstBatchRows)
 	for g := range r.file.footer.RowGroups {
 		group := &r.file.footer.RowGroups[g]

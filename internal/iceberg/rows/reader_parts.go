@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 )
 
 const (
@@ -50,7 +52,7 @@ type groupParts struct {
 
 // partReader reads the chunks of a large file in parts, ahead of the decoding.
 type partReader struct {
-	ahead   *readAhead[[]byte]
+	ahead   *pipeline.ReadAhead[[]byte]
 	groups  []groupParts
 	preview bool
 }
@@ -73,7 +75,7 @@ func newPartReader(ctx context.Context, f *file, leaves []leafStream) *partReade
 	read := func(ctx context.Context, i int) ([]byte, error) {
 		return f.source.store.ReadRange(ctx, f.source.path, parts[i].offset, int(size(i)))
 	}
-	r.ahead = newReadAhead(ctx, len(parts), int64(min(partsAhead*len(leaves), maxPartsAhead))*partBytes, size, read)
+	r.ahead = pipeline.NewReadAhead(ctx, len(parts), int64(min(partsAhead*len(leaves), maxPartsAhead))*partBytes, size, read)
 	return r
 }
 
@@ -117,10 +119,10 @@ func joinNeighbors(ranges []chunkRange) (parts []firstPart) {
 func (r *partReader) feed(g int) error {
 	group := &r.groups[g]
 	if r.preview {
-		r.ahead.end = group.begin + len(group.first) // A preview seldom needs the next row group.
+		r.ahead.End = group.begin + len(group.first) // A preview seldom needs the next row group.
 	}
 	for i, p := range group.first {
-		body, err := r.ahead.get(group.begin + i)
+		body, err := r.ahead.Get(group.begin + i)
 		if err != nil {
 			return err
 		}

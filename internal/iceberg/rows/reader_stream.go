@@ -7,6 +7,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 )
 
 const (
@@ -28,7 +30,7 @@ type pageStream struct {
 	joined []byte
 	// parts has the numbers of the reads in ahead that return the rest of the chunk. It is empty in a preview.
 	parts []int
-	ahead *readAhead[[]byte]
+	ahead *pipeline.ReadAhead[[]byte]
 }
 
 // locateChunk returns the range of a chunk in its file.
@@ -81,11 +83,11 @@ func (s *pageStream) readMore(missing int) ([]byte, error) {
 	}
 	// The plan assumes small pages, so it may not have reached these parts.
 	for _, i := range s.parts[:min((missing+partBytes-1)/partBytes, pagePartsAtOnce, len(s.parts))] {
-		s.ahead.request(i)
+		s.ahead.Request(i)
 	}
 	next := s.parts[0]
 	s.parts = s.parts[1:]
-	return s.ahead.get(next)
+	return s.ahead.Get(next)
 }
 
 // next returns the header and the stored body of the next page. The body is valid until the next call.

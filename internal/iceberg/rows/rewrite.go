@@ -73,7 +73,7 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 	defer cancel()
 	files := &outputs{store: store, layout: l, newPath: newPath}
 	m := &merger{store: store, layout: l, to: files, positions: newPositionDeletes(ctx, store, inputs)}
-	defer m.positions.ahead.stop()
+	defer m.positions.ahead.Stop()
 	if l.order != nil {
 		m.to, files.sortOrderID = newSorter(l, space, files), l.order.id
 	}

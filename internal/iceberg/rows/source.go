@@ -5,6 +5,7 @@ import (
 	"io"
 	"iter"
 
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
@@ -122,10 +123,10 @@ func prefetch(ctx context.Context, store Store, count int, file func(i int) *sca
 		return newSource(ctx, store, file(i).Path, file(i).Size)
 	}
 	return func(yield func(int, func() (*source, error)) bool) {
-		ahead := newReadAhead(ctx, count, prefetchBytes, size, read)
-		defer ahead.stop()
+		ahead := pipeline.NewReadAhead(ctx, count, prefetchBytes, size, read)
+		defer ahead.Stop()
 		for i := range count {
-			if !yield(i, func() (*source, error) { return ahead.get(i) }) {
+			if !yield(i, func() (*source, error) { return ahead.Get(i) }) {
 				return
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
@@ -18,7 +18,7 @@ const (
 	maxFileBytes = 128 << 20
 	// readAtOnce limits the files that are read together, and smallReadsAtOnce the files if their sizes are limited too.
 	readAtOnce, smallReadsAtOnce = 8, 32
-	// readAtOnceBytes limits the size of the manifests that are fetched together.
+	// readAtOnceBytes limits the size of the manifests that are read ahead.
 	readAtOnceBytes = 16 << 20
 )
 
@@ -141,23 +141,20 @@ func (s *source) spec(id int) *types.PartitionSpec {
 
 // fetch calls visit with the content of each manifest, in order.
 func (s *source) fetch(ctx context.Context, manifests []*manifest.Listed, visit func(l *manifest.Listed, body []byte) error) error {
-	for len(manifests) > 0 {
-		n, size := 1, manifests[0].Length
-		for ; n < min(len(manifests), smallReadsAtOnce) && size+manifests[n].Length <= readAtOnceBytes; n++ {
-			size += manifests[n].Length
-		}
-		bodies, err := parallel.Map(ctx, parallel.AtOnce(n), manifests[:n], func(ctx context.Context, l *manifest.Listed) ([]byte, error) {
-			return s.store.Get(ctx, l.Path, maxFileBytes)
-		})
+	size := func(i int) int64 { return min(max(manifests[i].Length, 0), maxFileBytes) }
+	read := func(ctx context.Context, i int) ([]byte, error) {
+		return s.store.Get(ctx, manifests[i].Path, maxFileBytes)
+	}
+	bodies := pipeline.NewReadAhead(ctx, len(manifests), readAtOnceBytes, size, read)
+	defer bodies.Stop()
+	for i, l := range manifests {
+		body, err := bodies.Get(i)
 		if err != nil {
 			return fmt.Errorf("read a manifest: %w", err)
 		}
-		for i, l := range manifests[:n] {
-			if err := visit(l, bodies[i]); err != nil {
-				return refusal(err, l.Path)
-			}
+		if err := visit(l, body); err != nil {
+			return refusal(err, l.Path)
 		}
-		manifests = manifests[n:]
 	}
 	return nil
 }

@@ -152,7 +152,7 @@ func TestClient(t *testing.T) {
 }
 
 // TestFormat checks that internal/iceberg depends only on the standard library and on a few other libraries. The allowed libraries handle
-// JSON, Parquet and Roaring bitmaps, or compress Avro files and temporary files.
+// JSON, Parquet and Roaring bitmaps, or compress Avro files and temporary files. The package rows also uses the shared reading ahead.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
@@ -164,7 +164,8 @@ func TestFormat(t *testing.T) {
 			codec := belowAny(path, []string{module + "/internal/iceberg/manifest", module + "/internal/iceberg/rows"}) && below(imported, "github.com/klauspost/compress")
 			forRows := belowAny(imported, []string{"github.com/parquet-go", "github.com/RoaringBitmap"}) // TestHomes restricts their importers
 			jsontext := imported == "github.com/go-json-experiment/json/jsontext"
-			if !all[imported].Standard && !codec && !forRows && !jsontext && topPackageOf(imported) != "internal/iceberg" {
+			readsAhead := path == module+"/internal/iceberg/rows" && imported == module+"/internal/base/pipeline"
+			if !all[imported].Standard && !codec && !forRows && !jsontext && !readsAhead && topPackageOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)
 			}
 		}
