@@ -77,6 +77,21 @@ func TestFullRunReadsEachManifestTwice(t *testing.T) {
 	})
 }
 
+func TestWalkReadsListsAndManifestsAhead(t *testing.T) {
+	t.Parallel()
+	inDistantLake(t, "get", func(t *testing.T, l *lake, requests *traffic) {
+		const snapshots = 96
+		for id := range int64(snapshots) {
+			l.add(l.dataFile(&id))
+		}
+		l.contains(l.maintain(only(worker.Orphans)), "orphans done")
+		// Each round trip has the manifests of 32 snapshots, and the lists of the next 32.
+		if got, want := requests.counts(), (requestCounts{all: 2 * snapshots, inARow: 4, atOnce: 64}); got != want {
+			t.Errorf("the requests are %+v, want %+v", got, want)
+		}
+	})
+}
+
 func TestCleanupNoticesAManifestThatWasLostDuringTheRun(t *testing.T) {
 	t.Parallel()
 	for _, part := range []worker.Part{worker.Expire, worker.Orphans} {

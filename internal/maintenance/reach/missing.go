@@ -88,10 +88,10 @@ func (c *Checker) Defects(ctx context.Context, snapshots []iceberg.Snapshot, lim
 		} else if suspect {
 			suspects = append(suspects, f)
 		}
-		if f.Height == HeightLeaf && len(suspects) < readsAtOnce {
+		if f.Height == HeightLeaf && len(suspects) < lookupsAtOnce {
 			return nil
 		}
-		problems, err := parallel.Map(ctx, parallel.AtOnce(readsAtOnce), suspects, c.problemOf)
+		problems, err := parallel.Map(ctx, parallel.AtOnce(lookupsAtOnce), suspects, c.problemOf)
 		if err != nil {
 			return err
 		}

@@ -89,6 +89,9 @@ type Walker struct {
 	SkipData bool
 	// Known lets several walks share their work. It may be nil.
 	Known Known
+	// AheadBytes raises the limit for the manifest lists that are read ahead, and the equal limit for the manifests. A file counts with at
+	// least 1 MiB. The default leaves half of a store's requests at once to others.
+	AheadBytes int64
 }
 
 // Known records the manifest lists and manifests that a walk has visited completely, each with its number of files. Later walks skip

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
@@ -13,9 +13,10 @@ import (
 const (
 	// maxFileBytes bounds a metadata file, manifest list or manifest in memory.
 	maxFileBytes = 256 << 20
-	// readsAtOnce is the number of concurrent reads, which hide the latency of a distant store. bytesAtOnce bounds
-	// their total size.
-	readsAtOnce, bytesAtOnce = 16, 32 << 20
+	// minAheadBytes is the least Walker.AheadBytes.
+	minAheadBytes = 16 << 20
+	// lookupsAtOnce limits the files whose existence is checked together.
+	lookupsAtOnce = 16
 	// usualBytes is the size that is assumed for a file of unknown size. Most such files are smaller.
 	usualBytes = 1 << 20
 )
@@ -24,54 +25,35 @@ const (
 // limit is read again, alone.
 func (f *index) expectedBytes() int64 { return min(max(f.Size, usualBytes), maxFileBytes) }
 
-// together returns the size of the next batch: how many files from the start of the slice can be read concurrently.
-func together(files []*index) int {
-	n, bytes := 1, files[0].expectedBytes()
-	for ; n < min(len(files), readsAtOnce); n++ {
-		if bytes += files[n].expectedBytes(); bytes > bytesAtOnce {
-			break
-		}
-	}
-	return n
-}
-
-// readEach reads files, several at a time. It passes each file to the callback, in the order of the slice. If a file can't be read, readEach
+// readEach passes each file to the callback, in the order of the slice, and reads the next files meanwhile. If a file can't be read, readEach
 // sets the file's Missing or Damage field.
 func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index, body []byte) error) error {
-	type result struct {
-		body []byte
-		err  error
+	size := func(i int) int64 { return files[i].expectedBytes() }
+	read := func(ctx context.Context, i int) ([]byte, error) {
+		if !w.reads(files[i]) {
+			return nil, nil
+		}
+		return w.Store.Get(ctx, files[i].Location, size(i))
 	}
-	for len(files) > 0 {
-		some := files[:together(files)]
-		files = files[len(some):]
-		results, err := parallel.Map(ctx, parallel.AtOnce(readsAtOnce), some, func(ctx context.Context, f *index) (a result, _ error) {
-			if w.reads(f) {
-				a.body, a.err = w.Store.Get(ctx, f.Location, f.expectedBytes())
-			}
-			return a, nil
-		})
-		if err != nil {
+	bodies := pipeline.NewReadAhead(ctx, len(files), max(w.AheadBytes, minAheadBytes), size, read)
+	defer bodies.Stop()
+	for i, f := range files {
+		body, err := bodies.Get(i)
+		if errors.Is(err, storage.ErrTooLarge) {
+			body, err = w.Store.Get(ctx, f.Location, maxFileBytes)
+		}
+		switch {
+		case err == nil:
+			f.Size = int64(len(body))
+		case errors.Is(err, storage.ErrNotFound):
+			f.Missing = true
+		case isDamage(err):
+			f.Damage = &Damage{f.Location, err}
+		default:
 			return err
 		}
-		for i, f := range some {
-			body, err := results[i].body, results[i].err
-			if errors.Is(err, storage.ErrTooLarge) {
-				body, err = w.Store.Get(ctx, f.Location, maxFileBytes)
-			}
-			switch {
-			case err == nil:
-				f.Size = int64(len(body))
-			case errors.Is(err, storage.ErrNotFound):
-				f.Missing = true
-			case isDamage(err):
-				f.Damage = &Damage{f.Location, err}
-			default:
-				return err
-			}
-			if err := use(f, body); err != nil {
-				return err
-			}
+		if err := use(f, body); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
@@ -105,6 +106,8 @@ type walk struct {
 	open map[Digest]*index
 	// manifests is the queue of manifests that the walk has yet to read.
 	manifests []*index
+	// waiting has the manifest lists that the walk visits after these manifests.
+	waiting []*index
 	// short maps a snapshot id to the number of data files that the snapshot's summary counts but the snapshot's manifest list lacks.
 	short map[int64]int64
 }
@@ -117,16 +120,25 @@ func (w Walker) Snapshots(ctx context.Context, snapshots []Snapshot, visit func(
 		w.Known = Known{}
 	}
 	k := &walk{Walker: w, visit: visit, open: map[Digest]*index{}, short: map[int64]int64{}}
-	for some := range slices.Chunk(snapshots, readsAtOnce) {
-		if err := k.snapshots(ctx, some); err != nil {
-			return err
+	err := k.readEach(ctx, k.meetSnapshots(snapshots), func(list *index, body []byte) error {
+		k.readList(list, body)
+		if list.below == nil {
+			return k.finish(list)
 		}
+		k.waiting = append(k.waiting, list)
+		if len(k.waiting) < pipeline.CallsAtOnce {
+			return nil
+		}
+		return k.readManifests(ctx) // The next lists are on their way meanwhile.
+	})
+	if err != nil {
+		return err
 	}
-	return nil
+	return k.readManifests(ctx)
 }
 
-func (w *walk) snapshots(ctx context.Context, snapshots []Snapshot) error {
-	var lists []*index
+// meetSnapshots returns the manifest lists that the walk must read, and queues the manifests that snapshots name directly.
+func (w *walk) meetSnapshots(snapshots []Snapshot) (lists []*index) {
 	for _, s := range snapshots {
 		for _, location := range s.Manifests {
 			w.meet(&w.manifests, w.fileAt(location, HeightManifest), 0, false)
@@ -138,25 +150,21 @@ func (w *walk) snapshots(ctx context.Context, snapshots []Snapshot) error {
 			list.snapshot = &s
 		}
 	}
-	var waiting []*index
-	err := w.readEach(ctx, lists, func(list *index, body []byte) error {
-		if w.readList(list, body); list.below == nil {
-			return w.finish(list)
-		}
-		waiting = append(waiting, list)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
+	return lists
+}
+
+// readManifests visits the queued manifests, and then the lists that wait for them.
+func (w *walk) readManifests(ctx context.Context) error {
+	manifests, waiting := w.manifests, w.waiting
+	w.manifests, w.waiting = nil, nil
 	// Visit each manifest right after its files, so that a deletion that is often interrupted still makes progress.
-	err = w.readEach(ctx, w.manifests, func(m *index, body []byte) error {
+	err := w.readEach(ctx, manifests, func(m *index, body []byte) error {
 		if err := w.readManifest(m, body); err != nil {
 			return err
 		}
 		return w.finish(m)
 	})
-	if w.manifests = nil; err != nil {
+	if err != nil {
 		return err
 	}
 	for _, list := range waiting {

@@ -20,7 +20,8 @@ type walk struct {
 
 // newWalk returns a walk that is confined to the table's readable folders, as of the last time the table was loaded.
 func (w *worker) newWalk(known reach.Known) walk {
-	return walk{Walker: reach.Walker{Store: w.store, Folders: w.store.readable, Known: known}, uncounted: w.ignores(GuardSummaryCounts)}
+	walker := reach.Walker{Store: w.store, Folders: w.store.readable, Known: known, AheadBytes: w.cache.limit}
+	return walk{Walker: walker, uncounted: w.ignores(GuardSummaryCounts)}
 }
 
 // run visits files with their canonical locations. It may visit a file several times.
