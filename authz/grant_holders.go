@@ -11,33 +11,35 @@ import (
 // stops, and the holder is assumed to have grants everywhere in the warehouse.
 const maxCachedGrants = 256
 
-// holdersAround returns those holders of the principal whose grants may affect r. It omits a holder if the cache shows that the
-// holder has no grant above, in or below r's namespace.
-func (g *GrantReader) holdersAround(p *Principal, r Resource) []string {
+// holdersWith returns the holders of the principal that may have a grant on a wanted resource of the warehouse. It omits a holder if the
+// cache shows that the holder has no such grant.
+func (g *GrantReader) holdersWith(p *Principal, warehouse string, wanted func(on Resource) bool) []string {
 	cache := g.View.Caches.Grants
 	if cache == nil {
 		return p.Holders()
 	}
-	overlaps := func(namespace []string) bool {
-		depth := min(len(namespace), len(r.Namespace))
-		return slices.Equal(namespace[:depth], r.Namespace[:depth])
-	}
 	return slices.DeleteFunc(p.Holders(), func(holder string) bool {
-		namespaces, err := state.Cached(cache, r.Warehouse, holder, func() ([][]string, error) { return grantedNamespaces(g.View, r.Warehouse, holder) })
+		held, err := state.Cached(cache, warehouse, holder, func() (holdings, error) { return readHoldings(g.View, warehouse, holder) })
 		g.Err = cmp.Or(g.Err, err)
-		return !slices.ContainsFunc(namespaces, overlaps)
+		return !held.tooMany && !slices.ContainsFunc(held.on, wanted)
 	})
 }
 
-// grantedNamespaces returns a list of namespaces that together contain all grants of a holder. An empty namespace means the whole warehouse.
-func grantedNamespaces(v *state.View, warehouse, holder string) (namespaces [][]string, _ error) {
+// holdings lists the resources on which a holder has grants. The list is empty if tooMany is set.
+type holdings struct {
+	on      []Resource
+	tooMany bool
+}
+
+func readHoldings(v *state.View, warehouse, holder string) (holdings, error) {
+	var on []Resource
 	reader := GrantReader{View: v}
 	reader.scan(state.GrantName{Warehouse: warehouse, Holder: holder}.Tree(), func(n state.GrantName, _ state.Value) bool {
-		namespaces = append(namespaces, n.Namespace)
-		return len(namespaces) <= maxCachedGrants
+		on = append(on, GrantedOn(n))
+		return len(on) <= maxCachedGrants
 	})
-	if len(namespaces) > maxCachedGrants {
-		return [][]string{nil}, reader.Err
+	if len(on) > maxCachedGrants {
+		return holdings{tooMany: true}, reader.Err
 	}
-	return slices.CompactFunc(namespaces, slices.Equal), reader.Err
+	return holdings{on: on}, reader.Err
 }

@@ -2,6 +2,7 @@ package authz_test
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"testing"
@@ -59,5 +60,45 @@ func TestGroupsWithGrantsElsewhereCostNoRead(t *testing.T) {
 	}
 	if rows.reads != 3 {
 		t.Errorf("the second decision took %d reads", rows.reads)
+	}
+}
+
+func TestGrantsOnOtherTablesCostNoRead(t *testing.T) {
+	t.Parallel()
+	data, err := state.Encode(&state.Grants{Grants: []*state.Grant{{Level: "read"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := func(i int) authz.Resource {
+		return authz.Resource{Kind: authz.KindTable, Warehouse: "w", Namespace: []string{"sales"}, Name: fmt.Sprint("t", i)}
+	}
+	rows, user := &countedRows{rows: map[string]state.Value{}}, &authz.Principal{ID: "ann"}
+	for i := range 30 {
+		user.Groups = append(user.Groups, fmt.Sprint(i))
+	}
+	for i := range 450 {
+		rows.rows[string(table(i).GrantName(authz.HolderGroup+user.Groups[i%30]).Key())] = state.Value{Data: data}
+	}
+	reader := authz.GrantReader{View: &state.View{Reader: rows, Caches: state.NewCaches()}}
+	sales := authz.Resource{Kind: authz.KindNamespace, Warehouse: "w", Namespace: []string{"sales"}}
+	if found := slices.Collect(reader.OnEntries(user, sales)); len(found) != 450 { // This call also fills the cache.
+		t.Fatalf("found %d grants", len(found))
+	}
+	nested := authz.Resource{Kind: authz.KindNamespace, Warehouse: "w", Namespace: []string{"sales", "t7"}}
+	for _, c := range []struct {
+		name         string
+		grants       iter.Seq[authz.Grant]
+		found, reads int
+	}{
+		{"a granted table", reader.Over(user, table(7)), 1, 3},
+		{"another table", reader.Over(user, table(450)), 0, 0},
+		{"their namespace", reader.Over(user, sales), 0, 0},
+		{"the tables of a nested namespace", reader.OnEntries(user, nested), 0, 0},
+		{"the children of a nested namespace", reader.InChildren(user, nested), 0, 0},
+	} {
+		rows.reads = 0
+		if found := slices.Collect(c.grants); len(found) != c.found || rows.reads != c.reads || reader.Err != nil {
+			t.Errorf("%s: %d grants in %d reads, want %d in %d; %v", c.name, len(found), rows.reads, c.found, c.reads, reader.Err)
+		}
 	}
 }

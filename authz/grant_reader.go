@@ -17,7 +17,7 @@ type GrantReader struct {
 // Over returns a principal's grants on a resource and on its ancestors.
 func (g *GrantReader) Over(p *Principal, r Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
-		for _, holder := range g.holdersAround(p, r) {
+		for _, holder := range g.holdersWith(p, r.Warehouse, func(on Resource) bool { return on.Covers(r) }) {
 			for grant := range g.HeldOver(holder, r) {
 				if grant.Reaches(p) && !yield(grant) {
 					return
@@ -45,7 +45,7 @@ func (g *GrantReader) HeldOver(holder string, r Resource) iter.Seq[Grant] {
 func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		more := true
-		for _, holder := range g.holdersAround(p, place) {
+		for _, holder := range g.holdersWith(p, place.Warehouse, place.Covers) {
 			g.scan(place.GrantName(holder).Entries(), func(n state.GrantName, value state.Value) bool {
 				more = g.decode(n, value, func(grant Grant) bool { return !grant.Reaches(p) || yield(grant) })
 				return more
@@ -62,7 +62,7 @@ func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 func (g *GrantReader) InChildren(p *Principal, place Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		more := true
-		for _, holder := range g.holdersAround(p, place) {
+		for _, holder := range g.holdersWith(p, place.Warehouse, place.Covers) {
 			rest := place.GrantName(holder).Children()
 			for found := true; found && more; {
 				found = false
