@@ -171,33 +171,6 @@ func (c *Client) Page(ctx context.Context, kind Kind, namespace []string, token 
 	return page.names(), page.next(), nil
 }
 
-// AllNamespaces yields all namespaces below parent, or all namespaces of the warehouse if parent is empty. Parents come before
-// their children.
-func (c *Client) AllNamespaces(ctx context.Context, parent []string) iter.Seq2[Name, error] {
-	return func(yield func(Name, error) bool) {
-		c.descend(ctx, parent, false, yield)
-	}
-}
-
-// descend recursively yields the namespaces below parent. The argument listed is true if parent was itself returned by
-// a listing.
-func (c *Client) descend(ctx context.Context, parent []string, listed bool, yield func(Name, error) bool) bool {
-	for child, err := range c.Namespaces(ctx, parent) {
-		if err != nil {
-			// This is not an error: the parent was dropped after it was listed, or the server has no nested namespaces.
-			if listed && IsUnsupported(err) {
-				return true
-			}
-			yield(nil, err)
-			return false
-		}
-		if !yield(child, nil) || !c.descend(ctx, child, true, yield) {
-			return false
-		}
-	}
-	return true
-}
-
 // Entries yields the full names of the tables or views in a namespace.
 func (c *Client) Entries(ctx context.Context, kind Kind, namespace []string) iter.Seq2[Name, error] {
 	return c.names(ctx, nil, namespace, string(kind)+"s")

@@ -24,10 +24,6 @@ func protocol(t *testing.T) *script {
 			respond(200, `{"namespaces":[["b"]],"next-page-token":null}`)(w, r)
 		case "/v1/ws%2F1/namespaces?pageToken=&parent=a":
 			respond(200, `{"namespaces":[["a"],["a","x+y"],["ab","c"]]}`)(w, r)
-		case "/v1/ws%2F1/namespaces?pageToken=&parent=a.x%2By":
-			refuse(404, "NoSuchNamespaceException", "gone since", "")(w, r)
-		case "/v1/ws%2F1/namespaces?pageToken=&parent=b":
-			refuse(400, "IllegalArgumentException", "no nested namespaces here", "")(w, r)
 		case "/v1/ws%2F1/namespaces/a.x%2By/views?pageToken=":
 			respond(200, `{"identifiers":[{"namespace":["a","x+y"],"name":"v"}]}`)(w, r)
 		case "/v1/ws%2F1/namespaces/a.x%2By/views/v%2F%20w?":
@@ -68,13 +64,15 @@ func TestListings(t *testing.T) {
 	t.Parallel()
 	c := abroad(t)
 	var got []string
-	for name, err := range c.AllNamespaces(t.Context(), nil) {
-		if err != nil {
-			t.Fatal(err)
+	for _, parent := range [][]string{nil, {"a"}} {
+		for name, err := range c.Namespaces(t.Context(), parent) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, name.String())
 		}
-		got = append(got, name.String())
 	}
-	if diff := cmp.Diff([]string{"a", "a.x+y", "b"}, got); diff != "" {
+	if diff := cmp.Diff([]string{"a", "b", "a.x+y"}, got); diff != "" {
 		t.Error(diff)
 	}
 	for name, err := range c.Entries(t.Context(), client.KindView, []string{"a", "x+y"}) {

@@ -25,6 +25,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
@@ -200,10 +201,11 @@ func contents(t *testing.T, address, key string) map[string]string {
 		}
 		found[key] = doc.Metadata.Table + doc.Metadata.View + " " + doc.MetadataLocation
 	}
-	for namespace, err := range c.AllNamespaces(t.Context(), nil) {
-		if err != nil {
-			t.Fatal(err)
-		}
+	namespaces, err := cli.NamespacesBelow(t.Context(), c, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, namespace := range namespaces {
 		for _, kind := range []client.Kind{client.KindTable, client.KindView} {
 			for name, err := range c.Entries(t.Context(), kind, namespace) {
 				if err != nil {

@@ -76,7 +76,7 @@ func (w *walked[R]) appendResults(results []R) []R {
 	return results
 }
 
-// NamespacesBelow returns the same namespaces as client.Client.AllNamespaces, but sends several requests at once.
+// NamespacesBelow returns all namespaces below top, or those of the whole warehouse if top is empty. Parents come before their children.
 func NamespacesBelow(ctx context.Context, c *client.Client, top client.Name) ([]client.Name, error) {
 	names, err := Walk(ctx, top, func(ctx context.Context, namespace client.Name) (client.Name, []client.Name, error) {
 		children, err := AllNames(c.Namespaces(ctx, namespace))

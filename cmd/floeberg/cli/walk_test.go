@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -57,6 +58,38 @@ func TestWalkKeepsOrderAndVisitsEightAtOnce(t *testing.T) {
 			t.Errorf("the requests of each round trip: %v", rounds)
 		}
 	})
+}
+
+// In the other catalog of this test, a.gone is dropped after its listing, and b can't have children.
+func TestNamespacesBelowToleratesFailuresOnlyBelowTheTop(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch parent := r.URL.Query().Get("parent"); {
+		case r.URL.Path == "/v1/config":
+			fmt.Fprint(w, `{}`)
+		case parent == "":
+			fmt.Fprint(w, `{"namespaces":[["a"],["b"]]}`)
+		case parent == "a":
+			fmt.Fprint(w, `{"namespaces":[["a","gone"]]}`)
+		case parent == "b":
+			http.Error(w, `{"error":{"code":400,"type":"IllegalArgumentException"}}`, http.StatusBadRequest)
+		default:
+			http.Error(w, `{"error":{"code":404,"type":"NoSuchNamespaceException"}}`, http.StatusNotFound)
+		}
+	}))
+	t.Cleanup(server.Close)
+	c, err := client.New(client.Options{Addresses: []string{server.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	got, err := cli.NamespacesBelow(t.Context(), c, nil)
+	if diff := cmp.Diff([]client.Name{{"a"}, {"a", "gone"}, {"b"}}, got); err != nil || diff != "" {
+		t.Errorf("%v (-want +got)\n%s", err, diff)
+	}
+	if _, err := cli.NamespacesBelow(t.Context(), c, client.Name{"a", "gone"}); !client.IsNotFound(err) {
+		t.Errorf("below a missing namespace: %v", err)
+	}
 }
 
 func TestReadEachContinuesOneAtATimeAtARateLimit(t *testing.T) {

@@ -53,10 +53,11 @@ func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 	for _, it := range i.items {
 		listed[key(it.Kind, it.Name)] = it
 	}
-	for namespace, err := range i.Target.AllNamespaces(ctx, nil) {
-		if err != nil {
-			return nil, err
-		}
+	namespaces, err := cli.NamespacesBelow(ctx, i.Target, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, namespace := range namespaces {
 		// The map "listed" contains a namespace only if the source failed to list that namespace's contents. Its tables are then
 		// unknown, and must not count as absent.
 		if !i.covers(namespace) || listed[key(client.KindNamespace, namespace)] != nil {

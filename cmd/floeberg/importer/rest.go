@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 // restSource is another Iceberg REST catalog.
@@ -34,15 +35,14 @@ func (s restSource) namespaces(ctx context.Context, only []client.Name, warn fun
 			}
 			all = append(all, top)
 		}
-		for name, err := range s.AllNamespaces(ctx, top) {
-			if len(top) > 0 && client.IsUnsupported(err) {
-				break // the source has no nested namespaces
-			}
-			if err != nil {
-				return nil, errors.New(explain(err))
-			}
-			all = append(all, name)
+		below, err := cli.NamespacesBelow(ctx, s.Client, top)
+		if len(top) > 0 && client.IsUnsupported(err) {
+			continue // the source has no nested namespaces
 		}
+		if err != nil {
+			return nil, errors.New(explain(err))
+		}
+		all = append(all, below...)
 	}
 	return all, nil
 }

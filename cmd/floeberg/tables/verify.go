@@ -275,21 +275,21 @@ func (r verifier) verifyTogether(ctx context.Context, names []client.Name) []*Ve
 }
 
 func allTables(ctx context.Context, r *cli.Remote) ([]client.Name, error) {
-	bar := cli.NewProgress(r.Err)
-	defer bar.End()
-	var names []client.Name
-	for namespace, err := range r.AllNamespaces(ctx, nil) {
-		if err != nil {
-			return nil, err
-		}
-		tables, err := cli.AllNames(r.Entries(ctx, client.KindTable, namespace))
-		if err != nil && !client.IsNotFound(err) {
-			return nil, err
-		}
-		names = append(names, tables...)
-		bar.Show("", wording.Counted(len(names), "table")+" found", 0, 0)
+	namespaces, err := cli.NamespacesBelow(ctx, r.Client, nil)
+	if err != nil {
+		return nil, err
 	}
-	return names, nil
+	tables, err := cli.ReadEach(ctx, namespaces, func(ctx context.Context, namespace client.Name) ([]client.Name, error) {
+		names, err := cli.AllNames(r.Entries(ctx, client.KindTable, namespace))
+		if client.IsNotFound(err) { // dropped since it was listed
+			return nil, nil
+		}
+		return names, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(tables...), nil
 }
 
 func (r verifier) verify(ctx context.Context, name client.Name) (*Verification, error) {
