@@ -63,29 +63,30 @@ func (q *Appends) Handle(ctx context.Context, request []byte) ([]byte, error) {
 	ctx, end := q.opts.WhileStoreUsable(ctx, one.warehouse)
 	defer end()
 	one.abandoned = ctx.Done()
-	return proto.Marshal(q.combineBody(ctx, one, in.Body))
+	if ctx.Err() != nil {
+		return proto.Marshal(&cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED}) // the forwarding node commits it
+	}
+	var ok bool
+	one.Append, ok = parseAppend(ctx, in.Body)
+	if !ok {
+		return proto.Marshal(declined())
+	}
+	return proto.Marshal(q.combine(ctx, one))
 }
 
-// combineBody parses an append from a commit's JSON body, queues it for a batch commit, and waits for the result.
-func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.ProposalResult {
-	if ctx.Err() != nil {
-		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED} // the forwarding node commits it
-	}
+// parseAppend parses a commit's JSON body. It returns false unless the commit is a valid append.
+func parseAppend(ctx context.Context, body []byte) (*iceberg.Append, bool) {
 	var commit struct{ Requirements, Updates json.RawMessage }
 	if json.Unmarshal(body, &commit) != nil {
-		return declined()
+		return nil, false
 	}
 	reqs, err := iceberg.ParseRequirements(commit.Requirements)
 	if err != nil {
-		return declined()
+		return nil, false
 	}
 	ups, err := iceberg.ParseUpdates(ctx, commit.Updates)
 	if err != nil {
-		return declined()
+		return nil, false
 	}
-	var ok bool
-	if one.Append, ok = iceberg.NewAppend(reqs, ups); !ok {
-		return declined()
-	}
-	return q.combine(ctx, one)
+	return iceberg.NewAppend(reqs, ups)
 }
