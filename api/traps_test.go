@@ -269,7 +269,7 @@ func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 		t.Helper()
 		disk.isFull.Store(trouble)
 		log.Add(audit.Record{Event: audit.Decision})
-		await.True(t, "the audit log to notice the state of its disk", func() bool { return (len(log.Problems()) > 0) == trouble })
+		await.True(t, "the audit log to notice the state of its disk", func() bool { return (len(log.Blockers()) > 0) == trouble })
 	}
 	inForce := func() (management.PolicyVersion, int) {
 		t.Helper()

@@ -141,7 +141,7 @@ func TestNoRecordNoChange(t *testing.T) {
 	createNamespace(t, h, "a")
 	sink.setFail(true)
 	log.Add(audit.Record{Event: audit.Decision})
-	await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) > 0 })
+	await.True(t, "the failure to be noticed", func() bool { return len(log.Blockers()) > 0 })
 	index := s.Log.Index()
 	w := ask{method: "POST", path: "/v1/default/namespaces/a/tables", body: createTableBody("t")}.want(t, h, 503)
 	if w.Header().Get("Retry-After") == "" || !strings.Contains(w.Body.String(), "audit log") {
@@ -153,7 +153,7 @@ func TestNoRecordNoChange(t *testing.T) {
 	ask{method: "GET", path: "/v1/default/namespaces/a"}.want(t, h, 200)
 	ask{method: "GET", path: "/v1/default/namespaces/a", as: "auditor"}.want(t, h, 404)
 	sink.setFail(false)
-	await.True(t, "the sink to recover", func() bool { return len(log.Problems()) == 0 })
+	await.True(t, "the sink to recover", func() bool { return len(log.Blockers()) == 0 })
 	ask{method: "POST", path: "/v1/default/namespaces/a/tables", body: createTableBody("t")}.want(t, h, 200)
 	refused := find(t, log, audit.Query{Event: audit.Outcome, Action: "CreateTable"}, audit.Position{}, 10)
 	if len(refused) != 2 || refused[1].Status != 503 {

@@ -47,8 +47,8 @@ func TestChangeWaitsOnlyForTheFile(t *testing.T) {
 		if n := len(lines(t, files(t, dir)...)); n != changes+1 {
 			t.Errorf("the file has %d records", n)
 		}
-		if len(log.Problems()) != 1 || len(log.Blockers()) != 0 {
-			t.Errorf("problems %v, blockers %v", log.Problems(), log.Blockers())
+		if len(problems(log)) != 1 || len(log.Blockers()) != 0 {
+			t.Errorf("problems %v, blockers %v", problems(log), log.Blockers())
 		}
 		collector.setFail(false)
 		await.True(t, "the queued records", func() bool { return log.Status()[0].Waiting == 0 })

@@ -246,7 +246,7 @@ func TestAFullDisk(t *testing.T) {
 	defer out.Close()
 	log := open(t, audit.Options{Sinks: []audit.Sink{audit.NewStream("stdout", out)}, OnFailure: audit.Refuse})
 	await.True(t, "the failure to be noticed", func() bool {
-		return log.AddBefore(t.Context(), audit.Record{Event: audit.Decision}) != nil && len(log.Problems()) == 1
+		return log.AddBefore(t.Context(), audit.Record{Event: audit.Decision}) != nil && len(problems(log)) == 1
 	})
 }
 

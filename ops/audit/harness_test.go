@@ -196,3 +196,13 @@ func find(t testing.TB, log *audit.Log, q audit.Query, after audit.Position, mos
 	}
 	return found.Records
 }
+
+// problems returns an error for each sink that does not work.
+func problems(log *audit.Log) (all []error) {
+	for _, s := range log.Status() {
+		if s.Problem != nil {
+			all = append(all, s.Problem)
+		}
+	}
+	return all
+}

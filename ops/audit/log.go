@@ -274,9 +274,6 @@ func (l *Log) Reopen() {
 	}
 }
 
-// Problems returns an error for each sink that does not work.
-func (l *Log) Problems() []error { return l.problemsOf(l.writers) }
-
 // Blockers returns an error for each required sink that does not work. The log refuses changes while there is one.
 func (l *Log) Blockers() []error { return l.problemsOf(l.required) }
 

@@ -116,7 +116,7 @@ func TestRefuse(t *testing.T) {
 		}
 		sink.setFail(true)
 		log.Add(audit.Record{Event: audit.Decision, Decision: audit.Deny})
-		await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
+		await.True(t, "the failure to be noticed", func() bool { return len(problems(log)) == 1 })
 		if err := log.AddBefore(t.Context(), change); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errTrial) {
 			t.Fatalf("got %v", err)
 		}
@@ -124,7 +124,7 @@ func TestRefuse(t *testing.T) {
 			t.Errorf("%d were counted as refused", refused.Load())
 		}
 		sink.setFail(false)
-		await.True(t, "the sink to be well again", func() bool { return len(log.Problems()) == 0 })
+		await.True(t, "the sink to be well again", func() bool { return len(problems(log)) == 0 })
 		if err := log.AddBefore(t.Context(), change); err != nil {
 			t.Fatal(err)
 		}
@@ -160,11 +160,11 @@ func TestASinkThatHangs(t *testing.T) {
 				if lost.Load() == 0 {
 					t.Error("nothing was lost, or not counted")
 				}
-				await.True(t, "the hanging write to be noticed", func() bool { return len(log.Problems()) == 1 })
+				await.True(t, "the hanging write to be noticed", func() bool { return len(problems(log)) == 1 })
 				close(sink.hold)
 				await.True(t, "the sink to be well again", func() bool {
 					s := log.Status()
-					return len(log.Problems()) == 0 && s[0].Waiting+s[1].Waiting == 0
+					return len(problems(log)) == 0 && s[0].Waiting+s[1].Waiting == 0
 				})
 				log.Add(audit.Record{Event: audit.Outcome})
 				await.True(t, "the record of what was lost", func() bool {

@@ -312,7 +312,7 @@ func TestSyslogThatComesLate(t *testing.T) {
 	t.Parallel()
 	address := filepath.Join(t.TempDir(), "log")
 	log := open(t, audit.Options{Sinks: []audit.Sink{syslog(t, "syslog+unix://"+address)}, OnFailure: audit.Refuse})
-	await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
+	await.True(t, "the failure to be noticed", func() bool { return len(problems(log)) == 1 })
 	if err := log.AddBefore(t.Context(), audit.Record{Event: audit.Decision}); err == nil {
 		t.Error("a change is let through")
 	}
@@ -321,7 +321,7 @@ func TestSyslogThatComesLate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer collector.Close()
-	await.True(t, "the sink to be well", func() bool { return len(log.Problems()) == 0 })
+	await.True(t, "the sink to be well", func() bool { return len(problems(log)) == 0 })
 	buf := make([]byte, 64<<10)
 	var messages []string
 	for range 2 {
