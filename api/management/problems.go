@@ -7,6 +7,12 @@ const (
 	SeverityCritical = "critical"
 )
 
+// The codes of a HealthProblem that the CLI treats specially.
+const (
+	ProblemStoreFails      = "store-fails"
+	ProblemUpgradeRequired = "upgrade-required"
+)
+
 // HealthProblem is a problem in the status of a cluster.
 type HealthProblem struct {
 	Code      string `json:"code" doc:"The stable name of this kind of problem, such as no-backups."`

@@ -76,7 +76,7 @@ a degraded voter, don't change it.`,
 			if status.Successor != "" {
 				return errors.New("this cluster has a successor, and accepts no changes")
 			}
-			if slices.ContainsFunc(status.Problems, func(p management.HealthProblem) bool { return p.Code == "upgrade-required" }) {
+			if slices.ContainsFunc(status.Problems, func(p management.HealthProblem) bool { return p.Code == management.ProblemUpgradeRequired }) {
 				return errors.New("this cluster accepts no changes until its upgrade is final")
 			}
 			return checkMembers(status.Members)

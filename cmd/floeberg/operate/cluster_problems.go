@@ -59,7 +59,7 @@ func groupProblems(problems []management.HealthProblem) []*problemGroup {
 	var groups []*problemGroup
 	byWarehouse := make(map[string]*problemGroup)
 	for _, p := range problems {
-		mergeable := p.Code == "store-fails"
+		mergeable := p.Code == management.ProblemStoreFails
 		if mergeable && byWarehouse[p.Warehouse] != nil {
 			group := byWarehouse[p.Warehouse]
 			group.nodes = append(group.nodes, p.Node)
