@@ -37,8 +37,8 @@ type Setting struct {
 	Origin      Origin
 	// Namespace is the path of the namespace that sets the value. It is set only if Origin is FromNamespace.
 	Namespace []string
-	// Ignored is the path of a nearer namespace whose value for the property is ignored, or nil. That namespace does not list the
-	// property in Inherited. The value has no effect until a user sets it again.
+	// Ignored is the path of an inner namespace that also sets the property, but without listing it in Inherited. That namespace's
+	// value has no effect until a user sets it again. Ignored is nil if there is no such namespace.
 	Ignored []string
 	// Exemption says why the value has no effect on a table. Get leaves it empty.
 	Exemption string

@@ -30,8 +30,8 @@ func readAhead[T any](ctx context.Context, l *live, items []T, read func(context
 	}
 }
 
-// readSectionsAhead sends the requests whose number grows with the sections of namespaces and tables. It reads only what the plan
-// needs, because the caller may lack the permission for anything else.
+// readSectionsAhead fills the cache for the sections of namespaces and tables, with several requests at once. It reads only what the
+// plan needs, because the caller may lack the permission for anything else.
 func (p *plan) readSectionsAhead(ctx context.Context) {
 	var sections []*section
 	for _, s := range p.sections {
