@@ -109,7 +109,8 @@ func (s *Bucket) Put(ctx context.Context, location string, pieces ...[]byte) err
 	size := int64(len(body))
 	reached := false // whether a request may have reached the store
 	err := s.runner.Retry(ctx, func(n int) error {
-		_, err := RunAttempt(ctx, s, size, func(ctx context.Context, _ *Budget) (nothing, error) {
+		_, err := RunAttempt(ctx, s, size, func(ctx context.Context, b *Budget) (nothing, error) {
+			b.Extend(size)
 			return nothing{}, s.Dialect.Create(ctx, location, body)
 		})
 		reached = reached || !neverSent(err)

@@ -140,7 +140,8 @@ func (u *bucketUpload) send(ctx context.Context) error {
 		defer close(s.done)
 		defer cancel()
 		s.err = uploadFailure(u.store.runner.Retry(ctx, func(n int) (err error) {
-			s.tag, err = RunAttempt(ctx, u.store, int64(len(part.Body)), func(ctx context.Context, _ *Budget) (string, error) {
+			s.tag, err = RunAttempt(ctx, u.store, int64(len(part.Body)), func(ctx context.Context, b *Budget) (string, error) {
+				b.Extend(int64(len(part.Body)))
 				return u.transfer.Send(ctx, part, n > 1)
 			})
 			return err

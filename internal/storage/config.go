@@ -45,6 +45,10 @@ type Config struct {
 	// Timeouts limit the duration of calls.
 	Timeouts Timeouts `json:"Timeouts"`
 
+	// Patient is for background work with many calls at once, which must not fail only because they delay each other. The calls share
+	// Timeouts.Throughput, and they wait for a slot while others run. Timeouts.Total starts anew whenever another call has succeeded.
+	Patient bool `json:"-"`
+
 	// MaxConcurrent is how many calls may run in one store at a time. Abandoned calls count until they return, so a dead store can
 	// block at most this many goroutines. Default 64.
 	MaxConcurrent int `json:"MaxConcurrent"`
@@ -75,7 +79,7 @@ type Config struct {
 }
 
 // Timeouts limit the duration of a call. A call takes at most Total, plus one Attempt, plus the time to transfer its bytes at
-// Throughput. The caller's context may end the call earlier.
+// Throughput, unless Config.Patient is set. The caller's context may end the call earlier.
 type Timeouts struct {
 	// Attempt is how long one attempt waits for the store's response. It excludes the time to transfer the object. Default 5 s: a
 	// healthy store responds in milliseconds.

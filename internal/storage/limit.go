@@ -47,22 +47,21 @@ func (g *limiter) acquire(ctx context.Context, timeout time.Duration) error {
 	case <-ctx.Done():
 		return &Failure{Kind: ErrUnavailable, Cause: context.Cause(ctx)}
 	case <-timer.C:
-		return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("all %d slots stayed busy for %s", cap(g.slots), timeout)}
+		return &Failure{Kind: ErrUnavailable, Cause: noSlotError{cap(g.slots), timeout}}
 	}
 }
 
-func (g *limiter) release() { <-g.slots }
-
-// Budget is the time left for one attempt.
-type Budget struct {
-	timer      *time.Timer
-	base       time.Duration
-	throughput int64
-	overload   atomic.Int64           // the pause that an overloaded store asks for, in nanoseconds
-	address    atomic.Pointer[string] // of the connection; nil if there is none
+// noSlotError says that a call has waited in vain for a slot.
+type noSlotError struct {
+	slots  int
+	waited time.Duration
 }
 
-type budgetKey struct{} // of the budget in an attempt's context
+func (e noSlotError) Error() string {
+	return fmt.Sprintf("all %d slots stayed busy for %s", e.slots, e.waited)
+}
+
+func (g *limiter) release() { <-g.slots }
 
 // overloadObserver detects responses that say that the store is overloaded, and records that in the attempt's Budget. It wraps the
 // HTTP transport of every dialect, because the S3 client library hides the Retry-After header.
@@ -84,19 +83,6 @@ func (o overloadObserver) CloseIdleConnections() {
 	(&http.Client{Transport: o.RoundTripper}).CloseIdleConnections()
 }
 
-// Extend restarts the attempt's timeout, and adds time to transfer the given number of bytes. An attempt calls Extend when the
-// store has responded and the size is known.
-func (b *Budget) Extend(bytes int64) {
-	b.timer.Reset(b.base + transferTime(bytes, b.throughput))
-}
-
-func transferTime(bytes, throughput int64) time.Duration {
-	if bytes <= 0 {
-		return 0
-	}
-	return time.Duration(float64(bytes) / float64(throughput) * float64(time.Second))
-}
-
 // slowAfter is the age at which an attempt is reported to Config.AttemptSlow.
 const slowAfter = 250 * time.Millisecond
 
@@ -107,13 +93,29 @@ type Runner struct {
 	logger        *slog.Logger
 	attemptFailed func() // may be nil
 	attemptSlow   func() // may be nil
+	patient       bool
+	// running counts the attempts that have a slot and are not abandoned. succeeded counts those that have ended without an error.
+	running, succeeded atomic.Int64
 }
 
 // NewRunner returns a runner with the limits of cfg.
 func NewRunner(cfg Config) *Runner {
 	return &Runner{
 		limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger,
-		attemptFailed: cfg.AttemptFailed, attemptSlow: cfg.AttemptSlow,
+		attemptFailed: cfg.AttemptFailed, attemptSlow: cfg.AttemptSlow, patient: cfg.Patient,
+	}
+}
+
+// acquire waits for a slot. A patient runner gives up only if abandoned attempts hold all slots, because all other attempts end in time.
+func (l *Runner) acquire(ctx context.Context) error {
+	for {
+		wasRunning := l.running.Load() > 0
+		err := l.limiter.acquire(ctx, l.timeouts.Attempt)
+		_, timedOut := errors.AsType[noSlotError](err)
+		isStuck := !wasRunning && l.running.Load() == 0
+		if !l.patient || !timedOut || isStuck {
+			return err
+		}
 	}
 }
 
@@ -126,14 +128,14 @@ func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context
 	if l.attemptSlow != nil {
 		defer time.AfterFunc(slowAfter, l.attemptSlow).Stop()
 	}
-	if err := l.limiter.acquire(ctx, l.timeouts.Attempt); err != nil {
+	if err := l.acquire(ctx); err != nil {
 		return zero, &Failure{Kind: err, Cause: errNotStarted}
 	}
+	l.running.Add(1)
+	defer l.running.Add(-1)
 	ctx, cancel := context.WithCancelCause(ctx)
-	limit := l.timeouts.Attempt + transferTime(size, l.timeouts.Throughput)
 	late := fmt.Errorf("no response in time: %w", context.DeadlineExceeded)
-	b := &Budget{base: l.timeouts.Attempt, throughput: l.timeouts.Throughput}
-	b.timer = time.AfterFunc(limit, func() { cancel(late) })
+	b := newBudget(l, size, func() { cancel(late) })
 	ctx = context.WithValue(ctx, budgetKey{}, b)
 	defer func() {
 		if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
@@ -154,7 +156,10 @@ func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context
 			defer background.Recover(l.logger, nil)
 			value, err = attempt(ctx, b)
 		}()
-		b.timer.Stop()
+		b.stop()
+		if err == nil {
+			l.succeeded.Add(1)
+		}
 		if err != nil && ctx.Err() != nil {
 			// Libraries report a canceled context in their own ways, so replace their error.
 			err = timeoutError(ctx, late)

@@ -15,10 +15,11 @@ import (
 //
 // The pause between two attempts is random, up to a limit that doubles each time. Without the randomness, all callers would retry
 // at the same time when a store recovers. If the store is overloaded, Retry waits as long as the store requests, and retries until
-// Timeouts.Total regardless of the number of attempts.
+// Timeouts.Total regardless of the number of attempts. A patient runner starts Timeouts.Total anew whenever another call has succeeded.
 func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	t, begun := l.timeouts, time.Now()
 	bounds := backoff.Pauses{First: t.BackoffBase, Longest: t.BackoffMax}
+	succeeded, failures := l.succeeded.Load(), 0
 	for n := 1; ; n++ {
 		err := attempt(n)
 		var f *Failure
@@ -26,8 +27,14 @@ func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 		if Retryable(err) && !overloaded && l.attemptFailed != nil {
 			l.attemptFailed()
 		}
+		if !overloaded {
+			failures++
+		}
+		if now := l.succeeded.Load(); l.patient && now != succeeded {
+			succeeded, begun = now, time.Now()
+		}
 		left := t.Total - time.Since(begun)
-		if err == nil || !Retryable(err) || n >= t.Attempts && !overloaded || left <= 0 {
+		if err == nil || !Retryable(err) || failures >= t.Attempts || left <= 0 {
 			return err
 		}
 		pause := rand.N(bounds.Next() + 1)

@@ -78,6 +78,7 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	}
 	config := begun.Order.Storage
 	config.NoLinks = true // A symbolic link could bypass ownStore and expose another table's rows.
+	config.Patient = true
 	opened, err := provider.Open(begun.Order.Root, config)
 	if err != nil {
 		return err
