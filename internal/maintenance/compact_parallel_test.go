@@ -83,6 +83,29 @@ func TestStoppedParallelCompactionLeavesOnlyCommittedFiles(t *testing.T) {
 	})
 }
 
+func TestRefusedCleanupDoesNotHideAGroupsFailure(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		l, refused := &lake{site: s, location: s.create("t", nil)}, false
+		s.start(&node{name: "a", work: func(ctx context.Context, node worker.Node) error {
+			return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+				if c.Op != worker.OpDelete {
+					return node(ctx, c)
+				}
+				refused = true
+				return &worker.Reply{Refused: "not now"}, nil
+			})
+		}})
+		files := l.dataFiles(0, 1, 2, 3, 4, 5)
+		l.add(files...)
+		l.set("write.data.path", files[0].Path+"/below") // No file can be written there.
+		l.expect(worker.Compact, "compact failed", "upload")
+		if !refused {
+			t.Error("the worker did not try to delete its new file")
+		}
+	})
+}
+
 // pad enlarges a Parquet file by a hole in front of its footer.
 func (l *lake) pad(r *manifest.Record, bytes int64) {
 	l.t.Helper()

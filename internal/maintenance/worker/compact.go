@@ -124,7 +124,8 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 	for i, g := range groups {
 		c, err := pool.next(rewriting) // The result may belong to another group than g, but has the same KeepsFiles.
 		if err != nil && !errors.Is(err, rewrite.ErrRefused) {
-			return cmp.Or(w.replace(ctx, done, made), err)
+			cancel() // The other groups would only compete with this commit for the store.
+			return causeOf(err, w.replace(ctx, done, made))
 		}
 		if mostSevere = rewrite.MostSevere(mostSevere, err); c != nil {
 			done, bytes = append(done, c), bytes+c.Group.Before.Bytes
@@ -139,6 +140,15 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 		mostSevere, done, bytes = rewrite.MostSevere(mostSevere, err), nil, 0
 	}
 	return mostSevere
+}
+
+// causeOf returns the error to report if a group has ended with first, and the step that followed with next, which may be nil. A store that
+// has failed the group usually fails that step too, and its error must not hide the cause.
+func causeOf(first, next error) error {
+	if isSkipError(first) {
+		return cmp.Or(next, first)
+	}
+	return first
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.

@@ -61,7 +61,7 @@ func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 			return a.made, a.earlier
 		}
 		if err := p.worker.discard(ctx, a.uploaded); err != nil {
-			return nil, err
+			return nil, causeOf(a.err, err)
 		}
 		mostSevere := rewrite.MostSevere(a.earlier, a.err)
 		g, more := a.group.Without(a.err)
