@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"runtime/debug"
 	"strconv"
 	"strings"
 )
@@ -128,9 +129,16 @@ func (u *bucketUpload) Finish(ctx context.Context) error {
 	}))
 }
 
-// send begins to send the held part, as soon as the store allows another one. It returns the error of an earlier part.
+// partsInBackground returns how many parts may be on their way while the caller produces the next one. It is 0 in a small process.
+func (u *bucketUpload) partsInBackground() int {
+	const memoryShare = 32 // of the process's limit, for these parts
+	return int(min(int64(u.store.Dialect.PartsAtOnce()), debug.SetMemoryLimit(-1)/memoryShare/int64(u.PartBytes())))
+}
+
+// send begins to send the held part, as soon as the store and the memory allow another one. It may return the error of an earlier part.
 func (u *bucketUpload) send(ctx context.Context) error {
-	if err := u.awaitParts(u.store.Dialect.PartsAtOnce() - 1); err != nil {
+	background := u.partsInBackground()
+	if err := u.awaitParts(max(background-1, 0)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -147,7 +155,7 @@ func (u *bucketUpload) send(ctx context.Context) error {
 			return err
 		}))
 	}()
-	return nil
+	return u.awaitParts(background)
 }
 
 // awaitParts waits until at most left parts are on their way. If a part has failed, it waits for all of them, because a part that arrives

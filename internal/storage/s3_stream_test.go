@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -73,6 +74,20 @@ func TestUploadSendsTwoPartsAtOnce(t *testing.T) {
 	}
 	if got, _ := f.object("x"); got != string(body) {
 		t.Errorf("the object has %d bytes, or its parts in another order", len(got))
+	}
+}
+
+// A process with little memory sends the first part before it reads the third, so it stops at once if that part is refused.
+func TestUploadInASmallProcessHoldsTwoParts(t *testing.T) {
+	// Not parallel: it sets the process's memory limit.
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(96 << 20))
+	f := newFakeS3(t, func(_ *fakeS3, _ int, w http.ResponseWriter, r *http.Request) bool {
+		return step(r) == "part 1" && refuse(w, http.StatusForbidden, "AccessDenied")
+	})
+	source := bytes.NewReader(make([]byte, 11<<20))
+	_, err := open(t, bucketRoot, f.config()).Upload(t.Context(), place, source)
+	if !errors.Is(err, storage.ErrDenied) || source.Len() != 1<<20 {
+		t.Errorf("Upload: %v, with %d bytes unread; want ErrDenied, with the third part unread", err, source.Len())
 	}
 }
 

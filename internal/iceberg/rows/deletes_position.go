@@ -100,7 +100,7 @@ func newPositionDeletes(ctx context.Context, store Store, inputs []Input) *posit
 		blob, err := fetchDeletionVector(ctx, store, f, inputs[d.reads[i].input].Task.File.Path)
 		return &source{whole: blob}, err
 	}
-	d.ahead = pipeline.NewReadAhead(ctx, len(d.reads), deletesAheadBytes, size, read)
+	d.ahead = pipeline.NewReadAhead(ctx, len(d.reads), aheadLimit(deletesAheadBytes), size, read)
 	d.ahead.Advance()
 	return d
 }

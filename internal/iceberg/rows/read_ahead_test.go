@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"testing"
@@ -180,6 +181,16 @@ func TestLargeFileIsReadAhead(t *testing.T) {
 			f.expect(data)
 			f.expectCost(t, tc.want, f.rewriteJob())
 		})
+	}
+}
+
+func TestSmallWorkerReadsLessAhead(t *testing.T) {
+	// Not parallel: it sets the process's memory limit.
+	f, _ := newWide(t, 10, 180, 5000, parquet.MaxRowsPerRowGroup(4))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(192 << 20))
+	s := &distantStore{store: f.store}
+	if err := s.run(t, 1000, f.rewriteJob()); err != nil || s.cost.mibAtOnce > 4 {
+		t.Errorf("got %+v and the error %v, want at most 4 MiB at once", s.cost, err)
 	}
 }
 

@@ -75,7 +75,7 @@ func newPartReader(ctx context.Context, f *file, leaves []leafStream) *partReade
 	read := func(ctx context.Context, i int) ([]byte, error) {
 		return f.source.store.ReadRange(ctx, f.source.path, parts[i].offset, int(size(i)))
 	}
-	r.ahead = pipeline.NewReadAhead(ctx, len(parts), int64(min(partsAhead*len(leaves), maxPartsAhead))*partBytes, size, read)
+	r.ahead = pipeline.NewReadAhead(ctx, len(parts), min(int64(partsAhead*len(leaves))*partBytes, aheadLimit(maxPartsAhead*partBytes)), size, read)
 	return r
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"runtime/debug"
 
 	"github.com/floeberg/floeberg/internal/base/pipeline"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
@@ -17,6 +18,12 @@ const (
 	// prefetchBytes limits the data files, or the files of equality deletes, that are read ahead.
 	prefetchBytes = 4 * wholeFileBytes
 )
+
+// aheadLimit scales a limit for reading ahead down if the process has less memory than a worker has by default.
+func aheadLimit(bytes int64) int64 {
+	const defaultMemory = 768 << 20 // Go's limit in a worker of 1,024 MB
+	return bytes * min(debug.SetMemoryLimit(-1), defaultMemory) / defaultMemory
+}
 
 // source is the bytes of a file in the store.
 type source struct {
@@ -123,7 +130,7 @@ func prefetch(ctx context.Context, store Store, count int, file func(i int) *sca
 		return newSource(ctx, store, file(i).Path, file(i).Size)
 	}
 	return func(yield func(int, func() (*source, error)) bool) {
-		ahead := pipeline.NewReadAhead(ctx, count, prefetchBytes, size, read)
+		ahead := pipeline.NewReadAhead(ctx, count, aheadLimit(prefetchBytes), size, read)
 		defer ahead.Stop()
 		for i := range count {
 			if !yield(i, func() (*source, error) { return ahead.Get(i) }) {
