@@ -10,6 +10,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
+
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -119,18 +122,36 @@ func (l *lake) pad(r *manifest.Record, bytes int64) {
 	r.Size += bytes
 }
 
+// inflate makes the footer of a Parquet file say that its pages are large once they are decompressed.
+func (l *lake) inflate(r *manifest.Record) {
+	l.t.Helper()
+	body, err := os.ReadFile(path(r.Path))
+	l.check(err)
+	begin := len(body) - 8 - int(binary.LittleEndian.Uint32(body[len(body)-8:]))
+	var footer format.FileMetaData
+	l.check(thrift.Unmarshal(&thrift.CompactProtocol{}, body[begin:len(body)-8], &footer))
+	footer.RowGroups[0].Columns[0].MetaData.TotalUncompressedSize = 50 << 20
+	encoded, err := thrift.Marshal(&thrift.CompactProtocol{}, &footer)
+	l.check(err)
+	body = slices.Concat(body[:begin], encoded, binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), []byte("PAR1"))
+	l.check(os.WriteFile(path(r.Path), body, 0o644))
+	r.Size = int64(len(body))
+}
+
 func TestSmallPartitionsShareAPlace(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		cpus, fileMiB int64
 		bloomFilter   bool
 		variant       bool
+		compressed    bool
 		atOnce        int
 	}{
 		"small":             {cpus: 1, atOnce: 8},
 		"small, four CPUs":  {cpus: 4, atOnce: 8},
 		"Bloom filter":      {cpus: 1, bloomFilter: true, atOnce: 2},
 		"variant":           {cpus: 1, variant: true, atOnce: 1},
+		"well compressed":   {cpus: 1, compressed: true, atOnce: 1},
 		"medium":            {cpus: 1, fileMiB: 2, atOnce: 3},
 		"large":             {cpus: 1, fileMiB: 10, atOnce: 1},
 		"large, three CPUs": {cpus: 3, fileMiB: 10, atOnce: 3},
@@ -145,6 +166,9 @@ func TestSmallPartitionsShareAPlace(t *testing.T) {
 				l.addPartitions(func(_ byte, files []*manifest.Record) {
 					for _, f := range files {
 						l.pad(f, tc.fileMiB<<20)
+						if tc.compressed {
+							l.inflate(f)
+						}
 					}
 				})
 				if tc.variant {

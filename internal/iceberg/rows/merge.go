@@ -29,6 +29,11 @@ func (m *merger) copyFile(ctx context.Context, index int, in *Input, fetch func(
 	if err != nil {
 		return err
 	}
+	if in.Admit != nil {
+		if err := in.Admit(ctx, f.decompressedBytes()); err != nil {
+			return err
+		}
+	}
 	positions, err := m.positions.take(ctx, index)
 	if err != nil {
 		return err
@@ -109,4 +114,15 @@ func (m *merger) inheritRowLineage(v *vector, c *column, in *Input, first int64)
 		next += step
 	}
 	v.values, *filled = *filled, v.values
+}
+
+// decompressedBytes returns the size of all pages by the footer. It is a float, because a footer may have any numbers.
+func (f *file) decompressedBytes() (bytes float64) {
+	for g := range f.footer.RowGroups {
+		chunks := f.footer.RowGroups[g].Columns
+		for c := range chunks {
+			bytes += float64(max(chunks[c].MetaData.TotalUncompressedSize, 0))
+		}
+	}
+	return bytes
 }

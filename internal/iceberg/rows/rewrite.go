@@ -27,6 +27,8 @@ type Input struct {
 	MovesDeletes bool
 	// SequenceNumber is the data sequence number of the file.
 	SequenceNumber int64
+	// Admit, if set, is called before Rewrite decodes the file, with the size of its decompressed pages. It may wait for memory.
+	Admit func(ctx context.Context, bytes float64) error
 }
 
 // Output is a new data file.

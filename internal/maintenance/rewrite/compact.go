@@ -29,6 +29,8 @@ type Group struct {
 	Deletes []scan.File
 	// Before is the number and total size of the input files.
 	Before Count
+	// Admit becomes rows.Input.Admit of each input. It may be nil.
+	Admit func(ctx context.Context, bytes float64) error
 
 	// deleteTargets is the plan's cache of the position delete files. If it is nil, Replace reads those files again.
 	deleteTargets *deleteTargets
@@ -140,7 +142,7 @@ func (g *Group) rowInputs() (inputs []rows.Input) {
 		for _, d := range in.Deletes {
 			task.Deletes = append(task.Deletes, &g.Deletes[d])
 		}
-		inputs = append(inputs, rows.Input{Task: task, SequenceNumber: in.SequenceNumber, Matched: in.Matched, MovesDeletes: in.movesDeletes})
+		inputs = append(inputs, rows.Input{Task: task, SequenceNumber: in.SequenceNumber, Matched: in.Matched, MovesDeletes: in.movesDeletes, Admit: g.Admit})
 	}
 	return inputs
 }

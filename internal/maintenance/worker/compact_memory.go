@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -65,4 +66,35 @@ func (m groupMemory) of(g *rewrite.Group) int64 {
 		bytes += fileCopies * float64(g.Deletes[i].Size)
 	}
 	return int64(min(max(bytes, writerBytes), float64(m.place)))
+}
+
+// admission checks the estimate for one attempt against the footers of its files, because the manifests don't show how well the data is
+// compressed. Only one attempt for each place may outgrow its estimate. The others wait before they decode the file that would do so.
+type admission struct {
+	oversized   chan struct{}
+	reserved    int64
+	bytes       float64 // decompressed, of the files so far
+	isOversized bool
+}
+
+func (a *admission) admit(ctx context.Context, bytes float64) error {
+	const copies = 2 // as read, and as written
+	a.bytes += bytes
+	if a.isOversized || copies*a.bytes <= float64(a.reserved) {
+		return nil
+	}
+	select {
+	case a.oversized <- struct{}{}:
+		a.isOversized = true
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// end lets a waiting attempt go on.
+func (a *admission) end() {
+	if a.isOversized {
+		<-a.oversized
+	}
 }

@@ -21,6 +21,8 @@ type compactPool struct {
 	memory groupMemory
 	// capacity is the memory of all places, and reserved that of the running attempts.
 	capacity, reserved int64
+	// oversized has an element for each attempt that has outgrown its reserved memory. Its capacity is the number of places.
+	oversized chan struct{}
 
 	started, running int
 	// ended receives finished attempts. Its capacity is the number of attempts that may run at once.
@@ -42,7 +44,7 @@ func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compa
 	memory := newGroupMemory(t, places)
 	return &compactPool{
 		worker: w, table: t, groups: groups, memory: memory, capacity: int64(places) * memory.place,
-		ended: make(chan groupAttempt, max(places, groupsAtOnce)),
+		oversized: make(chan struct{}, places), ended: make(chan groupAttempt, max(places, groupsAtOnce)),
 	}
 }
 
@@ -94,8 +96,11 @@ func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error)
 	p.running, p.reserved = p.running+1, p.reserved+reserved
 	// The group gets the same share of the space for sorting as of the pool's memory.
 	shares := min(int((p.capacity+reserved-1)/reserved), len(p.groups))
+	admission := &admission{oversized: p.oversized, reserved: reserved}
+	g.Admit = admission.admit
 	go func() {
 		made, err := rewrite.Compact(ctx, inputStore{&store}, p.table, g, dataFolder(p.table), shares)
+		admission.end()
 		p.ended <- groupAttempt{group: g, made: made, uploaded: store.uploaded, reserved: reserved, err: err, earlier: earlier}
 	}()
 }
