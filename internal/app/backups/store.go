@@ -211,6 +211,7 @@ func open(url string, config storage.Config) (store storage.Store, root string, 
 		return nil, "", err
 	}
 	config.Private = true
+	config.Patient = true // A restore reads many segments ahead, maybe over a narrow link.
 	store, err = provider.Open(root, config)
 	return store, root, err
 }
