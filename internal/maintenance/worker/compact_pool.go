@@ -2,6 +2,8 @@ package worker
 
 import (
 	"context"
+	"io"
+	"sync"
 
 	"github.com/floeberg/floeberg/internal/base/wording"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -37,6 +39,27 @@ type groupAttempt struct {
 	reserved int64
 	// err is the error of this attempt. The field earlier is the most severe error of the group's previous attempts.
 	err, earlier error
+}
+
+// attemptStore records the uploads of one attempt, so that they can be deleted if it fails.
+type attemptStore struct {
+	inputStore
+
+	mu sync.Mutex
+	// uploaded may be read once all uploads have returned.
+	uploaded []string
+}
+
+// Upload is safe for concurrent use.
+func (s *attemptStore) Upload(ctx context.Context, location string, body io.Reader) (int64, error) {
+	path, err := confine(s.folders, location)
+	if err != nil {
+		return 0, err
+	}
+	s.mu.Lock()
+	s.uploaded = append(s.uploaded, path)
+	s.mu.Unlock()
+	return s.inputStore.Upload(ctx, path, body)
 }
 
 func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compactPool {
@@ -88,10 +111,8 @@ func (p *compactPool) canStart() bool {
 }
 
 func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error) {
-	// Give this attempt its own copy of the store. The copy records only this attempt's uploads, and is not affected when the worker reloads the
-	// table.
-	store := *p.worker.store
-	store.uploaded = nil
+	own := *p.worker.store // The copy is not affected when the worker reloads the table.
+	store := &attemptStore{inputStore: inputStore{&own}}
 	reserved := p.memory.of(&g)
 	p.running, p.reserved = p.running+1, p.reserved+reserved
 	// The group gets the same share of the space for sorting as of the pool's memory.
@@ -99,7 +120,7 @@ func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error)
 	admission := &admission{oversized: p.oversized, reserved: reserved}
 	g.Admit = admission.admit
 	go func() {
-		made, err := rewrite.Compact(ctx, inputStore{&store}, p.table, g, dataFolder(p.table), shares)
+		made, err := rewrite.Compact(ctx, store, p.table, g, dataFolder(p.table), shares)
 		admission.end()
 		p.ended <- groupAttempt{group: g, made: made, uploaded: store.uploaded, reserved: reserved, err: err, earlier: earlier}
 	}()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -78,12 +79,11 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	}
 	config := begun.Order.Storage
 	config.NoLinks = true // A symbolic link could bypass ownStore and expose another table's rows.
-	config.Patient = true
-	opened, err := provider.Open(begun.Order.Root, config)
+	config.Patient, config.MaxQueued = true, math.MaxInt // The worker's memory already limits the reads ahead.
+	store, err := provider.Open(begun.Order.Root, config)
 	if err != nil {
 		return err
 	}
-	store := newQueuedStore(opened)
 	if begun.Order.Measure && len(begun.Order.Parts) == 0 {
 		return errors.Join(measureInLanes(ctx, begun.Order, node, store), store.Close())
 	}

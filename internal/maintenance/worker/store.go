@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"io"
-	"sync"
 
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -17,12 +16,7 @@ type ownStore struct {
 	// folders lists the directories in which the worker may write and delete. readable also includes Table.AddedFolders, which the
 	// worker may only read.
 	folders, readable []string
-	// uploaded lists the locations that Upload has written. It may be read once all uploads have returned.
-	uploaded []string
 }
-
-// uploadedMu guards the additions to ownStore.uploaded. It is no field, because an ownStore is copied.
-var uploadedMu sync.Mutex
 
 // canonical returns the form in which locations are compared.
 func canonical(location string) (string, error) {
@@ -72,14 +66,11 @@ func (s *ownStore) Put(ctx context.Context, location string, body ...[]byte) err
 	return s.store.Put(ctx, path, body...)
 }
 
-// Upload streams a file into the table's folders, and records its location. It is safe for concurrent use.
+// Upload streams a file into the table's folders.
 func (s *ownStore) Upload(ctx context.Context, location string, body io.Reader) (int64, error) {
 	path, err := confine(s.folders, location)
 	if err != nil {
 		return 0, err
 	}
-	uploadedMu.Lock()
-	s.uploaded = append(s.uploaded, path)
-	uploadedMu.Unlock()
 	return s.store.Upload(ctx, path, body)
 }
