@@ -55,6 +55,13 @@ func Serve(t testing.TB, name string, command func(port int) *exec.Cmd, health f
 // Address returns host:port, which stays the same after a restart.
 func (s *Service) Address() string { return fmt.Sprintf("127.0.0.1:%d", s.port) }
 
+// PID returns the id of the service's process. The service must be running.
+func (s *Service) PID() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.cmd.Process.Pid
+}
+
 // Stop ends the service if it is running. Its data is preserved for Restart.
 func (s *Service) Stop() {
 	s.mu.Lock()

@@ -1,5 +1,5 @@
 // Package storeproxy is a proxy in front of an object store that makes the store fail: unreachable, slow, returning
-// errors, or carrying out requests without responding.
+// errors, or carrying out requests without responding. It can also record the requests.
 package storeproxy
 
 import (
@@ -63,6 +63,8 @@ type Proxy struct {
 	met    int
 	late   sync.WaitGroup
 	over   context.Context // ends when the proxy is shut down
+
+	recorded *Requests // nil outside of Record
 }
 
 // Start runs a proxy in front of a store until the test ends.
@@ -73,7 +75,7 @@ func Start(t testing.TB, endpoint string) *Proxy {
 		t.Fatal(err)
 	}
 	over, end := context.WithCancel(context.Background())
-	p := &Proxy{target: target, transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 64}, address: port.Address(t), over: over}
+	p := &Proxy{target: target, transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 256}, address: port.Address(t), over: over}
 	p.Endpoint = "http://" + p.address
 	p.Up(t)
 	t.Cleanup(func() {
@@ -148,6 +150,7 @@ func (p *Proxy) fault(r *http.Request) Fault {
 
 // ServeHTTP implements http.Handler.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	began := time.Now()
 	// Read the whole body first, for two reasons. The proxy may forward the request after the client's connection has closed. And net/http notices a
 	// closed connection only after the body has been read.
 	body, err := io.ReadAll(r.Body)
@@ -170,7 +173,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if !wait(r.Context(), f.Delay) {
 			return
 		}
-		p.pass(w, r, body)
+		p.pass(w, r, body, began)
 	}
 }
 
@@ -188,13 +191,14 @@ func (p *Proxy) land(r *http.Request, body []byte, after time.Duration) {
 }
 
 // pass sends a request to the store, and copies the store's response to the client.
-func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, body []byte) {
+func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, body []byte, began time.Time) {
 	response, err := p.forward(r.Context(), r, body)
 	if err != nil {
 		reset(w)
 		return
 	}
 	defer response.Body.Close()
+	p.recordResponse(r, began)
 	if err := p.tokens.shorten(r, response); err != nil {
 		reset(w)
 		return
