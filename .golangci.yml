@@ -3,7 +3,7 @@ version: "2"
 
 run:
   build-tags: [
-    integration, upgrades, faults, engines, containers, release, aged, long, long_clients, long_cluster, long_console, long_dbt,
+    integration, upgrades, faults, engines, containers, release, aged, distant, long, long_clients, long_cluster, long_console, long_dbt,
     long_faults, long_grants, long_hive, long_install, long_maintenance, long_months, long_outages, long_protocol, long_random,
     long_settings, long_stores, long_streams, long_together, long_trino, long_upgrades
   ]

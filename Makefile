@@ -33,7 +33,7 @@ export CGO_ENABLED := 0
 # .golangci.yml repeats the tags.
 CI_TAGS     := integration upgrades faults engines
 LONG_PARTS  := clients cluster console dbt faults grants hive install maintenance months outages protocol random settings stores streams together trino upgrades
-TARGET_TAGS := $(CI_TAGS) containers release aged $(LONG_PARTS:%=long_%)
+TARGET_TAGS := $(CI_TAGS) containers release aged distant $(LONG_PARTS:%=long_%)
 commas       = $(shell echo $(1) | tr ' ' ,)
 ALL_TAGS     = $(call commas,$(TARGET_TAGS) long)
 # TAGGED prints the arguments for go test that run only the tests of one tag.
@@ -288,6 +288,14 @@ scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (100000
 aged: build ## Measure requests, starts and maintenance on aged catalogs of 2,000 and 20,000 tables; needs Linux
 	@test/tools/minio.sh
 	$(PROCESS_TEST) -tags aged -timeout 2h ./test/suites/aged -bench Aged -benchtime 1x $(AGED)
+
+# CASES is a regular expression, such as "columns|expiry". FLOEBERG_BIN selects another binary, such as that of a release.
+.PHONY: distant
+distant: $(if $(FLOEBERG_BIN),,build) ## Measure maintenance on a MinIO 20 ms away, TURNS (1) times, beside DuckDB; needs Linux
+	@test/tools/minio.sh
+	@python=$$(test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt); \
+	FLOEBERG_BIN=$(abspath $(or $(FLOEBERG_BIN),$(BIN))) go test -v -vet=off -tags distant -timeout 2h ./test/suites/distant \
+		-bench 'Maintenance/($(or $(CASES),.))' -benchtime $(or $(TURNS),1)x -python "$$python"
 
 # COMPARE has more arguments, such as "-operations append,table-load -rounds 6", or "-release 0.2" for an earlier release.
 BENCHSTAT := v0.0.0-20260929162123-406019bb8b68
