@@ -73,7 +73,8 @@ func (a *Archive) listWithSizes(ctx context.Context) ([]Segment, map[Segment]int
 		if err != nil {
 			return nil, nil, err
 		}
-		if s, ok := parseName(object.Location); ok {
+		s, isSegment := parseName(object.Location)
+		if _, isCopy := sizes[s]; isSegment && !isCopy { // A subdirectory may have a copy of a segment.
 			out, sizes[s] = append(out, s), object.Size
 		}
 	}

@@ -127,3 +127,14 @@ func TestErrorsOfLaterSegmentsKeepTheirPlace(t *testing.T) {
 	}
 	stopsAtFourth(archive.ErrGap)
 }
+
+func TestCopyOfASegmentInASubdirectory(t *testing.T) {
+	t.Parallel()
+	p, _ := withSegments(t, 6)
+	copied := t.TempDir()
+	if err := errors.Join(os.CopyFS(copied, os.DirFS(p.dir)), os.Rename(copied, filepath.Join(p.dir, "copy"))); err != nil {
+		t.Fatal(err)
+	}
+	got, err := p.after(t, 0, 0)
+	same(t, "beside the copies", entries(t, 1, 1, 6), got, err)
+}
