@@ -56,10 +56,10 @@ type Store struct {
 	// Place gives a restore read access to the store.
 	Place *restore.Place
 
-	opts       Options
-	store      storage.Store
-	archiver   atomic.Pointer[archive.Archiver] // nil if the log is not archived
-	requesting atomic.Bool                      // set while the archive requests a snapshot
+	opts               Options
+	store, forRestores storage.Store
+	archiver           atomic.Pointer[archive.Archiver] // nil if the log is not archived
+	requesting         atomic.Bool                      // set while the archive requests a snapshot
 	// recordedRevert is set once this process has recorded a revert.
 	recordedRevert atomic.Bool
 	lastRevert     disk.Gauge[*state.Revert]
@@ -79,7 +79,11 @@ func Start(opts Options) (_ *Store, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("backup-store: %w", err)
 	}
-	s := &Store{Place: &restore.Place{Store: store, Root: root, Keys: keys}, opts: opts, store: store}
+	forRestores, _, err := openForRestores(root, opts.Storage)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("backup-store: %w", err), store.Close())
+	}
+	s := &Store{Place: &restore.Place{Store: forRestores, Root: root, Keys: keys}, opts: opts, store: store, forRestores: forRestores}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Stop(context.Background()))
@@ -131,7 +135,7 @@ func (s *Store) Stop(ctx context.Context) error {
 	if s.Scheduler != nil {
 		errs = append(errs, s.Scheduler.Stop(ctx))
 	}
-	return errors.Join(append(errs, s.store.Close())...)
+	return errors.Join(append(errs, s.store.Close(), s.forRestores.Close())...)
 }
 
 // about returns the description of this node and its cluster that goes into each snapshot's manifest.
@@ -199,11 +203,18 @@ func OpenExisting(url string, keys *backup.Keys, config storage.Config) (*restor
 			return nil, err
 		}
 	}
-	store, root, err := open(root, config)
+	store, root, err := openForRestores(root, config)
 	if err != nil {
 		return nil, err
 	}
 	return &restore.Place{Store: store, Root: root, Keys: keys, Close: store.Close}, nil
+}
+
+// openForRestores is like open, but lets the segments that are read ahead share a narrow link. The archiver must not be that patient,
+// because its failures raise an alert.
+func openForRestores(url string, config storage.Config) (store storage.Store, root string, err error) {
+	config.Patient = true
+	return open(url, config)
 }
 
 func open(url string, config storage.Config) (store storage.Store, root string, err error) {
@@ -211,7 +222,6 @@ func open(url string, config storage.Config) (store storage.Store, root string, 
 		return nil, "", err
 	}
 	config.Private = true
-	config.Patient = true // A restore reads many segments ahead, maybe over a narrow link.
 	store, err = provider.Open(root, config)
 	return store, root, err
 }
