@@ -120,7 +120,7 @@ func (w Walker) Snapshots(ctx context.Context, snapshots []Snapshot, visit func(
 		w.Known = Known{}
 	}
 	k := &walk{Walker: w, visit: visit, open: map[Digest]*index{}, short: map[int64]int64{}}
-	err := k.readEach(ctx, k.meetSnapshots(snapshots), func(list *index, body []byte) error {
+	err := k.readEach(ctx, k.meetLists(snapshots), func(list *index, body []byte) error {
 		k.readList(list, body)
 		if list.below == nil {
 			return k.finish(list)
@@ -134,15 +134,18 @@ func (w Walker) Snapshots(ctx context.Context, snapshots []Snapshot, visit func(
 	if err != nil {
 		return err
 	}
+	// Manifests that a snapshot names directly come last, because only a list knows how many files a manifest must have.
+	for _, s := range snapshots {
+		for _, location := range s.Manifests {
+			k.meet(&k.manifests, k.fileAt(location, HeightManifest), 0, false)
+		}
+	}
 	return k.readManifests(ctx)
 }
 
-// meetSnapshots returns the manifest lists that the walk must read, and queues the manifests that snapshots name directly.
-func (w *walk) meetSnapshots(snapshots []Snapshot) (lists []*index) {
+// meetLists returns the manifest lists that the walk must read.
+func (w *walk) meetLists(snapshots []Snapshot) (lists []*index) {
 	for _, s := range snapshots {
-		for _, location := range s.Manifests {
-			w.meet(&w.manifests, w.fileAt(location, HeightManifest), 0, false)
-		}
 		if s.ManifestList == "" {
 			continue
 		}
