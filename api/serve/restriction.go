@@ -144,7 +144,7 @@ func (c *Call) TrustsClients() bool { return c.server.opts.ReadRestrictions }
 func (c *Call) restrictedReaderAdvice(set restriction.Set) string {
 	exemption := "ask an administrator to exempt you"
 	if hasRule(set) {
-		exemption = "ask an owner to exempt you with --except"
+		exemption = "ask an owner to exempt you"
 	}
 	if c.HasSharedTrino() {
 		return "Read it through Trino, or " + exemption
