@@ -88,6 +88,9 @@ func (p *Previews) read(ctx context.Context, t *catalog.Table, locations []strin
 		return nil, noPreview(fmt.Sprint(cmp.Or(err, worker.ErrDied)))
 	case preview.StoreFailed:
 		return nil, ledger.Refuse(ledger.KindUnavailable, "Cannot preview the table now: %s", preview.Problem)
+	case preview.FileMissing: // An engine would fail too.
+		return nil, ledger.Refuse(ledger.KindUnprocessable,
+			"Cannot preview the table: %s. A file is missing, so the table is damaged. An owner gets the repair from floeberg table verify", preview.Problem)
 	case preview.Problem != "":
 		return nil, noPreview(preview.Problem)
 	}

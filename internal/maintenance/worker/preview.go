@@ -31,6 +31,8 @@ type Preview struct {
 	// Problem is the reason why the preview failed, or "". StoreFailed is true if a retry may succeed.
 	Problem     string `json:"Problem"`
 	StoreFailed bool   `json:"StoreFailed"`
+	// FileMissing is true if the store lacks a file of the table.
+	FileMissing bool `json:"FileMissing"`
 }
 
 // PreviewColumn is a top-level column.
@@ -44,7 +46,7 @@ func (w *worker) sendPreview(ctx context.Context) error {
 	w.store.store = &limitedStore{Store: w.store.store}
 	preview, err := w.readPreview(ctx)
 	if err != nil {
-		preview = &Preview{Problem: err.Error(), StoreFailed: errors.Is(err, storage.ErrUnavailable)}
+		preview = &Preview{Problem: err.Error(), StoreFailed: errors.Is(err, storage.ErrUnavailable), FileMissing: errors.Is(err, storage.ErrNotFound)}
 	}
 	_, err = w.call(ctx, &Call{Op: OpPreview, Preview: preview})
 	return err
