@@ -97,9 +97,25 @@ func amountOf(files, bytes int64) string {
 	return grouped(uint64(files)) + " (" + bytesOf(new(uint64(bytes))) + ")"
 }
 
+// stepOf says what a run does now. A task that has ended keeps its last step and its last error, so its status comes first.
 func stepOf(t *management.Task) string {
-	if t.LastError != nil && t.Node == nil {
+	switch {
+	case t.Status == "cancelled":
+		return "The task was cancelled."
+	case t.Status == "done" && slices.ContainsFunc(t.Results, func(r management.MaintenanceResult) bool { return r.Outcome == "failed" }):
+		return "The task has ended, but a part has failed."
+	case t.Status == "done":
+		return "The task is done."
+	case t.LastError != nil && t.Node == nil:
 		return "Waiting for a retry after: " + *t.LastError
 	}
 	return cmp.Or(t.Step, "The task is "+t.Status+".")
+}
+
+// resultColumns returns the columns of a run's results.
+func resultColumns(t *management.Task) []string {
+	if t.DryRun {
+		return []string{"Part", "Outcome", "#Would replace or delete", "#Would write", "Details"}
+	}
+	return []string{"Part", "Outcome", "#Files before", "#Files after", "Details"}
 }

@@ -22,6 +22,7 @@ type Task struct {
 	FilesKept    uint64              `json:"files_kept" doc:"Number of files that are not deleted: those outside of the table's own directories, and those that another table may need, for which a later task follows."`
 	FilesLeft    uint64              `json:"files_left" doc:"Number of files that a purge has left in the table's directories because the table does not refer to them, as after a failed write."`
 	FinishedAt   *time.Time          `json:"finished_at"`
+	DryRun       bool                `json:"dry_run,omitempty" doc:"The task is a dry run of maintenance, which changes nothing."`
 	Step         string              `json:"step,omitempty" doc:"What a maintenance run does now, for people."`
 	Results      []MaintenanceResult `json:"results,omitempty"`
 }

@@ -24,8 +24,13 @@ func TaskOf(t *tasks.Info) management.Task {
 		Warehouse: t.Warehouse, Namespace: append([]string{}, t.Namespace...), Name: t.Name,
 		Node: OptionalText(t.Node), Failures: t.Failures, LastError: OptionalText(t.LastError), RetryAt: OptionalTime(t.RetryAt),
 		FilesDeleted: t.FilesDeleted, FilesKept: t.FilesKept, FilesLeft: t.FilesLeft, FinishedAt: OptionalTime(t.Finished),
-		Step: t.Step, Results: ResultsOf(t.Results),
+		DryRun: isDryRun(t), Step: t.Step, Results: ResultsOf(t.Results),
 	}
+}
+
+func isDryRun(t *tasks.Info) bool {
+	input := &state.MaintenanceInput{}
+	return t.Kind == state.TaskKindMaintain && state.Decode(state.Value{Data: t.Input}, input) == nil && input.DryRun
 }
 
 // TaskReply returns a reply with a task, or the error.
