@@ -41,7 +41,7 @@ func snapshotProblems(count int) []string {
 	return []string{fmt.Sprintf("Many snapshots: %s. Each commit writes the list of them, and their files stay in the store.", grouped(uint64(count)))}
 }
 
-// tableHealth sums up a table's files and maintenance. The CSS class is "" if there is no data to assess.
+// tableHealth sums up a table's files and maintenance. The CSS class is "" if there is nothing to assess, or no check yet.
 func tableHealth(t *client.Table, status *management.TableStatus) (class, text string) {
 	switch problems := fileProblems(t); {
 	case status.CheckFailed:
@@ -59,6 +59,8 @@ func tableHealth(t *client.Table, status *management.TableStatus) (class, text s
 		return "", "no data yet"
 	case status.Maintenance == "", !client.SummaryOf(t.CurrentSnapshot.Summary).TotalSize.Known:
 		return "", unknown
+	case status.CheckedAt == nil:
+		return "", "Not checked"
 	}
 	return "state", "No problems found"
 }

@@ -119,29 +119,35 @@ const firstSnapshots = 200
 
 // snapshots returns the snapshots that a page needs, the newest first, and the total number of snapshots.
 func (r *request) snapshots(ctx context.Context, at place, t *client.Table, detailed int64) ([]client.HistoryEntry, int, error) {
+	r.countTotals(at, t)
 	if len(t.Refs) == 1 && t.CurrentSnapshot != nil && !r.Form.Has("snapshot") && !r.Form.Has("snapshots") {
 		newest, total, err := r.api.NewestSnapshots(ctx, at.name, firstSnapshots)
 		if err == nil && len(newest) > 0 && newest[0].ID == t.CurrentSnapshot.ID {
-			return newest, total, nil
+			return withCurrentTotals(newest, t), total, nil
 		}
 	}
 	all, err := r.slowAPI.History(ctx, at.name, detailed)
-	return all, len(all), err
+	return withCurrentTotals(all, t), len(all), err
 }
 
-const dataFilesPlot = "Data files"
+// withCurrentTotals gives the current snapshot in a list the totals that it has in t, which completeTotals may have counted.
+func withCurrentTotals(all []client.HistoryEntry, t *client.Table) []client.HistoryEntry {
+	for i := range all {
+		if t.CurrentSnapshot != nil && all[i].ID == t.CurrentSnapshot.ID {
+			all[i].Summary = *client.SummaryOf(t.CurrentSnapshot.Summary)
+		}
+	}
+	return all
+}
 
-// plotsOf plots the summary totals of the current snapshot and its ancestors. It omits a total that fewer than two
-// snapshots report.
+const boundedRowsPlot, dataFilesPlot = "Rows, at most", "Data files"
+
+// plotsOf plots the summary totals of the current snapshot and its ancestors. It omits a total that the current snapshot lacks, unless
+// two others report it.
 func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	history := historyOf(t, all)
 	if len(history) < 2 {
 		return nil
-	}
-	if counted := client.SummaryOf(t.CurrentSnapshot.Summary); counted.TotalSize.Known && !history[0].Summary.TotalSize.Known {
-		newest := *history[0]
-		newest.Summary = *counted
-		history[0] = &newest
 	}
 	slices.Reverse(history)
 	times := make([]time.Time, len(history))
@@ -154,7 +160,7 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	to = to.Add(max(to.Sub(from)/25, time.Second)) // room for the newest value
 	rows := "Rows"
 	if slices.ContainsFunc(history, func(s *client.HistoryEntry) bool { return s.Summary.HasDeletes() }) {
-		rows = "Estimated rows"
+		rows = boundedRowsPlot
 	}
 	for _, p := range []struct {
 		title string
@@ -175,18 +181,28 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 			}
 			points = append(points, at)
 		}
-		if known >= 2 {
+		if known >= 2 || !math.IsNaN(points[len(points)-1].value) {
 			out = append(out, plot{p.title, from, to, p.unit, []curve{{points: thinned(points)}}})
 		}
 	}
 	return out
 }
 
-// estimatedRows returns a snapshot's row count for a plot. If the count is only an upper bound, estimatedRows reports it as unknown. Such a bound
-// drops at each compaction, which the plot would show as a loss of rows.
+// plotHint explains a plot of plotsOf that could mislead, and returns "" for others.
+func plotHint(p *plot) string {
+	switch {
+	case p.title == boundedRowsPlot:
+		return "Deleted rows count until a compaction removes them."
+	case slices.ContainsFunc(p.curves[0].points, func(at point) bool { return math.IsNaN(at.value) }):
+		return "The writer did not record this for all snapshots."
+	}
+	return ""
+}
+
+// estimatedRows returns the number of a snapshot's rows, or its upper bound if the snapshot has delete files.
 func estimatedRows(s *client.Summary) client.Count {
 	rows := s.Rows()
-	if rows == nil || rows.AtMost {
+	if rows == nil {
 		return client.Count{}
 	}
 	return client.Count{N: uint64(rows.Count), Known: true}

@@ -93,23 +93,12 @@ func TestOverviewCountsNoDroppedTables(t *testing.T) {
 	wantWords(t, get(t, a, "/ui/"), "Tables: 2 ", "1 dropped table")
 }
 
-func TestRowsDoNotFallAtACompaction(t *testing.T) {
-	t.Parallel()
-	for _, deletes := range []string{"total-position-deletes=400", "total-equality-deletes=400"} {
-		a := newAPI()
-		a.responses[tableAPI] = tableResponse(t, []object{
-			snapshot(1, 0, summaryOf("total-records=500")), snapshot(2, 1, summaryOf("total-records=900 "+deletes)), snapshot(3, 2, summaryOf("total-records=500")),
-		}, 3, nil)
-		wantText(t, get(t, a, tablePage+"&tab=snapshots"), http.StatusOK, "Estimated rows: last 500, highest 500.")
-	}
-}
-
 func TestOverviewUsesTheCountedTotals(t *testing.T) {
 	t.Parallel()
 	const status = "GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"
 	a := newAPI()
 	a.responses[tableAPI] = tableResponse(t, []object{snapshot(1, 0, summaryOf("total-records=777"))}, 1, nil)
-	a.responses[status] = `{"status":{"maintenance":"enabled","current_snapshot":{"id":1,"summary":
+	a.responses[status] = `{"status":{"maintenance":"enabled","checked_at":"2026-01-02T03:04:05Z","current_snapshot":{"id":1,"summary":
 		{"total-records":"777","total-position-deletes":"777","added-position-deletes":"777","total-files-size":"5000"}}}}`
 	wantWords(t, get(t, a, tablePage), "Health: No problems found", "Rows: about 0 Size: 5 kB")
 	a.responses[status] = `{"status":{"misplaced_rows":true}}`

@@ -57,7 +57,7 @@ func mayBeEmptyAppend(s *client.Summary) bool {
 // growth returns the plots of a table's rows and size in its newest snapshots.
 func (r *request) growth(at place, t *client.Table) ([]plot, error) {
 	newest, _, err := r.api.NewestSnapshots(r.Context(), at.name, overviewSnapshots)
-	return slices.DeleteFunc(plotsOf(t, newest), func(p plot) bool { return p.title == dataFilesPlot }), err
+	return slices.DeleteFunc(plotsOf(t, withCurrentTotals(newest, t)), func(p plot) bool { return p.title == dataFilesPlot }), err
 }
 
 // owner is an owner of a table. The field source names the origin of this information: "label", "property", or a namespace. For an owner from a

@@ -26,6 +26,12 @@ func completeTotals(t *client.Table, status *management.TableStatus) {
 	}
 }
 
+// countTotals is completeTotals for a page that needs nothing else of the table's status. After an error, the totals stay unknown.
+func (r *request) countTotals(at place, t *client.Table) {
+	status, _ := r.tableStatus(at)
+	completeTotals(t, status)
+}
+
 // restrictionsOf describes the masks and filters on a field.
 func restrictionsOf(f *client.Field, status *management.TableStatus) (texts []string) {
 	for _, c := range status.Columns {

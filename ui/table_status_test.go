@@ -48,7 +48,7 @@ func TestOverviewUnderMasksAndFilters(t *testing.T) {
 	n.fillOrders()
 	n.restrict(management.ChangeRestriction{Type: management.TypeMask, Column: "DATA", With: "show-last-4"})
 	for _, user := range []string{"admin", "olga", "ann"} {
-		wantText(t, n.open(user, ordersPage), http.StatusOK, "No problems found", "Rows: last 15.6k", "Size: last 6 MB", "1.5 MB")
+		wantText(t, n.open(user, ordersPage), http.StatusOK, "Not checked", "Rows: last 15.6k", "Size: last 6 MB", "1.5 MB")
 		for _, tab := range []string{"", "&tab=columns"} {
 			wantWords(t, n.open(user, ordersPage+tab), "data | string mask: show-last-4 |")
 		}

@@ -15,6 +15,7 @@ type TableStatus struct {
 	LastRunAt   *time.Time `json:"last_run_at"`
 	NextRunAt   *time.Time `json:"next_run_at"`
 	Incomplete  bool       `json:"incomplete" doc:"The last result of a part of maintenance is not done."`
+	CheckedAt   *time.Time `json:"checked_at" doc:"When the part orphans last found all of the table's files in the store. Null if it never has."`
 	CheckFailed bool       `json:"check_failed" doc:"The table is known to be damaged, or its last measurement has failed."`
 
 	MisplacedRows bool `json:"misplaced_rows,omitempty" doc:"The last compaction has found rows in the wrong partition."`

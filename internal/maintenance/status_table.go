@@ -18,6 +18,8 @@ type TableStatus struct {
 	Last, Next time.Time
 	// Incomplete is true if the last outcome of any maintenance part is not worker.Done.
 	Incomplete bool
+	// Checked is the time of the last complete search for orphan files, or zero. That search fails if the store lacks a file of the table.
+	Checked time.Time
 	// CheckFailed is true if the table is known to be damaged, or its last measurement has failed.
 	CheckFailed bool
 	// MisplacedRows is true if the last compaction has found rows in the wrong partition.
@@ -39,6 +41,7 @@ func (s *Schedule) TableStatus(ctx context.Context, read ledger.Read, warehouse 
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
+		status.Checked = state.Time(m.schedule.OrphansMs)
 		status.CheckFailed = damaged != 0 || m.schedule.Usage.GetProblem() != ""
 		status.MisplacedRows = hasMisplacedRows(m.schedule)
 		status.State, err = m.scheduleState()

@@ -22,8 +22,9 @@ func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.Table
 	}
 	visible := c.Visibility(ctx, route.OnTable(c))
 	out := &management.TableStatus{
-		Filtered: visible == catalog.WithoutCounts, CheckFailed: runs.CheckFailed, MisplacedRows: runs.MisplacedRows,
-		Maintenance: runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
+		Filtered: visible == catalog.WithoutCounts, CheckedAt: route.OptionalTime(runs.Checked), CheckFailed: runs.CheckFailed,
+		MisplacedRows: runs.MisplacedRows,
+		Maintenance:   runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
 	}
 	out.NoSharedTrino = visible != catalog.Whole && !c.HasSharedTrino()
 	out.Comment, _ = t.Decoded.Property("comment")
