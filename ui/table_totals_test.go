@@ -76,6 +76,15 @@ func TestCurrentSnapshotHasOneSize(t *testing.T) {
 	wantWords(t, n.open("admin", "/ui/catalog?in=sales&in=eu"), "| 77 | "+size+" |")
 }
 
+func TestDropFormHasTheCountedSize(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.overwriteOrders(77)
+	form := n.open("admin", n.linkTo(n.open("admin", ordersPage), "Drop"))
+	wantWords(t, form, "Rows: 77 Size: ")
+	wantNoText(t, form, "unknown")
+}
+
 // As in the summaries of Iceberg's Java library, a deletion vector counts with its own bytes, because several can share a file.
 func TestCountedSizeIncludesDeletionVectors(t *testing.T) {
 	t.Parallel()
