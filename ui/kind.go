@@ -38,7 +38,7 @@ var kinds = map[client.Kind]struct {
 // path.
 func (r *request) kind() client.Kind {
 	switch {
-	case strings.HasPrefix(r.URL.Path, tablePath):
+	case strings.HasPrefix(r.URL.Path, tablePath), r.switchesTable():
 		return client.KindTable
 	case strings.HasPrefix(r.URL.Path, viewPath):
 		return client.KindView

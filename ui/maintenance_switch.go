@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -23,12 +22,22 @@ func switchLink(warehouse string) string {
 // switchMaintenance shows and changes which parts of maintenance are scheduled for a warehouse. If the user asks for a dry run, the handler starts
 // a measurement of the warehouse's storage usage instead. It then redirects to this page, with the chosen setting in the URL parameter "dry".
 func (c *console) switchMaintenance(r *request) (templ.Component, error) {
+	if r.switchesTable() {
+		return r.switchTable()
+	}
 	name, refusal := r.FormValue("name"), ""
 	if name == "" {
 		return nil, errNoPage
 	}
+	w, err := client.Call(r.Context(), r.api, management.OpShowWarehouse.In(name))
+	if err != nil {
+		return nil, err
+	}
+	dry := r.URL.Query().Get("dry")
+	chosen := cmp.Or(dry, w.Maintenance)
 	if r.Method == http.MethodPost {
-		next, err := r.submitMaintenance(name)
+		chosen = r.submittedParts(w)
+		next, err := r.submitMaintenance(w, chosen)
 		if err == nil {
 			return nil, redirect(next)
 		}
@@ -36,32 +45,47 @@ func (c *console) switchMaintenance(r *request) (templ.Component, error) {
 			return nil, err
 		}
 	}
-	w, err := client.Call(r.Context(), r.api, management.OpShowWarehouse.In(name))
-	return switchPage(r, w, r.URL.Query().Get("dry"), refusal), err
+	return switchPage(r, w, chosen, dry, refusal), nil
 }
 
-// submitMaintenance applies the submitted form, and returns the URL of the next page.
-func (r *request) submitMaintenance(warehouse string) (next string, err error) {
+// submittedParts returns a warehouse's setting with the changes that the user has made in the form. The other parts keep their present
+// state, because another admin may have changed them since the form was opened.
+func (r *request) submittedParts(w *management.Warehouse) string {
 	var parts []string
 	for _, p := range maintenanceParts {
-		if r.PostForm.Has(p.name) {
+		on := r.PostForm.Has(p.name)
+		if wasOn := r.PostFormValue(p.name+"_shown") != ""; on == wasOn {
+			on = p.isIn(w.Maintenance)
+		}
+		if on {
 			parts = append(parts, p.name)
 		}
 	}
-	setting := cmp.Or(strings.Join(parts, ","), "off")
+	return orElse(strings.Join(parts, ","), "off")
+}
+
+// submitMaintenance saves a setting or starts its dry run, and returns the URL of the next page.
+func (r *request) submitMaintenance(w *management.Warehouse, setting string) (next string, err error) {
 	if r.PostForm.Has("preview") {
-		return r.with("dry", setting, "follow", "yes"), r.measure(place{warehouse: warehouse})
+		return r.with("dry", setting, "follow", "yes"), r.measure(place{warehouse: w.Name})
 	}
-	body := management.UpdateWarehouse{Maintenance: &setting}
-	if generation, err := strconv.ParseUint(r.PostFormValue("generation"), 10, 64); err == nil {
-		body.ExpectedGeneration = &generation
+	if slices.ContainsFunc(maintenanceParts, func(p maintenancePart) bool { return p.isIn(setting) != p.isIn(w.Maintenance) }) {
+		body := management.UpdateWarehouse{Maintenance: &setting, ExpectedGeneration: &w.Generation}
+		_, err = client.Send(r.Context(), r.api, management.OpUpdateWarehouse.In(w.Name), body)
 	}
-	_, err = client.Send(r.Context(), r.api, management.OpUpdateWarehouse.In(warehouse), body)
-	return warehouseLink(warehouse) + "&done=yes", err
+	return warehouseLink(w.Name) + "&done=yes", err
 }
 
 func (r *request) forecast(warehouse, setting string) (*management.Forecast, error) {
 	return client.Call(r.Context(), r.slowAPI, management.OpShowForecast.In(warehouse).With(url.Values{"maintenance": {setting}}))
+}
+
+// valueIn returns the value that the part's checkbox sends for a setting.
+func (p maintenancePart) valueIn(setting string) string {
+	if p.isIn(setting) {
+		return "yes"
+	}
+	return ""
 }
 
 // isIn reports whether a warehouse's maintenance setting enables this part.
