@@ -13,11 +13,17 @@ const (
 	manualPath = "/ui/docs/"
 	// manualStyleSheet is loaded only by the pages of the manual.
 	manualStyleSheet = "manual.css"
+	// manualHits limits the hits of a search.
+	manualHits = 50
 )
 
-// showManual serves a page or a picture of the manual. It calls no API, so it needs no sign-in and no quorum.
+// showManual serves the menu, a search, a page or a picture of the manual. It calls no API, so it needs no sign-in and no quorum.
 func (c *console) showManual(w http.ResponseWriter, r *http.Request) {
-	name := orElse(r.PathValue("name"), manual.FirstPage)
+	name := r.PathValue("name")
+	if name == "" {
+		c.render(w, r, http.StatusOK, manualHome(c.manual, strings.TrimSpace(r.URL.Query().Get("q"))))
+		return
+	}
 	if picture := c.manual.Picture(name); picture != nil {
 		http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(picture))
 		return
@@ -25,11 +31,11 @@ func (c *console) showManual(w http.ResponseWriter, r *http.Request) {
 	page, err := c.manual.Page(name)
 	switch {
 	case err != nil:
-		c.render(w, r, http.StatusNotFound, unknownManualPage(c.manual.Pages(), err))
+		c.render(w, r, http.StatusNotFound, unknownManualPage(c.manual, err))
 	case strings.Contains(name, "/"): // the page's relative links would break
 		seeOther(w, r, manualPath+page.Name)
 	default:
-		c.render(w, r, http.StatusOK, manualPage(c.manual.Pages(), page))
+		c.render(w, r, http.StatusOK, manualPage(c.manual, page))
 	}
 }
 

@@ -44,9 +44,12 @@ func TestManualCommand(t *testing.T) {
 		{"manual docs/backup.md", clitest.ExitDone, `^# Backup`},
 		{"manual operations#quorum-is-lost", clitest.ExitDone, `^## Quorum is lost\n`},
 		{"manual bakcup", clitest.ExitUsage, `no page "bakcup"; the nearest are: backup, `},
-		{"manual restore", clitest.ExitUsage, `the nearest are: .*backup`},
+		{"manual DBT", clitest.ExitDone, `^\S+#\S*dbt.*To print a section, run: floeberg manual \S+dbt`},
+		{"manual purge", clitest.ExitDone, `^\S+#\S*purge[^\n]*\n([^\n]+\n){39}\n.* best 20 of \d+ sections`},
+		{"manual lost Quorum", clitest.ExitDone, `^\S+#\S*quorum.*`},
+		{"manual -- --purge-delay", clitest.ExitDone, `\n    [^\n]*--purge-delay`},
 		{"manual operations#quorum-is", clitest.ExitUsage, `no section "quorum-is"; the nearest are: quorum-is-lost, `},
-		{"manual backup nodes", clitest.ExitUsage, `^floeberg: `},
+		{"manual backup xyzzy", clitest.ExitUsage, `^floeberg: no section matches`},
 		{complete + "manual backu", clitest.ExitDone, `^backup\n:`},
 		{complete + "manual operations#quorum-is-l", clitest.ExitDone, `^operations#quorum-is-lost\n:`},
 	} {
@@ -205,5 +208,45 @@ func TestOtherAddressesOfTheManual(t *testing.T) {
 	w := site.get(proxyPrefix + "/ui/docs/bakcup")
 	if w.Code != http.StatusNotFound || !strings.Contains(w.Body.String(), "the nearest are: backup") {
 		t.Errorf("an unknown page: status %d:\n%s", w.Code, w.Body)
+	}
+}
+
+func TestMenuOfTheManual(t *testing.T) {
+	t.Parallel()
+	pages := manual.New(currentBuild().Manual)
+	var parts []string
+	listed := map[string]bool{}
+	for _, part := range pages.Menu() {
+		parts = append(parts, part.Name)
+		for _, entry := range part.Entries {
+			name, _, _ := strings.Cut(entry.Reference, "#")
+			listed[name] = true
+		}
+	}
+	if got := strings.Join(parts, " "); got != "Start Use Secure Operate Reference" {
+		t.Errorf("the parts are %s", got)
+	}
+	for _, page := range pages.Pages() {
+		if !listed[page.Name] {
+			t.Errorf("no menu leads to the page %s: add it to the README's last table", page.Name)
+		}
+	}
+}
+
+func TestSearchOfTheServedManual(t *testing.T) {
+	t.Parallel()
+	site := newManualSite(t)
+	for query, want := range map[string]string{
+		"":             `<h2>Operate</h2>`,
+		"DBT":          `href="/lake/ui/docs/clients#dbt"`,
+		"e":            "best 50 of",
+		`"><i>xyzzy`:   "No section has all these words",
+		"\xff\x00 dbt": "No section has all these words",
+	} {
+		w := site.get(proxyPrefix + "/ui/docs/?q=" + url.QueryEscape(query))
+		body := w.Body.String()
+		if w.Code != http.StatusOK || !strings.Contains(body, want) || !strings.Contains(body, `action="/lake/ui/docs/"`) || strings.Contains(body, "<i>") {
+			t.Errorf("%q: status %d, want %s in:\n%s", query, w.Code, want, body)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
+	table "github.com/yuin/goldmark/extension/ast"
 	"github.com/yuin/goldmark/text"
 )
 
@@ -17,6 +18,7 @@ type document struct {
 	source   string
 	sections []Section
 	html     string
+	menu     []Part // only the README has one
 }
 
 func parse(file, source string) *document {
@@ -29,6 +31,9 @@ func parse(file, source string) *document {
 	root := markdown.Parser().Parse(text.NewReader([]byte(d.source)))
 	d.addSections(root)
 	relink(root)
+	if file == readmeFile {
+		d.menu = d.readMenu(root)
+	}
 
 	var out strings.Builder
 	_ = markdown.Renderer().Render(&out, []byte(d.source), root) // a strings.Builder can't fail
@@ -36,7 +41,8 @@ func parse(file, source string) *document {
 	d.html = strings.NewReplacer(
 		"<table>", `<div class="scrolling" tabindex="0"><table>`,
 		"</table>", "</table></div>",
-		"<pre>", `<pre tabindex="0">`,
+		"<pre>", `<div class="snippet"><pre tabindex="0">`,
+		"</pre>", `</pre><button type="button" class="quiet small copy">Copy</button></div>`,
 		"<th></th>", "<td></td>", // screen readers expect a text in each header
 	).Replace(out.String())
 	return d
@@ -60,6 +66,9 @@ func (d *document) addSections(root ast.Node) {
 	for block := root.FirstChild(); block != nil; block = block.NextSibling() {
 		if heading, ok := block.(*ast.Heading); ok && heading.Lines().Len() > 0 {
 			d.addSection(heading, uses)
+		} else if len(d.sections) > 0 {
+			last := &d.sections[len(d.sections)-1]
+			last.lines = append(last.lines, d.plainLines(block)...)
 		}
 	}
 }
@@ -91,8 +100,30 @@ func (d *document) plainText(node ast.Node) string {
 	var plain strings.Builder
 	for _, part := range nodesOf[*ast.Text](node) {
 		plain.WriteString(d.source[part.Segment.Start:part.Segment.Stop])
+		if part.SoftLineBreak() {
+			plain.WriteByte(' ')
+		}
 	}
 	return plain.String()
+}
+
+// plainLines returns the text of a block without Markdown: a line for each paragraph, row of a table, and line of code.
+func (d *document) plainLines(block ast.Node) (lines []string) {
+	switch block.Kind() {
+	case ast.KindParagraph, ast.KindTextBlock, table.KindTableCell:
+		return []string{d.plainText(block)}
+	case ast.KindFencedCodeBlock, ast.KindCodeBlock:
+		for _, line := range block.Lines().Sliced(0, block.Lines().Len()) {
+			lines = append(lines, strings.TrimSpace(d.source[line.Start:line.Stop]))
+		}
+	}
+	for child := block.FirstChild(); child != nil; child = child.NextSibling() {
+		lines = append(lines, d.plainLines(child)...)
+	}
+	if block.Kind() == table.KindTableRow || block.Kind() == table.KindTableHeader {
+		return []string{strings.Join(lines, " | ")}
+	}
+	return lines
 }
 
 // anchorOf returns the fragment that GitHub gives to a heading.

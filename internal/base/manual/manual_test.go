@@ -64,6 +64,7 @@ func TestHTML(t *testing.T) {
 	for _, want := range []string{
 		"the chart (deploy/helm in the source)", `href="README#try"`, `href="https://example.com/a.md"`, `href="#backup"`,
 		`<h2 id="set-it_up-now">`, `<h3 id="example-1">`, `<td align="right">`, `<a href="a.svg"><img src="a.svg" alt="Two"></a>`, "x[0](../y)",
+		`</pre><button type="button" class="quiet small copy">Copy</button>`,
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s is missing in:\n%s", want, got)

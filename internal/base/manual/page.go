@@ -23,7 +23,8 @@ type Section struct {
 	// Level is 1 for the page's title.
 	Level int
 
-	start int // the offset of the heading's line
+	start int      // the offset of the heading's line
+	lines []string // the plain text up to the next heading of any level
 }
 
 func newPage(file, source string) *Page {
