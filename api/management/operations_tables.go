@@ -177,7 +177,8 @@ var (
 			"it. The first search reads the whole catalog. While a very large catalog changes all the time, a result can be some\n" +
 			"seconds old.\n",
 		Query: []Parameter{
-			{Name: "q", Required: true, Schema: "minLength: 1, maxLength: 1024", Description: "Up to eight words. A hit has all of them, also as parts of other words. Case, accents and double quotes are ignored.\n" +
+			{Name: "q", Required: true, Schema: "minLength: 1, maxLength: 1024", Description: "Up to eight words. A hit has all of them, also inside other words.\n" +
+				"Case, accents, double quotes, backticks, and `( ) , : ;` around a word are ignored. A name may begin with `floeberg.`, as in a query.\n" +
 				"A word needs three characters to match a location, and eight if it has only hexadecimal digits, as a UUID has.\n"},
 			{Name: "warehouse", Description: "Only in this warehouse. Default all."},
 			pageToken, pageSize,

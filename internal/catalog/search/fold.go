@@ -11,10 +11,10 @@ import (
 // plainLetters replaces the letters that Unicode does not split into a base letter and an accent.
 var plainLetters = strings.NewReplacer("ø", "o", "ł", "l", "đ", "d", "ð", "d", "ħ", "h", "ı", "i", "æ", "ae", "œ", "oe")
 
-// fold makes texts comparable without case and accents. It also removes double quotes, so that a name is found as the
-// command line prints it.
+// fold makes texts comparable without case and accents. It also removes double quotes and backticks, so that a name is found as the
+// command line prints it, and as SQL quotes it.
 func fold(text string) string {
-	text = strings.ReplaceAll(text, `"`, "")
+	text = strings.ReplaceAll(strings.ReplaceAll(text, `"`, ""), "`", "")
 	if isASCII(text) {
 		return strings.ToLower(text)
 	}

@@ -13,6 +13,27 @@ const (
 	identityHasWord
 )
 
+// catalogPrefix begins a table's name in a query, if the engine has the settings of "floeberg connect".
+const catalogPrefix = "floeberg."
+
+// wordsOf returns the folded words of a query. It removes the punctuation around a word, such as that of the label "tier: gold"
+// or of the Python tuple ("shop", "orders").
+func wordsOf(query string) []string {
+	words := strings.Fields(fold(query))
+	for i, word := range words {
+		if bare := strings.Trim(word, "(),:;"); bare != "" {
+			words[i] = bare
+		}
+	}
+	return words
+}
+
+// pathHas reports whether the entry's path contains a word. A word with catalogPrefix also matches the beginning of the path.
+func (e *entry) pathHas(word string) bool {
+	name, qualified := strings.CutPrefix(word, catalogPrefix)
+	return strings.Contains(e.path, word) || (qualified && name != "" && strings.HasPrefix(e.path, name))
+}
+
 // found is an entry that contains all words of the query.
 type found struct {
 	place
@@ -45,8 +66,8 @@ func (c content) rank(e *entry, words []string, in []uint8) byte {
 	path, worst, exact := e.path, nameHasWords, false
 	for i, word := range words {
 		switch {
-		case strings.Contains(path, word):
-			exact = exact || path == word || strings.HasSuffix(path, "."+word)
+		case e.pathHas(word):
+			exact = exact || path == word || path == strings.TrimPrefix(word, catalogPrefix) || strings.HasSuffix(path, "."+word)
 		case slices.ContainsFunc(e.texts, func(n uint32) bool { return in[n]&(1<<i) != 0 }):
 			worst = max(worst, textsHaveWords)
 		case c.identityPlace(e, word) != "":
@@ -64,7 +85,7 @@ func (c content) rank(e *entry, words []string, in []uint8) byte {
 // addMatches adds to a hit the texts that contain a word of the query. It adds the location or the UUID only for a word that matches
 // no other text, because a location usually repeats the name.
 func (c content) addMatches(hit *Hit, e *entry, words []string) {
-	missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(e.path, word) })
+	missing := slices.DeleteFunc(slices.Clone(words), e.pathHas)
 	var first, more []Match // first has a match for each word, so that the limit cuts the others
 	for _, n := range e.texts {
 		m := c.texts[n].Match

@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -111,7 +110,7 @@ func New(l *ledger.Ledger, bytes int64) *Index {
 
 // Find returns the visible namespaces, tables and views that have all words of a query.
 func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible func(*Hit) bool) (*Result, error) {
-	words := strings.Fields(fold(q.Text))
+	words := wordsOf(q.Text)
 	switch {
 	case len(words) == 0:
 		return nil, ledger.Refuse(ledger.KindInvalid, "The query has no words: enter a part of a name, a column, a comment, a label, a location or a UUID")

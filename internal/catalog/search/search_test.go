@@ -68,6 +68,11 @@ func TestSearch(t *testing.T) {
 	expect("b.c", "namespace a/b.c", "table a/b.c/a_orders", "table a/b.c/items", "table a/b.c/orders", "view a/b.c/v")
 	expect("x", "table a/b.c/a_orders column:x", "table a/b.c/items column:x", "table a/b.c/orders column:x", "view a/b.c/v column:x")
 	expect("orders absent")
+	for _, copied := range []string{`floeberg."a.b.c"."orders"`, "floeberg.a.`b.c`.orders;", "floeberg.`a.b.c.orders`"} {
+		expect(copied, "table a/b.c/orders")
+	}
+	expect(`("b.c", "items")`, "table a/b.c/items")
+	expect("floeberg.orders") // a property with this prefix is no table's name
 
 	apitest.Ask{
 		Method: "PATCH", Path: admintest.LabelsPath + "?namespace=a%1Fb.c&table=items",
@@ -75,6 +80,7 @@ func TestSearch(t *testing.T) {
 	}.Want(t, h, 204)
 	expect("pii", "table a/b.c/items label:pii=yes")
 	expect("gold", "table a/b.c/items label on x:tier=gold")
+	expect("tier: gold", "table a/b.c/items label on x:tier=gold")
 	apitest.Ask{
 		Method: "POST", Path: admintest.ClientTables + "/items",
 		Body: `{"requirements":[],"updates":[{"action":"set-properties","updates":{"owner":"amundsen"}}]}`,
