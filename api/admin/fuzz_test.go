@@ -33,6 +33,7 @@ func FuzzRequests(f *testing.F) {
 		{"/warehouses/default/restrictions?path=a&type=mask", `{"type":"filter","path":["a"],"column":"c","in":["1"],"except":["key:x"]}`},
 		{"/warehouses/default/restrictions/renames?path=a&page_size=1", ""},
 		{"/warehouses/default/restrictions/renames/drop", `{"path":["a","t"],"from":"c","to":"d"}`},
+		{"/warehouses/default/namespaces?parent=a&page_token=x", ""},
 		{"/warehouses/default/labels/vacant?namespace=a&page_token=x", ""},
 		{"/warehouses/default/grants?path=a%1Fb&kind=view&holder=key:x", `{"level":"own","holder":"user:trino:x","path":["a"],"kind":"namespace"}`},
 		{"/warehouses/default/grants/revoke", `{"level":"read","holder":"group:g","path":["a","\u0000"]}`},

@@ -82,6 +82,17 @@ var (
 		Returns:     "The directory was released.", Errors: map[int]string{413: "tooLarge"},
 	})
 
+	OpListNamespaces = declare[None, OverviewList](Declaration{
+		ID: "listNamespaces", Tag: "tables", Method: http.MethodGet, Path: pathWarehouse + "/namespaces", Permission: "ListNamespaces",
+		Summary:     "List namespaces with their descriptions",
+		Description: "Those that the caller may load, sorted by name. An entry has the last level of the name, and the comment. A page has at most 100.",
+		Query: []Parameter{
+			{Name: "parent", AllowEmpty: true, Description: "The namespace whose children are listed. Its levels are separated by `%1F`. Default the top level."},
+			pageToken, pageSize,
+		},
+		Returns: "One page of namespaces.",
+	})
+
 	OpListTables = declare[None, OverviewList](Declaration{
 		ID: "listTables", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/tables", Permission: "ListTables",
 		Summary:     "List the tables of a namespace with their sizes, ages and labels",

@@ -4,13 +4,13 @@ import (
 	"time"
 )
 
-// OverviewList is one page of the tables or of the views in a namespace.
+// OverviewList is one page of the namespaces, tables or views in a place.
 type OverviewList struct {
 	Entries       []Overview `json:"entries"`
 	NextPageToken string     `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// Overview is a table or a view in a list.
+// Overview is a namespace, a table or a view in a list.
 type Overview struct {
 	Name       string            `json:"name"`
 	Comment    string            `json:"comment,omitempty" doc:"The description, from the property comment. A long one is cut after 256 bytes."`

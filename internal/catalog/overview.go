@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Overview summarizes a table or a view for a human-readable list.
+// Overview summarizes a namespace, a table or a view for a human-readable list.
 type Overview struct {
 	Name      string
 	UpdatedMs int64
@@ -32,6 +32,25 @@ func (c *Catalog) ListOverviews(ctx context.Context, read ledger.Read, warehouse
 		return list(ctx, c.core, read, warehouse, path, page, state.ViewsOf, overviewsOf(views, state.ViewName, describeView))
 	}
 	return list(ctx, c.core, read, warehouse, path, page, state.TablesOf, overviewsOf(tables, state.TableName, describeTable))
+}
+
+// ListNamespaceOverviews is like ListNamespaces, but returns the last level of each name, and the comment.
+func (c *Catalog) ListNamespaceOverviews(
+	ctx context.Context, read ledger.Read, warehouse string, parent Namespace, page ledger.Page,
+) (*ledger.List[Overview], error) {
+	if len(parent) > 0 {
+		if err := checkNamespace(parent); err != nil {
+			return nil, err
+		}
+	}
+	return list(ctx, c.core, read, warehouse, parent, page, state.ChildNamespaces, func(v *state.View, key []byte) (Overview, error) {
+		stored, path, err := state.NamespacePath(key)
+		if err != nil {
+			return Overview{}, err
+		}
+		rec, _, err := findNamespace(v, stored, path)
+		return Overview{Name: path[len(path)-1], Comment: rec.GetProperties()["comment"]}, err
+	})
 }
 
 func overviewsOf[R record](k *kind[R], name entryName, describe func(*state.View, R, *Overview) error) func(*state.View, []byte) (Overview, error) {

@@ -38,6 +38,7 @@ func (a *API) Routes() []serve.Route {
 		// Releasing a directory needs the same permissions as dropping the table, because after either operation another table can claim
 		// the directory and read its files.
 		route.Bind(management.OpReleaseFolder, a.releaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop}),
+		route.Bind(management.OpListNamespaces, a.listNamespaces, serve.Route{Resource: onParent}),
 		route.Bind(management.OpListTables, a.listOverviews(authz.KindTable), serve.Route{Resource: route.OnNamespace}),
 		route.Bind(management.OpListViews, a.listOverviews(authz.KindView), serve.Route{Resource: route.OnNamespace}),
 		route.Bind(management.OpShowEffectiveProperties, a.showEffectiveProperties, serve.Route{Resource: route.OnTable}),
