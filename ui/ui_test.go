@@ -69,8 +69,11 @@ func newAPI() *api {
 		"GET /management/v1/cluster": status,
 		whoami:                       caller(cedar.Actions()...),
 		connection("default"):        onMinIO,
+		namespaceList:                `{"entries":[]}`,
 	}}
 }
+
+const namespaceList = "GET /management/v1/warehouses/default/namespaces"
 
 const whoami = "GET /management/v1/whoami"
 
@@ -270,6 +273,7 @@ func TestCatalogPages(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	a.responses["GET /v1/default/namespaces"] = `{"namespaces":[["<i>"]],"next-page-token":"t&1"}`
+	a.responses[namespaceList] = `{"entries":[{"name":"<i>"}],"next_page_token":"t&1"}`
 	a.responses["GET /v1/default/namespaces/a.b"] = `{"properties":{"owner":"<b>"}}`
 	a.responses["GET /management/v1/warehouses/default/namespaces/a.b/tables"] = `{"entries":[
 		{"name":"x&y","comment":"<u>Orders","labels":{"team":"<s>"},"counts":{"total-records":"1234","total-files-size":"5000"}},
