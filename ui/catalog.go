@@ -7,11 +7,13 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/a-h/templ"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/authz"
 )
 
@@ -90,6 +92,7 @@ func entryColumns(kind client.Kind) sortable[management.Overview] {
 		numbers: map[string]func(*entry) int64{
 			"Rows": count(rows), "Size": count(size), "Changed": func(e *entry) int64 { return timeOrder(e.UpdatedAt) },
 		},
+		description: func(e *entry) string { return e.Comment },
 	}
 }
 
@@ -99,18 +102,16 @@ func (l *listing) firstPage() []string { return []string{"tab", string(l.kind), 
 // list returns the page of a listing that the address selects.
 func (r *request) list(at place, kind client.Kind) (l *listing, err error) {
 	read := func(ctx context.Context, token string, size int) (entries []management.Overview, next string, err error) {
-		if kind == client.KindNamespace {
-			names, next, err := r.api.Page(ctx, kind, at.name, token, size)
-			for _, name := range names {
-				entries = append(entries, management.Overview{Name: name[len(name)-1]})
-			}
-			return entries, next, err
+		query := pageQuery(token, size)
+		op := management.OpListTables.In(at.warehouse).Of(at.name)
+		switch kind {
+		case client.KindView:
+			op = management.OpListViews.In(at.warehouse).Of(at.name)
+		case client.KindNamespace:
+			op = management.OpListNamespaces.In(at.warehouse)
+			query.Set("parent", strings.Join(at.name, wire.Separator))
 		}
-		op := management.OpListTables
-		if kind == client.KindView {
-			op = management.OpListViews
-		}
-		page, err := client.Call(ctx, r.api, op.In(at.warehouse).Of(at.name).With(pageQuery(token, size)))
+		page, err := client.Call(ctx, r.api, op.With(query))
 		if err != nil {
 			return nil, "", err
 		}

@@ -18,10 +18,12 @@ var errTooLong = errors.New("This list is too long to sort or filter here. Use t
 
 // sortable defines the columns by which a list can be sorted. The URL parameter "sort" names a column. Text columns sort in ascending
 // order, and number columns in descending order. A "-" before the column's name reverses the order. The parameter "filter" lists words
-// that a row's text columns must contain.
+// that a row's text columns or description must contain.
 type sortable[T any] struct {
 	texts   map[string]func(*T) string
 	numbers map[string]func(*T) int64
+	// description returns a text of the row that has no column. Optional.
+	description func(*T) string
 }
 
 // readPage is a function that reads one page of a list from the API. It also returns the token of the next page, or "" after the last page.
@@ -80,6 +82,9 @@ func (s sortable[T]) matches(row *T, words []string) bool {
 	var all strings.Builder
 	for _, text := range s.texts {
 		all.WriteString(strings.ToLower(text(row)) + "\n")
+	}
+	if s.description != nil {
+		all.WriteString(strings.ToLower(s.description(row)))
 	}
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(all.String(), word) })
 }

@@ -52,12 +52,13 @@ func TestTablesAreSortedByTheirCounts(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	a.responses["GET /v1/default/namespaces/a"] = `{}`
-	a.responses["GET /v1/default/namespaces"] = `{}`
 	a.responses["GET /management/v1/warehouses/default/namespaces/a/views"] = `{}`
 	a.responses["GET /management/v1/warehouses/default/namespaces/a/tables"] = `{"entries":[
-		{"name":"hidden","restricted":true,"filtered":true},{"name":"empty"},
+		{"name":"hidden","restricted":true,"filtered":true},{"name":"empty","comment":"For Refunds"},
 		{"name":"nine","counts":{"total-records":"9","total-files-size":"500"}},{"name":"ten","labels":{"tier":"gold"},"counts":{"total-records":"10","total-files-size":"60"}}]}`
-	for query, want := range map[string]string{"sort=Rows": "ten nine empty hidden", "sort=-Size": "hidden empty ten nine", "filter=gold": "ten"} {
+	for query, want := range map[string]string{
+		"sort=Rows": "ten nine empty hidden", "sort=-Size": "hidden empty ten nine", "filter=gold": "ten", "filter=refund": "empty",
+	} {
 		wantRows(t, get(t, a, "/ui/catalog?in=a&tab=table&"+query), len(strings.Fields(want)), want)
 	}
 }
