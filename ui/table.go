@@ -47,7 +47,7 @@ func (c *console) view(r *request) (templ.Component, error) {
 		return nil, err
 	}
 	return tabbed(r, at,
-		[]panel{{"", "Overview", viewOverview(r, v)}, {"columns", "Columns", columnsPanel(r, at, &v.Schemas, v.SchemaID)}},
+		[]panel{{"", "Overview", viewOverview(r, at, v)}, {"columns", "Columns", columnsPanel(r, at, &v.Schemas, v.SchemaID)}},
 		[]panel{{"versions", "Versions", versionsPanel(r, at, v)}},
 	)
 }

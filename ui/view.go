@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/a-h/templ"
 
@@ -21,6 +22,15 @@ func shownVersions(r *request, v *client.View) ([]client.ViewVersion, string) {
 			size += 300 + min(sqlSize(sql), roomForSQL/len(version.SQL))
 		}
 		return size
+	})
+}
+
+// viewQueries returns a query on a view for each engine that can read it. Only Spark and Trino read views, and no engine translates a dialect.
+func viewQueries(name client.Name, v *client.View) []engineQuery {
+	return slices.DeleteFunc(queriesOf(name), func(q engineQuery) bool {
+		readsViews := q.id == "spark" || q.id == "trino"
+		hasDialect := slices.ContainsFunc(v.SQL, func(sql client.SQL) bool { return strings.EqualFold(sql.Dialect, q.id) })
+		return !readsViews || !hasDialect || q.text == ""
 	})
 }
 
