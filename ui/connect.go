@@ -22,11 +22,11 @@ const (
 // engineCA is the path at which the examples expect a private CA.
 const engineCA = "/etc/floeberg-ca.crt"
 
-// example holds the example settings for an engine. If the engine can't work with the warehouse, example.problem holds the reason instead.
+// example holds the steps that connect an engine. If the engine can't work with the warehouse, example.problem holds the reason instead.
 type example struct {
 	engines.Engine
-	settings *engines.Snippet
-	problem  error
+	steps   []connectStep
+	problem error
 }
 
 func (c *console) connect(r *request) (templ.Component, error) {
@@ -45,9 +45,10 @@ func (c *console) connect(r *request) (templ.Component, error) {
 	}
 	target.LoginToken = c.Provider != nil && r.fromProvider()
 	var examples []example
+	namespace := r.namespaceForFirstWrite(place{warehouse: target.Warehouse})
 	for _, e := range engines.All() {
-		settings, problem := e.Snippet(target)
-		examples = append(examples, example{e, settings, problem})
+		steps, problem := connectSteps(e, target, namespace)
+		examples = append(examples, example{e, steps, problem})
 	}
 	address.Scheme = "https" // Trino authenticates with a client certificate, which needs HTTPS.
 	shared := setup.Steps(address.String(), setup.Mapping{Warehouses: map[string]string{"floeberg": target.Warehouse}})

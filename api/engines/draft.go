@@ -1,6 +1,7 @@
 package engines
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"unicode/utf16"
@@ -42,6 +43,9 @@ func (d *draft) noteCommands(text string, commands ...string) {
 	d.out.Notes = append(d.out.Notes, Note{Text: text, Code: strings.Join(commands, "\n") + "\n", Shell: true})
 }
 
+// lastNoteIs assigns the last note to a step.
+func (d *draft) lastNoteIs(step Step) { d.out.Notes[len(d.out.Notes)-1].Step = step }
+
 // chooseVersion replaces the requested engine version by the matching supported version, such as 3.5 for 3.5.1. The names of the jars
 // contain the version in this form.
 func (d *draft) chooseVersion() error {
@@ -64,21 +68,21 @@ func (d *draft) chooseVersion() error {
 // note on how to supply a key, and returns envExpr, which is the engine's syntax for reading keyVariable from the environment. If envExpr is
 // empty, the method returns KeyPlaceholder instead.
 func (d *draft) key(envExpr string) string {
-	switch {
-	case d.Key != "":
+	if d.Key != "" {
 		return d.Key
+	}
+	switch {
 	case d.TokenCommand != nil && envExpr != "":
 		d.noteCommands("Give your token to "+d.engine.Name+", and again after each login:", "export "+keyVariable+"=$("+d.tokenCommand(usertext.ShellWord, " ")+")")
-		return envExpr
 	case d.TokenCommand != nil:
 		d.note("Put the output of floeberg token in place of %s, or add --with-key.", KeyPlaceholder)
-		return KeyPlaceholder
 	case envExpr != "":
 		d.note("Set %s to an API key or token in the environment of %s.", keyVariable, d.engine.Name)
-		return envExpr
+	default:
+		d.note("In the settings, put an API key or token in place of %s", KeyPlaceholder)
 	}
-	d.note("Put an API key or token in place of %s", KeyPlaceholder)
-	return KeyPlaceholder
+	d.lastNoteIs(StepKey)
+	return cmp.Or(envExpr, KeyPlaceholder)
 }
 
 // tokenCommand joins the quoted words of TokenCommand.

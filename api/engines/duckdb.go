@@ -10,6 +10,7 @@ import (
 
 func duckdb(d *draft) {
 	d.note("Use DuckDB 1.5.5 or later. DuckDB 1.5.3 and older refuse the option REMOVE_FILES_ON_DELETE, which protects committed files.")
+	d.lastNoteIs(StepInstall)
 	d.line("INSTALL iceberg;\nLOAD iceberg;\nINSTALL httpfs;\nLOAD httpfs;")
 	// By default, DuckDB stops retrying after half a second, before a virtual IP has failed over. These settings make it retry
 	// for half a minute. DuckDB sends no Idempotency-Key, but the catalog recognizes a retried commit by its snapshot.

@@ -74,7 +74,19 @@ type Note struct {
 	Code string `json:"code,omitempty"`
 	// Shell is true if the code is a shell script.
 	Shell bool `json:"shell,omitempty"`
+	// Step is the step that the note belongs to.
+	Step Step `json:"-"`
 }
+
+// Step is a part of an engine's setup.
+type Step int
+
+// A user installs the engine, gives it a key, and then connects it.
+const (
+	StepConnect Step = iota
+	StepInstall
+	StepKey
+)
 
 // Snippet returns the engine's settings. If the engine can't work with the target, the error says how to fix that.
 func (e Engine) Snippet(t Target) (*Snippet, error) {

@@ -28,6 +28,7 @@ func (d *draft) withBundle(jars ...string) []string {
 func (d *draft) noteJars(text string, jars []string) {
 	d.out.Jars = append(jars, "org.apache.hadoop:hadoop-client-api:3.4.1", "org.apache.hadoop:hadoop-client-runtime:3.4.1")
 	d.noteLines(text, d.out.Jars...)
+	d.lastNoteIs(StepInstall)
 }
 
 // besideCA returns the path of a file that is derived from the CA file and stored next to it.

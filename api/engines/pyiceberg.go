@@ -104,6 +104,7 @@ func pyiceberg(d *draft) {
 		extras += ",adlfs"
 	}
 	d.noteCommands("Install PyIceberg:", `pip install "pyiceberg[`+extras+`]"`)
+	d.lastNoteIs(StepInstall)
 	d.pythonImports()
 	if d.private() {
 		d.line(pythonTrust, quote(d.CA))

@@ -43,7 +43,8 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.do("allow the clipboard", cdpbrowser.SetPermission(&cdpbrowser.PermissionDescriptor{Name: "clipboard-read"}, cdpbrowser.PermissionSettingGranted))
 	b.choose("spark", "spark.sql.catalog")
 	b.click(`[aria-label="Copy the settings for Spark"]`)
-	b.await("the copied example", `return navigator.clipboard.readText().then((text) => { if (!text.endsWith(find("#spark + * + * pre").textContent)) throw text })`, nil)
+	b.await("the copied example", `const shown = find('[aria-label="the settings for Spark"]').textContent;
+		return navigator.clipboard.readText().then((text) => { if (!text.endsWith(shown)) throw text })`, nil)
 
 	b.follow("Catalog")
 	b.follow("New namespace")
