@@ -65,7 +65,7 @@ func FormatDuration(d time.Duration) string {
 	return out.String()
 }
 
-// ParsePointInTime parses a time with its zone (2026-12-01T06:00Z, seconds are optional), a date
+// ParsePointInTime parses a time with its zone (2026-12-01T06:00Z or 2026-12-01 06:00 UTC, seconds are optional), a date
 // (2026-12-01, which means 00:00 UTC), or an age before now (10m, 2d). The result is in UTC.
 func ParsePointInTime(text string, now time.Time) (time.Time, error) {
 	if age, ok := parseDuration(text); ok && age >= 0 {
@@ -75,6 +75,9 @@ func ParsePointInTime(text string, now time.Time) (time.Time, error) {
 	stamp := text
 	if n := len(time.DateOnly); len(text) > n && text[n] == ' ' {
 		stamp = text[:n] + "T" + text[n+1:]
+	}
+	if clock, isUTC := strings.CutSuffix(stamp, " UTC"); isUTC { // as the console prints it
+		stamp = clock + "Z"
 	}
 	if t, ok := parseTime(stamp); ok {
 		return t, nil
