@@ -66,7 +66,7 @@ func (n *Node) ConsolePage(t *testing.T, path string, form url.Values, texts ...
 		t.Fatal(err)
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	req.AddCookie(&http.Cookie{Name: "floeberg_key", Value: AdminKey})
+	req.AddCookie(&http.Cookie{Name: "floeberg_key", Value: n.Key})
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
