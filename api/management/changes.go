@@ -23,8 +23,8 @@ type Change struct {
 	Path     []string  `json:"path"`
 	From     []string  `json:"from" nullable:"true" doc:"The name before a rename."`
 	Today    []string  `json:"today" nullable:"true" doc:"The object's name now. Null if it is not in the catalog."`
-	// Operation is create, register, commit, replace, rebuild, properties, label, rename, drop, unregister, undrop or undo.
-	Operation   string `json:"operation" doc:"Such as create, commit, rename, label, drop, undrop or undo."`
+	// Operation is create, register, commit, replace, rebuild, properties, label, rename, drop, unregister, undrop, undo or purge.
+	Operation   string `json:"operation" doc:"Such as create, commit, rename, label, drop, undrop, undo, or the purge of a dropped table."`
 	Maintenance bool   `json:"maintenance" doc:"The commit only rewrites files, expires snapshots or changes statistics."`
 	Rows        *Rows  `json:"rows" doc:"Those of the main branch after a change of them, if the snapshot's summary has them. Null in the preview of an undo."`
 	Summary     string `json:"summary" doc:"For people. Programs use the next fields."`
@@ -32,6 +32,8 @@ type Change struct {
 	Details []ChangeDetail `json:"details,omitempty" doc:"The parts of a commit, an undo, or a change of a view or of properties."`
 	Purge   bool           `json:"purge,omitempty" doc:"The drop has requested a purge. The files may still exist."`
 	Dbt     *DbtStep       `json:"dbt,omitempty" doc:"Set if the change involves one of dbt's temporary names."`
+
+	Irreversible bool `json:"irreversible,omitempty" doc:"Only with check_undo. The object is gone for good, or its snapshot from before the change is."`
 }
 
 // Label returns the operation's name for display. If c.Maintenance is true, the name is "maintenance".

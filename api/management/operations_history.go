@@ -4,6 +4,11 @@ import (
 	"net/http"
 )
 
+var checkUndo = Parameter{
+	Name: "check_undo", AllowEmpty: true, Schema: "type: boolean",
+	Description: "Mark the changes that certainly can't be undone. The preview of an undo may find more.",
+}
+
 // The operations on dropped objects and earlier changes.
 var (
 	OpListDropped = declare[None, DroppedList](Declaration{
@@ -73,7 +78,7 @@ var (
 		ID: "tableHistory", Tag: "history", Method: http.MethodGet, Path: pathTable + "/history", Permission: "LoadTable",
 		Summary:     "List the changes of a table",
 		Description: "The newest first, of each table that has had the name, until it lost the name.",
-		Query:       []Parameter{pageToken, pageSize},
+		Query:       []Parameter{checkUndo, pageToken, pageSize},
 		Returns:     "One page.",
 	})
 
@@ -90,7 +95,7 @@ var (
 		Description: "Those that the caller may see, the newest first. An object's changes before it got such a name are listed too. A page may be short or empty, so continue while there is a token.",
 		Query: []Parameter{
 			{Name: "path", Description: "A table, a view or a namespace. Its levels are separated by `%1F`. Default the whole warehouse."},
-			pageToken, pageSize,
+			checkUndo, pageToken, pageSize,
 		},
 		Returns: "One page.",
 	})

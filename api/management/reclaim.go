@@ -19,6 +19,7 @@ type Reclaimable struct {
 	AgeSeconds  int64     `json:"age_seconds" doc:"The time since the drop, by the cluster's clock."`
 	By          Author    `json:"by"`
 	Bytes       int64     `json:"bytes" doc:"The size of its files as far as it is known, or 0. A measurement of the warehouse updates it."`
+	Measured    bool      `json:"measured,omitempty" doc:"The size is from a measurement after the drop. Otherwise the files may be larger."`
 	Filtered    bool      `json:"filtered,omitempty" doc:"A row filter hides its size from the caller, so bytes is 0."`
 	Undroppable bool      `json:"can_undrop" doc:"True while an undrop can bring it back."`
 	Exempt      string    `json:"exempt,omitempty" doc:"Why others may need its files, so that floeberg reclaim leaves it out."`

@@ -16,11 +16,12 @@ type UndoOffer struct {
 }
 
 // UndoOffers groups the changes at and below a name, so that no undo stops in the middle of a table swap. The newest group comes first. The
-// result omits maintenance and label changes. If an object was moved to or below the name from elsewhere, the result also omits the object's
-// changes from before the move.
+// result omits maintenance, label changes and purges. If an object was moved to or below the name from elsewhere, the result also omits the
+// object's changes from before the move.
 func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
-		return c.Maintenance || c.Operation == "label" || !within(c.Path, name) && !within(c.From, name)
+		isOutside := !within(c.Path, name) && !within(c.From, name)
+		return c.Maintenance || c.Operation == "label" || c.Operation == "purge" || isOutside
 	})
 	for first := 0; first < len(changes); {
 		end := first + 1

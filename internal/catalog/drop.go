@@ -61,7 +61,12 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.dropped != nil { // The event charges the deleted metadata to the history of its warehouse.
 		p.Event(&state.Event{Kind: "dropped.end", Warehouse: o.dropped.Warehouse})
 	}
-	name := o.path.Identifier()
+	return p.keepLastName(o)
+}
+
+// keepLastName stores the name and labels of a permanently removed object, for as long as the history has this revision.
+func (p *plan) keepLastName(o *object) error {
+	id, name := o.record.GetId(), o.path.Identifier()
 	p.Write(command.PutValue(state.EndedKey(p.nowMs(), id), nil))
 	by := cmp.Or(o.dropped.GetPrincipal(), p.principal)
 	return p.Put(state.LastNameKey(id), &state.LastName{Namespace: name.Namespace, Name: name.Name, Labels: o.labels, DroppedBy: by})

@@ -23,7 +23,7 @@ import (
 type Change struct {
 	Kind ObjectKind
 	// Verb is the second part of the event's kind: create, register, commit, replace, rebuild, properties, label, rename,
-	// drop, unregister, undrop or undo.
+	// drop, unregister, undrop, undo or purge.
 	Verb string
 	// Path is the name after the change, and From the one before a rename.
 	Path, From Path
@@ -53,8 +53,12 @@ type Change struct {
 	// Maintenance is true for a commit that only rewrites files, expires snapshots or sets statistics, according to its
 	// writer.
 	Maintenance bool
+	// Irreversible is true if an undo certainly can't take the change back. It is set only with ListChanges.CheckUndo.
+	Irreversible bool
 
 	event *state.Event
+	// today is the object's current version, which may be dropped. It is nil if the object is gone for good. Change.visible sets it.
+	today *object
 	// expired holds the keys of the snapshots that the change has removed. It also holds the keys of the snapshots that have lost their parent
 	// through the change.
 	expired [][]byte
@@ -120,6 +124,9 @@ func changesIn(e *state.TimelineEntry, warehouse string) (changes []*Change, err
 // or view of the warehouse.
 func (c *Change) setEvent(event *state.Event, warehouse string) bool {
 	kind, verb, _ := strings.Cut(event.Kind, ".")
+	if event.Kind == purgeEvent {
+		kind = string(TableObject)
+	}
 	c.Kind, c.Verb, c.Path, c.event = ObjectKind(kind), verb, event.Namespace, event
 	c.Principal, c.PrincipalName, c.Purge = event.Principal, event.PrincipalName, event.Purge
 	if c.Kind != NamespaceObject {
@@ -168,6 +175,9 @@ func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
 	if possible, err := caller.mightSee(c.Kind, c.Path, ""); err != nil || !possible {
 		return false, err
 	}
+	if c.Verb == purgeVerb {
+		return c.purgeVisible(v, caller)
+	}
 	type stand struct {
 		revision uint64
 		path     Path
@@ -197,7 +207,7 @@ func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
 		if err != nil || seen == Invisible {
 			return false, err
 		}
-		least = min(least, seen)
+		least, c.today = min(least, seen), today
 		if today != nil && today.dropped == nil {
 			c.Today = today.path
 		}
@@ -222,7 +232,7 @@ func (c *Change) describe(v *state.View) error {
 		c.Summary = []string{"from " + c.From.String()}
 	case c.Purge:
 		c.Summary = []string{"with purge"}
-	case c.ends() || c.Verb == "label":
+	case c.ends() || c.Verb == "label" || c.Verb == purgeVerb:
 	case c.Kind == NamespaceObject:
 		return c.describeNamespace(before, after)
 	case c.Kind == ViewObject:
@@ -284,7 +294,7 @@ func (c *Change) describeTable(before, after *state.View) error {
 		return err
 	}
 	// The end of the range excludes the snapshots of later commits.
-	added := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), 0), End: state.PartKey(id, uint8(iceberg.Snapshots), t.NextSnapshotOrdinal())}
+	added := snapshotRange(id, 0, t.NextSnapshotOrdinal())
 	var expired []state.KeyRange
 	if c.Verb != "create" {
 		for _, key := range slices.SortedFunc(slices.Values(c.expired), bytes.Compare) {

@@ -41,6 +41,8 @@ type Dropped struct {
 	Age         time.Duration
 	Undroppable bool
 	Exempt      string
+	// Measured is true if Bytes comes from a measurement after the drop. Otherwise the table may have more files.
+	Measured bool
 	// NeedsForce is true for an exempt table that may still be registered in another catalog.
 	NeedsForce bool
 	// Several is set by FindDropped if it has found older matches too.

@@ -149,7 +149,7 @@ func (p *FeedPage) add(v *state.View, changes []*Change, size int) error {
 func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer) ([]*Change, error) {
 	changes = slices.DeleteFunc(changes, func(c *Change) bool {
 		named := len(q.Names) == 0 || slices.ContainsFunc(q.Names, c.touches)
-		return !named || !q.Wants(c)
+		return !named || c.Verb == purgeVerb || !q.Wants(c)
 	})
 	changes, err := visibleChanges(v, changes, caller)
 	if len(q.UUIDs) > 0 {

@@ -24,6 +24,8 @@ type ListChanges struct {
 	Before      uint64
 	Size        int
 	Permissions Permissions
+	// CheckUndo sets Change.Irreversible.
+	CheckUndo bool
 }
 
 // Changes returns a page of changes, the newest first. To get the following page, set q.Before to the returned number. The number is 0 after
@@ -42,6 +44,10 @@ func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse strin
 	w := &nameWalk{ListChanges: q, view: v, caller: newViewer(q.Permissions, wh.Name), warehouse: wh.Name, index: h.index, arrived: map[string]bool{}}
 	if err = w.run(ctx); err == nil && q.OnlyTables && q.Before == 0 && w.changes == nil {
 		_, err = tableOrDropped(v, wh.Name, q.Path.Identifier(), q.Permissions)
+	}
+	if err == nil && q.CheckUndo {
+		check := &undoCheck{history: h, view: v, waiting: map[string]waitingFiles{}}
+		err = check.mark(w.changes)
 	}
 	return w.changes, w.next, err
 }
@@ -132,6 +138,9 @@ func (w *nameWalk) wasListed(revision uint64) bool { return revision > w.newestU
 func (w *nameWalk) matters(c *Change) bool {
 	if w.wasListed(c.Revision) {
 		return w.isArrival(c)
+	}
+	if w.OnlyTables && c.Verb == purgeVerb { // The table had lost the name by then.
+		return false
 	}
 	return w.isNamed(c.Kind, c.Path) || w.isNamed(c.Kind, c.From) || w.arrived[c.subject()]
 }

@@ -48,8 +48,7 @@ func (c *Change) countRows(v *state.View) error {
 	}
 	end := t.NextSnapshotOrdinal()
 	for _, start := range []uint64{end - min(end, recentSnapshots), 0} {
-		keys := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), start), End: state.PartKey(id, uint8(iceberg.Snapshots), end)}
-		if t, err = metadata.ReadOutline(after, id, []state.KeyRange{keys}); err != nil {
+		if t, err = metadata.ReadOutline(after, id, []state.KeyRange{snapshotRange(id, start, end)}); err != nil {
 			return err
 		}
 		if _, found := t.Snapshot(snapshot); found {
@@ -58,6 +57,11 @@ func (c *Change) countRows(v *state.View) error {
 		}
 	}
 	return nil
+}
+
+// snapshotRange returns the keys of a table's snapshots with the ordinals in the range [start, end).
+func snapshotRange(tableID []byte, start, end uint64) state.KeyRange {
+	return state.KeyRange{Start: state.PartKey(tableID, uint8(iceberg.Snapshots), start), End: state.PartKey(tableID, uint8(iceberg.Snapshots), end)}
 }
 
 // currentRows returns the rows of the main branch, or nil if the summary of its snapshot has no count.

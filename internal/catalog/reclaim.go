@@ -108,7 +108,21 @@ func (tx *Tx) AsReclaimable(tombstone *state.Tombstone) (*Dropped, error) {
 	if ok, err := IsReclaimable(tx.View, tombstone); err != nil || !ok {
 		return nil, err
 	}
-	return describeTombstone(tombstone), nil
+	d := describeTombstone(tombstone)
+	return d, d.addMeasurement(tx.View, tombstone.Dropped)
+}
+
+// addMeasurement updates the size of a dropped table if the table was measured after its drop.
+func (d *Dropped) addMeasurement(v *state.View, left *state.Dropped) error {
+	maintained, _, err := v.TableMaintenance(left.Id)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	u := maintained.GetUsage()
+	if u.GetMeasuredMs() >= left.DroppedMs && u.GetProblem() == "" {
+		d.Measured, d.Bytes = true, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes()
+	}
+	return nil
 }
 
 // IsTrinoDrop reports whether a dropped table is treated as unregistered because Trino may have dropped it. Any principal with "trino" in its
@@ -157,6 +171,8 @@ func visibleTombstone(v *state.View, key []byte, tombstone *state.Tombstone, cal
 	}
 	if d.Visibility < WithoutFiles {
 		d.Bytes = 0
+	} else if err := d.addMeasurement(v, left); err != nil {
+		return nil, err
 	}
 	o, err := findDropped(v, state.DroppedKey(left.Warehouse, state.SpaceTable, left.Path, left.Id))
 	if o != nil {
@@ -216,7 +232,10 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 	var hold *deletion.Hold
 	index, err := h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) (err error) {
 		hold, err = p.purgeDropped(ctx, ch.Principal, o, force)
-		return cmp.Or(err, refuseHeld(o, hold))
+		if err != nil || hold != nil {
+			return cmp.Or(err, refuseHeld(o, hold))
+		}
+		return p.recordPurge(o)
 	})
 	if hold != nil && hold.Code == deletion.OtherCatalog {
 		// Ignore an error. If this change fails, the table merely remains listed as reclaimable.

@@ -30,14 +30,14 @@ type trail struct {
 }
 
 // eachChange looks up keys in the history index to find revisions after the undo's point in time. It calls fn with the
-// changes of each revision, until fn returns false. It omits label changes, which are never undone.
+// changes of each revision, until fn returns false. It omits label changes and purges, which are never undone.
 func (f *finder) eachChange(ctx context.Context, keys []indexKey, fn func([]*Change) (bool, error)) error {
 	revisions, err := f.history.index.since(ctx, f.v, f.then.Revision, keys...)
 	if err != nil {
 		return err
 	}
 	return eachRevision(ctx, f.v, f.wh.Name, revisions, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
-		return fn(slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" }))
+		return fn(slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" || c.Verb == purgeVerb }))
 	})
 }
 

@@ -22,7 +22,7 @@ func changesOf(changes []*catalog.Change) []management.Change {
 		out[i] = management.Change{
 			Revision: c.Revision, Time: c.Time, By: management.Author{ID: c.Principal, Name: c.PrincipalName}, Kind: string(c.Kind), UUID: route.OptionalText(c.UUID),
 			Path: c.Path, From: c.From, Today: c.Today, Operation: c.Verb, Maintenance: c.Maintenance, Rows: rowsOf(c.Rows),
-			Summary: strings.Join(c.Summary, "; "), Purge: c.Purge, Dbt: dbtStepOf(c),
+			Summary: strings.Join(c.Summary, "; "), Purge: c.Purge, Dbt: dbtStepOf(c), Irreversible: c.Irreversible,
 		}
 		for _, detail := range c.Details {
 			out[i].Details = append(out[i].Details, management.ChangeDetail(detail))
@@ -74,6 +74,10 @@ func (a *API) changePage(ctx context.Context, c *serve.Call, q catalog.ListChang
 	}
 	if q.Before, err = strconv.ParseUint(cmp.Or(p.Token, "0"), 10, 64); err != nil {
 		return nil, serve.BadRequest("Invalid page token: use the one of the page before")
+	}
+	q.CheckUndo, err = route.BoolParam(c, "check_undo")
+	if err != nil {
+		return nil, err
 	}
 	q.Size, q.Permissions = min(cmp.Or(p.Size, defaultChanges), maxChanges), c.Permissions()
 	changes, next, err := a.History.Changes(ctx, c.Read, c.Param("warehouse"), q)

@@ -24,7 +24,7 @@ func (a *API) listReclaimable(ctx context.Context, c *serve.Call, _ route.NoBody
 		out.Tables = append(out.Tables, management.Reclaimable{
 			Path: d.Names[0].Path, ID: d.ID, Location: d.Location, DroppedAt: d.At, AgeSeconds: int64(d.Age / time.Second),
 			By: management.Author{ID: d.Principal, Name: d.PrincipalName}, Bytes: d.Bytes, Undroppable: d.Undroppable, Exempt: d.Exempt,
-			NeedsForce: d.NeedsForce, Filtered: d.Visibility == catalog.WithoutCounts,
+			NeedsForce: d.NeedsForce, Measured: d.Measured, Filtered: d.Visibility == catalog.WithoutCounts,
 		})
 	}
 	return route.JSON(0, out)
