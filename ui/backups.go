@@ -14,7 +14,10 @@ import (
 
 const backupsPath = "/ui/backups"
 
-func (c *console) backups(r *request) (templ.Component, error) {
+func (c *console) backups(r *request) (templ.Component, error) { return r.backupList("") }
+
+// backupList returns the page of backups, below the refusal of a form if there is one.
+func (r *request) backupList(refusal string) (templ.Component, error) {
 	list, err := client.Call(r.Context(), r.api, management.OpListBackups.With(pageQuery(r.FormValue("page"), pageSize)))
 	if err != nil {
 		return nil, err
@@ -23,7 +26,7 @@ func (c *console) backups(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	return backupsPage(r, list, work.Operations), nil
+	return backupsPage(r, list, work.Operations, refusal), nil
 }
 
 // startBackup creates a backup, or verifies the backup whose id is in the form. The list of backups then shows the progress.
@@ -33,7 +36,11 @@ func (c *console) startBackup(r *request) (templ.Component, error) {
 		op = management.OpVerifyBackup.At(id)
 	}
 	if _, err := client.Call(r.Context(), r.api, op); err != nil {
-		return nil, err
+		refusal, err := refused(err)
+		if err != nil {
+			return nil, err
+		}
+		return r.backupList(refusal)
 	}
 	return nil, redirect(backupsPath + "?follow=yes")
 }
