@@ -1,8 +1,8 @@
 package ui
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -47,10 +47,11 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	kind, refusal := client.Kind(cmp.Or(r.FormValue("kind"), string(client.KindTable))), ""
+	kind := client.Kind(orElse(r.FormValue("kind"), string(client.KindTable)))
 	if _, ok := kinds[kind]; !ok {
 		return nil, errNoPage
 	}
+	var refusal wayBack
 	if r.Method == http.MethodPost {
 		back := r.PostForm["path"]
 		undrop := management.Undrop{Kind: string(kind), Path: back, ID: r.PostFormValue("id")}
@@ -58,9 +59,10 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 		if err == nil {
 			return nil, redirect(at.link(kinds[kind].path, back) + "&done=undrop")
 		}
-		if refusal = messageOf(err); statusOf(err) == http.StatusUnauthorized {
+		if statusOf(err) == http.StatusUnauthorized {
 			return nil, err
 		}
+		refusal = restoreRefusal(place{at.warehouse, back}, err)
 	}
 	list := &management.DroppedList{}
 	list.Dropped, list.NextPageToken, err = droppedColumns.page(r, r.FormValue("page"), shownChanges, func(ctx context.Context, token string, size int) ([]management.Dropped, string, error) {
@@ -77,7 +79,27 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 	for _, k := range []client.Kind{client.KindTable, client.KindView, client.KindNamespace} {
 		links = append(links, tab{kinds[k].plural, r.with("kind", string(k), "page", ""), k == kind})
 	}
-	return droppedPage(r, &subject{place: at, refusal: refusal}, links, list), err
+	return droppedPage(r, &subject{place: at, refusal: refusal.text}, refusal, kind, links, list), err
+}
+
+// restoreRefusal explains why an object was not restored, with the next step in the console. The API's own messages name commands.
+func restoreRefusal(object place, err error) wayBack {
+	refusal, isRefusal := errors.AsType[*client.Error](err)
+	if !isRefusal {
+		return wayBack{text: messageOf(err)}
+	}
+	const prefix = "Nothing was restored: "
+	switch refusal.Type {
+	case "AlreadyExistsException":
+		return wayBack{text: fmt.Sprintf(prefix+"the name %s is taken. Rename or drop the object that has it now, then press Restore again.", object.name)}
+	case "NoSuchNamespaceException":
+		namespace := object.parent().name
+		text := fmt.Sprintf(prefix+"the namespace %s does not exist. Restore or create it first.", namespace)
+		return wayBack{text, "Show the dropped namespaces", object.link(droppedPath, nil) + "&kind=" + string(client.KindNamespace)}
+	case "NotFoundException":
+		return wayBack{text: fmt.Sprintf(prefix+"%s is no longer in this list. It was restored or purged, or its time has ended.", object.name)}
+	}
+	return wayBack{text: refusal.Message}
 }
 
 // changeRow is a change with an undo link. The undo restores the state before the change. The field undo is "" if no undo is offered.
@@ -123,8 +145,12 @@ func (r *request) readChanges(op changesOperation, query url.Values, token strin
 // changesOf returns one page of the changes that an API operation lists. If mayUndo is set, the rows include undo links.
 func (r *request) changesOf(at place, op changesOperation, query url.Values, mayUndo bool) (*changePage, error) {
 	var older management.ChangeList
+	if mayUndo {
+		query.Set("check_undo", "true")
+	}
 	list, err := r.readWholeBuilds(op, query, r.FormValue("page"), shownChanges)
 	if err == nil && mayUndo && list.NextPageToken != "" { // The first rename of a table swap may be on the next page.
+		query.Del("check_undo")
 		older, err = r.readChanges(op, query, list.NextPageToken, shownChanges)
 	}
 	if err != nil {
@@ -138,7 +164,7 @@ func (r *request) changesOf(at place, op changesOperation, query url.Values, may
 	groups := management.GroupChanges(list.Changes)
 	for i, c := range groups[:min(len(groups), 2*shownChanges)] { // The API does not split a large transaction.
 		row := changeRow{Change: c.Change}
-		if first := firstUndoneStep(groups[i:], offered); first != 0 {
+		if first := firstUndoneStep(groups[i:], offered); first != 0 && !isIrreversible(&c) {
 			row.undo = fmt.Sprintf("%s&to=r%d", at.link(kinds[r.kind()].path+"/undo", at.name), first-1)
 			offered[first] = false
 		}

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"net/url"
+	"slices"
 
 	"github.com/floeberg/floeberg/api/management"
 )
@@ -35,6 +36,15 @@ func (r *request) newestChanges(at place) ([]management.ChangeGroup, error) {
 	list, err := r.readWholeBuilds(management.OpListChanges.In(at.warehouse), url.Values{}, "", overviewChanges*stepsOfABuild)
 	groups := management.GroupChanges(list.Changes)
 	return groups[:min(len(groups), overviewChanges)], err
+}
+
+// isIrreversible reports whether an undo certainly can't take a group of changes back. A dbt build does not need its staged table for that.
+func isIrreversible(group *management.ChangeGroup) bool {
+	needed := slices.DeleteFunc(slices.Clone(group.Steps), func(c management.Change) bool { return c.Dbt != nil && c.Dbt.Step != management.DbtBackup })
+	if len(needed) == 0 {
+		return group.Irreversible
+	}
+	return slices.ContainsFunc(needed, func(c management.Change) bool { return c.Irreversible })
 }
 
 // firstUndoneStep decides how far back an undo of groups[0] goes. A group is a set of changes that the console shows as one row, such as the

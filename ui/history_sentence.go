@@ -15,6 +15,7 @@ const maxPhrases = 3
 var operationVerbs = map[string]string{
 	"create": "created", "register": "registered", "unregister": "unregistered", "rebuild": "rebuilt", "drop": "dropped",
 	"undrop": "restored", "undo": "undid changes of", "label": "changed the labels of", management.OperationBuild: "ran dbt to build",
+	"purge": "began to reclaim the storage of",
 }
 
 // predicateOf returns the middle of the sentence that describes a change, such as "added 1,200 rows to". The sentence begins with the change's

@@ -2,9 +2,11 @@ package ui
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +23,8 @@ const (
 	reclaimDays = 30
 	// reclaimWord must be typed to confirm.
 	reclaimWord = "delete"
+	// reclaimDone is the value of the parameter "done" on the page with the result.
+	reclaimDone = "reclaim"
 )
 
 var reclaimColumns = sortable[management.Reclaimable]{
@@ -41,6 +45,10 @@ func (c *console) reclaim(r *request) (templ.Component, error) {
 	}
 	s, namespace := &subject{place: at}, strings.Join(at.name, wire.Separator)
 	switch {
+	case r.Method != http.MethodPost && r.FormValue("done") == reclaimDone:
+		purged, _ := strconv.ParseUint(r.FormValue("purged"), 10, 31) // 0 if it is no number
+		skipped, _ := strconv.ParseUint(r.FormValue("skipped"), 10, 31)
+		return reclaimedPage(r, s, int(purged), int(skipped)), nil
 	case r.Method != http.MethodPost:
 	case len(r.PostForm["id"]) == 0:
 		s.refusal = "Nothing was purged: select at least one table."
@@ -48,7 +56,14 @@ func (c *console) reclaim(r *request) (templ.Component, error) {
 		s.refusal = "Nothing was purged: type “" + reclaimWord + "” to confirm."
 	default:
 		purged, problems, err := r.purgeSelected(namespace)
-		return reclaimedPage(r, s, purged, problems), err
+		if err != nil {
+			return nil, err
+		}
+		if problems == nil {
+			skipped := len(r.PostForm["id"]) - purged
+			return nil, redirect(fmt.Sprintf("%s&done=%s&purged=%d&skipped=%d", at.link(reclaimPath, at.name), reclaimDone, purged, skipped))
+		}
+		s.refusal = "Purging " + counted(purged, "table") + ". " + strings.Join(problems, " ")
 	}
 	tables, next, err := reclaimColumns.pageBy(r, "Size", 40, func(ctx context.Context, token string, size int) ([]management.Reclaimable, string, error) {
 		query := pageQuery(token, size)
@@ -80,9 +95,6 @@ func (r *request) purgeSelected(namespace string) (purged int, problems []string
 		}
 		selected = append(selected, slices.DeleteFunc(page.Tables, func(t management.Reclaimable) bool { return !r.selectsForPurge(&t) })...)
 	}
-	if gone := len(r.PostForm["id"]) - len(selected); gone > 0 {
-		problems = append(problems, "Skipped "+counted(gone, "table")+" that can no longer be reclaimed.")
-	}
 	for _, t := range selected {
 		switch _, err := client.Send(r.Context(), r.api, management.OpPurgeNow, management.PurgeNow{Path: t.Path, ID: t.ID}); {
 		case err == nil:
@@ -90,9 +102,9 @@ func (r *request) purgeSelected(namespace string) (purged int, problems []string
 		case statusOf(err) == http.StatusUnauthorized:
 			return 0, nil, err
 		case statusOf(err) > http.StatusInternalServerError:
-			return purged, append(problems, "Stopped at "+client.Name(t.Path).String()+"; check the list and try again: "+messageOf(err)), nil
+			return purged, append(problems, "Stopped at "+client.Name(t.Path).String()+"; check the list and try again: "+messageOf(err)+"."), nil
 		default:
-			problems = append(problems, client.Name(t.Path).String()+": "+messageOf(err))
+			problems = append(problems, client.Name(t.Path).String()+": "+messageOf(err)+".")
 		}
 	}
 	return purged, problems, nil

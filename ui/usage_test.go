@@ -3,6 +3,7 @@ package ui_test
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -70,18 +71,23 @@ func TestReclaimPurgesOnlyConfirmedTables(t *testing.T) {
 	a.responses["GET "+api+"/reclaimable"] = `{"tables":[{"path":["a","t"],"id":"young","age_seconds":2591999},{"path":["a","t"],"id":"old","age_seconds":2592000,"bytes":5000},
 		{"path":["a","<b>"],"id":"exempt","age_seconds":9000000,"exempt":"it was imported"}]}`
 	a.responses["POST "+api+"/purge"] = `{}`
-	wantText(t, get(t, a, page), http.StatusOK, `value="young">`, `value="old" checked>`, `value="exempt" disabled>`, "5 kB", "it was imported", "floeberg reclaim --warehouse default")
+	wantText(t, get(t, a, page), http.StatusOK, `value="young">`, `value="old" checked>`, `value="exempt" disabled>`,
+		"at least 5 kB", "it was imported", "floeberg reclaim --warehouse default")
 	wantText(t, post(t, a, page, url.Values{"id": {"young"}}), http.StatusOK, "Nothing was purged", `value="young" checked>`, `value="old">`)
 	wantWords(t, post(t, a, page, url.Values{"confirm": {"delete"}}), "Nothing was purged")
-	wantWords(t, post(t, a, page, url.Values{"id": {"", "exempt", "restored"}, "confirm": {"delete"}}), "Purging 0 tables", "Skipped 3 tables")
+	result := func(form url.Values) *httptest.ResponseRecorder {
+		return get(t, a, post(t, a, page, form).Header().Get("Location"))
+	}
+	wantWords(t, result(url.Values{"id": {"", "exempt", "restored"}, "confirm": {"delete"}}), "Purging 0 tables", "Skipped 3 tables")
 	for _, r := range a.asked {
 		if r.Method != http.MethodGet {
 			t.Errorf("the API got %s %s", r.Method, r.URL)
 		}
 	}
 	form := url.Values{"id": {"young"}, "confirm": {"delete"}}
-	wantWords(t, post(t, a, page, form), "Purging 1 table")
+	location := post(t, a, page, form).Header().Get("Location")
 	wantSent(t, a, "POST", `{"path":["a","t"],"id":"young"}`)
+	wantWords(t, get(t, a, location), "Purging 1 table")
 	delete(a.responses, "POST "+api+"/purge")
-	wantWords(t, post(t, a, page, form), "Purging 0 tables", "a.t: no right")
+	wantText(t, post(t, a, page, form), http.StatusOK, "Purging 0 tables. a.t: no right", `value="young" checked>`, `value="delete"`)
 }
