@@ -176,7 +176,7 @@ func (g *Grants) checkGroup(v *state.View, by authz.Principal, name string, list
 	}
 	switch {
 	case slices.Contains(known, name):
-	case listsKeys && !g.OtherMembers:
+	case !g.OtherMembers:
 		return fmt.Sprintf("no API key is in the group %s%s", name, suggestion), nil
 	case len(users) > 0:
 		return fmt.Sprintf("nobody has signed in with the group %s so far: check the spelling, unless it is a group of API keys or of Trino%s", name, suggestion), nil
