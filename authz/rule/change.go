@@ -97,7 +97,7 @@ func (s *Rules) resolve(v *state.View, q *Change) (Rule, error) {
 	for i, text := range slices.Concat(q.For, q.Except) {
 		h, err := s.Grants.FindHolder(v, s.By, text)
 		if err != nil {
-			return Rule{}, err
+			return Rule{}, q.inHolder(i, text, err)
 		}
 		if h.KeyName != "" {
 			r.KeyNames[h.Stored()] = h.KeyName
@@ -119,6 +119,18 @@ func (s *Rules) resolve(v *state.View, q *Change) (Rule, error) {
 		err = noSuchPlace(q.On)
 	}
 	return s.describe(v, on, r), err
+}
+
+// inHolder adds to the refusal of a holder which one it is. The index counts through For and then Except.
+func (q *Change) inHolder(index int, text string, err error) error {
+	list := "For"
+	if index >= len(q.For) {
+		list, index = "Except", index-len(q.For)
+	}
+	if ledger.KindOf(err) != ledger.KindInvalid {
+		return err
+	}
+	return ledger.Refuse(ledger.KindInvalid, "%v (entry %d of %s: %q)", err, index+1, list, ledger.Brief(text))
 }
 
 func noSuchPlace(on authz.Resource) error {

@@ -38,7 +38,7 @@ func (s *coverageScan) creationWarnings(ctx context.Context, r *Rule) ([]string,
 		warnIf(warning != "", "%s", warning)
 	}
 	warnIf(slices.ContainsFunc(r.For, func(h grant.Holder) bool { return h.Kind == grant.KindUser }),
-		"--for user:… misses a person who has another user name in Trino: it is safer to restrict everyone, and to use --except")
+		"a rule for a user misses that person under another user name in Trino: it is safer to restrict everyone except those who need the data")
 	c := r.Coverage
 	warnIf(c.missesColumn() && r.On.Exists, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
 	warnIf(c.Denied.Count > 0, "restricted users can't read the tables and views that the %s does not fit", r.Type)
@@ -49,7 +49,8 @@ func (s *coverageScan) creationWarnings(ctx context.Context, r *Rule) ([]string,
 	warnIf(c.StoppedViews.Count > 0, "views that run as their creator may not read the covered tables, so they fail for all other users: "+
 		"recreate them with SECURITY INVOKER (dbt: view_security: invoker), or accept that they can reveal the data with --allow-definer-views")
 	warnIf(c.OwnerViews.Count+c.BypassingViews.Count > 0 && c.StoppedViews.Count == 0, "a view that runs as its owner can show the hidden data under other column names: recreate it with SECURITY INVOKER (dbt: view_security: invoker)")
-	warnIf(len(r.For)+len(r.Except) == 0, "the %s also restricts you, administrators and writers, whose jobs then fail on the covered tables: exempt writers with --except", r.Type)
+	warnIf(len(r.For)+len(r.Except) == 0,
+		"the %s also restricts you, administrators and writers, whose jobs then fail on the covered tables: restrict everyone except the writers", r.Type)
 	warnIf(r.Type == Filter, "Trino's table statistics include the hidden rows, so SHOW STATS can reveal their minimum and maximum values; "+
 		"check that Trino's catalog file has iceberg.table-statistics-enabled=false, as floeberg trino config prints it")
 	return warnings, nil
