@@ -95,7 +95,7 @@ var recordedChanges = []struct {
 	{"DELETE /management/v1/warehouses/{warehouse}", "?expected_generation=x", "", 400, "DeleteWarehouse warehouse default"},
 	{"PUT /management/v1/policies", "?warehouse=other", `{"text":"permit (principal, action, resource) when { false };"}`, 200, "PutPolicies policies other"},
 	{"POST /management/v1/policies/rollback", "", `{"version":0}`, 200, "RollbackPolicies policies"},
-	{"POST /management/v1/keys", "", `{"name":"etl","groups":["reader"]}`, 200, "CreateKey key etl[ (NEW)]"},
+	{"POST /management/v1/keys", "", `{"name":"etl","groups":["reader"]}`, 200, "CreateKey key etl[ (NEW) in reader]"},
 	{"PATCH /management/v1/keys/{key}", "", `{"add_groups":["auditor"]}`, 200, "UpdateKey key [writer (]id-writer[) in writer to key writer (id-writer) in writer, auditor]"},
 	{"POST /management/v1/keys/{key}/rotate", "", `{}`, 200, "RotateKey key [writer (]id-writer[) to key writer (NEW)]"},
 	{"POST /management/v1/keys/{key}/revoke", "", "", 200, "RevokeKey key [writer (]id-writer[)]"},

@@ -15,7 +15,9 @@ var (
 			"their files for each page. `missing` has the nodes that did not respond. An unknown action, decision, event or node is\n" +
 			"refused, and so are filters that exclude each other.\n",
 		Query: []Parameter{
-			{Name: "principal", Description: "Only records of this principal, by its name or id. The id of a key from a rotation selects the records of that key, and those of its principal that name no key. A text in the form of an id selects no name."},
+			{Name: "principal", Description: "Only records of this principal, by its name or id, and the record that ended a user's logins. " +
+				"The id of a key from a rotation selects the records of that key, and those of its principal that name no key. " +
+				"A text in the form of an id selects no name. An email address matches in any letter case."},
 			{Name: "tenant", Description: "Only records of this tenant's principals."},
 			{Name: "action", Description: "Only this operation or action, such as CreateKey or ManageKeys."},
 			{Name: "except_action", Description: "Not this action, such as ReadAudit: each read of the audit log adds a record."},

@@ -17,6 +17,8 @@ type Holdings struct {
 	// Aliases has the holder, and then the other holders that stand for the same user.
 	Aliases []Holder
 	Grants  []Grant
+	// Users are the known users that the holder stands for.
+	Users []*state.Person
 	// Exists is true for an API key, and for a user who has signed in.
 	Exists bool
 	// TokenIDs are the ids of the user, for revoking the user's tokens. Each is a principal id or an authz.NameID. If the caller has a tenant,
@@ -48,7 +50,7 @@ func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, ware
 			return nil, err
 		}
 	}
-	out := &Holdings{Aliases: aliases, Exists: len(seen) > 0 || aliases[0].KeyName != "", Warnings: warnings}
+	out := &Holdings{Aliases: aliases, Users: seen, Exists: len(seen) > 0 || aliases[0].KeyName != "", Warnings: warnings}
 	for _, h := range aliases {
 		for _, warehouse := range warehouses {
 			if err := out.addGrants(v, h, warehouse); err != nil {

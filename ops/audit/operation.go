@@ -17,6 +17,8 @@ const (
 	Overwrite Mode = "overwrite"
 	// Staged is a CreateTable that only prepares the table: a later CommitTable creates it.
 	Staged Mode = "staged"
+	// Logins is a RevokeGrant that ends all logins of a user, who is offboarded.
+	Logins Mode = "logins"
 )
 
 // changeActions lists the actions that indicate a change. Records from older binaries have no Operation, so they are classified with this

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // unescaped matches texts that need no escaping in JSON.
@@ -32,7 +33,8 @@ func (q *Query) requiredTexts() (required requiredTexts) {
 	} else {
 		oneOf(q.Caller, q.KeyOwner)
 	}
-	if len(q.Resource) > 1 { // a single level may be another spelling of a key's name
+	// A single level may be another spelling of a key's name, and several may be the parts of an email address in another letter case.
+	if len(q.Resource) > 1 && !strings.Contains(strings.Join(q.Resource, "."), "@") {
 		oneOf(q.Resource[len(q.Resource)-1])
 	}
 	return required
@@ -40,7 +42,21 @@ func (q *Query) requiredTexts() (required requiredTexts) {
 
 func (r requiredTexts) missingIn(line []byte) bool {
 	for _, texts := range r {
-		if !slices.ContainsFunc(texts, func(text []byte) bool { return bytes.Contains(line, text) }) {
+		if !slices.ContainsFunc(texts, func(text []byte) bool { return containsText(line, text) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// containsText reports whether a line contains a text. An email address may have any letter case.
+func containsText(line, text []byte) bool {
+	at := bytes.IndexByte(text, '@')
+	if at < 0 {
+		return bytes.Contains(line, text)
+	}
+	for start := 0; start+len(text) <= len(line); start++ {
+		if line[start+at] == '@' && bytes.EqualFold(line[start:start+len(text)], text) {
 			return true
 		}
 	}

@@ -35,6 +35,7 @@ func TestSearchByCallerParsesFewLines(t *testing.T) {
 		}
 	}
 	find(audit.Query{Caller: "oidc:https://idp#7"}, 1)
+	find(audit.Query{Caller: "Ann@EXAMPLE.com"}, 1)
 	find(audit.Query{Caller: "rotated", KeyOwner: "owner"}, 2)
 	find(audit.Query{Caller: `corp\jörg`}, 1)
 	if n := testing.AllocsPerRun(1, func() { find(audit.Query{Caller: "ann@example.com"}, 1) }); n > others {

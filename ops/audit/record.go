@@ -75,7 +75,7 @@ type Record struct {
 
 	// Operation is one of Operations. Records of older binaries have no Operation, Object or To.
 	Operation string    `json:"operation,omitempty" doc:"The verb of a change, such as CreateKey. Old records may lack it."`
-	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged, read, write, own, mask, filter]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one. The level of a Grant or RevokeGrant. The type of a restriction."`
+	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged, read, write, own, logins, mask, filter]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one. The level of a Grant or RevokeGrant, or logins if it ended all logins of a user. The type of a restriction."`
 	Object    *Resource `json:"object,omitempty" doc:"The object of a change. A transaction has an outcome for each table."`
 	To        *Resource `json:"to,omitempty" doc:"The object after a rename, the key that replaces a rotated one, the holder of a grant, or the column and holders of a restriction."`
 

@@ -12,8 +12,8 @@ type Resource struct {
 	Warehouse string   `json:"warehouse,omitempty"`
 	Namespace []string `json:"namespace,omitempty"`
 	Name      string   `json:"name,omitempty"`
-	ID        string   `json:"id,omitempty" doc:"The id of a key. For a backup, the id of the operation or restore."`
-	Groups    []string `json:"groups,omitempty" doc:"The groups of a key in an UpdateKey: the object has the old ones, and the field to has the new ones."`
+	ID        string   `json:"id,omitempty" doc:"The id of a key or of an offboarded user. For a backup, the id of the operation or restore."`
+	Groups    []string `json:"groups,omitempty" doc:"The groups of a key. An UpdateKey has the old ones in object, and the new ones in to."`
 	Rule      string   `json:"rule,omitempty" doc:"The mask and the holders of a restriction on a column, as text."`
 }
 
@@ -67,6 +67,19 @@ func (r *Resource) isWithin(levels []string) bool {
 	if r.Kind == KindKey && len(levels) == 1 {
 		return levels[0] == r.ID || isName(levels[0], r.Name)
 	}
+	if r.Kind == KindUser && len(levels) > 0 {
+		return r.isUser(strings.Join(levels, ".")) // clients split an address or an id at its dots
+	}
 	path := r.Path()
 	return len(path) >= len(levels) && slices.Equal(path[:len(levels)], levels) || r.ID != "" && slices.Equal(levels, []string{r.ID})
+}
+
+// isUser reports whether a text is the id or the name of the user r. The holder of a grant has only an id, in the field Name. If that id has
+// the form name:ISSUER#NAME, the name matches too.
+func (r *Resource) isUser(text string) bool {
+	if r.ID != "" {
+		return text == r.ID || isName(text, r.Name)
+	}
+	_, name, _ := strings.Cut(r.Name, "#")
+	return text == r.Name || (strings.HasPrefix(r.Name, "name:") && isName(text, name))
 }

@@ -30,7 +30,7 @@ func (a *API) revokeAll(ctx context.Context, c *serve.Call, payload route.Body[m
 	}
 	holder := held.Aliases[0]
 	out := management.Revocation{Holder: management.GrantHolder(holder), Grants: []management.Grant{}, TokensRevoked: held.Exists && len(held.TokenIDs) > 0, Warnings: append([]string{}, held.Warnings...)}
-	targets := []serve.Target{{Object: c.AuditResource(route.OnCluster(c)), To: auditHolder(holder)}}
+	targets := holderTargets(c, held)
 	for _, g := range held.Grants {
 		out.Grants = append(out.Grants, shownGrant(ctx, c, g))
 		targets = append(targets, serve.Target{Object: c.AuditResource(g.On.Resource), To: auditHolder(g.Holder), Mode: audit.Mode(g.Level)})
@@ -47,6 +47,19 @@ func (a *API) revokeAll(ctx context.Context, c *serve.Call, payload route.Body[m
 		out.Warnings = append(out.Warnings, "an earlier attempt of this request has succeeded; floeberg audit list --action RevokeGrant shows its grants")
 	}
 	return route.JSON(res.Index, out)
+}
+
+// holderTargets returns the audit targets for the holder itself. If its logins end, they name each known user as the list of people does.
+func holderTargets(c *serve.Call, held *grant.Holdings) (targets []serve.Target) {
+	cluster := c.AuditResource(route.OnCluster(c))
+	if len(held.Users) == 0 || len(held.TokenIDs) == 0 {
+		return []serve.Target{{Object: cluster, To: auditHolder(held.Aliases[0])}}
+	}
+	for _, user := range held.Users {
+		name := shownPerson(principalOfUser(user)).Name
+		targets = append(targets, serve.Target{Object: cluster, To: &audit.Resource{Kind: audit.KindUser, Name: name, ID: user.Id}, Mode: audit.Logins})
+	}
+	return targets
 }
 
 // revocable returns the grants and tokens of a holder that the caller may revoke. It adds warnings about the holder's remaining grants and

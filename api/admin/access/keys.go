@@ -36,7 +36,7 @@ func (a *API) createKey(ctx context.Context, c *serve.Call, payload route.Body[m
 	if err != nil {
 		return nil, err
 	}
-	c.Target().Object = *auditKey(&made.Key)
+	c.Target().Object = *auditGroups(&made.Key)
 	return newKeyReply(made)
 }
 

@@ -72,7 +72,7 @@ func TestLeakedKeyRunbook(t *testing.T) {
 	}
 	for _, want := range []string{
 		grandchild.ID + ` +etl .* helper \(` + child.ID + `\)`,
-		`ci .* CreateKey +key helper \(` + child.ID + `\) +200`, `helper .* CreateKey +key etl \(` + grandchild.ID + `\) +200`,
+		`ci .* CreateKey +key helper \(` + child.ID + `\) in admin +200`, `helper .* CreateKey +key etl \(` + grandchild.ID + `\) in \w+ +200`,
 		`ci .* DropTable +table sales.orders +204`, `etl .* DropTable +table sales.refunds +204`,
 	} {
 		if !regexp.MustCompile(want).MatchString(printed) {
