@@ -14,6 +14,8 @@ type Person struct {
 	Name   string   `json:"name" doc:"A user's verified name, or else a name for display."`
 	Groups []string `json:"groups"`
 	Tenant string   `json:"tenant,omitempty"`
+
+	OffboardedAt *time.Time `json:"offboarded_at,omitempty" doc:"When all logins of the user were ended. It is kept for 30 days."`
 }
 
 // PersonAccess has the grants, restrictions and credentials of a Person in all warehouses.

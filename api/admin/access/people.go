@@ -25,6 +25,17 @@ func shownPerson(p authz.Principal) management.Person {
 	return management.Person{ID: p.ID, Name: cmp.Or(p.VerifiedName, p.Name, p.ID), Groups: append([]string{}, p.Groups...), Tenant: p.Tenant}
 }
 
+func addOffboarding(v *state.View, user *management.Person) error {
+	cutoff, _, err := v.LoginCutoff(user.ID)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if cutoff.TimeMs != 0 {
+		user.OffboardedAt = new(state.Time(cutoff.TimeMs))
+	}
+	return nil
+}
+
 func (a *API) listPeople(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.PersonList], error) {
 	page, err := route.Page(c)
 	if err != nil {
@@ -41,7 +52,9 @@ func (a *API) listPeople(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 		if err := state.Decode(value, user); err != nil || !c.Principal.Knows(user.Tenant) {
 			return nil, err
 		}
-		return func() { out.People = append(out.People, shownPerson(principalOfUser(user))) }, nil
+		shown := shownPerson(principalOfUser(user))
+		err := addOffboarding(v, &shown)
+		return func() { out.People = append(out.People, shown) }, err
 	})
 	if err != nil {
 		return nil, err
@@ -71,7 +84,7 @@ func (a *API) showPersonAccess(ctx context.Context, c *serve.Call, _ route.NoBod
 	if p.AuthMethod == authz.AuthKey {
 		err = a.addKeys(ctx, c, v, &out)
 	} else {
-		err = addLogins(v, a.Grants.Ledger.NowIn(v), &out)
+		err = errors.Join(addLogins(v, a.Grants.Ledger.NowIn(v), &out), addOffboarding(v, &out.Person))
 	}
 	if err != nil {
 		return nil, err
