@@ -76,9 +76,11 @@ func TestViewAsIsRefused(t *testing.T) {
 	ask{method: "GET", path: a, as: "a", header: as("id=b&group=b")}.wantError(t, h, 403, "ForbiddenException")
 	ask{method: "DELETE", path: a + "/tables/t", header: as("id=a&group=a")}.wantError(t, h, 400, "BadRequestException")
 	ask{method: "POST", path: "/v1/default/namespaces", body: `{"namespace":["c"]}`, header: as("id=a")}.wantError(t, h, 400, "BadRequestException")
-	for _, wrong := range []http.Header{as(""), as("group=a"), as("id=%zz"), {"Floeberg-View-As": {"id=a", "id=b"}}} {
+	for _, wrong := range []http.Header{as(""), as("group="), as("id=%zz"), as("id=nobody"), {"Floeberg-View-As": {"id=a", "id=b"}}} {
 		ask{method: "GET", path: a, header: wrong}.wantError(t, h, 400, "BadRequestException")
 	}
+	// Without ListKeys, the groups of a key are unknown.
+	ask{method: "GET", path: a, as: "lead", header: as("id=id-b")}.wantError(t, h, 400, "BadRequestException")
 	ask{method: "GET", path: a + "/tables/t"}.want(t, h, 200)
 }
 

@@ -49,6 +49,8 @@ type Call struct {
 	authorizer    Authorizer
 	// viewedAs is the id of the principal that wire.ViewAsHeader names, or "" if the caller reads as itself.
 	viewedAs string
+	// viewed is that principal, once the caller is authorized to view as it.
+	viewed *authz.Principal
 	// allowed is true once an audit record says that the change was allowed. denied is true once a record says that it
 	// was denied.
 	allowed, denied bool

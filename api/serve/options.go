@@ -27,6 +27,8 @@ type Options struct {
 	Ledger Ledger
 	// FindPerson looks up the identity provider's user that a request names in wire.ViewAsHeader. It returns nil if there is no such user. Optional.
 	FindPerson func(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error)
+	// ProviderGroups and TrinoGroups are --oidc-groups-map and --trino-groups-map. They apply to the groups in wire.ViewAsHeader. Optional.
+	ProviderGroups, TrinoGroups map[string][]string
 	// Timeline lets clients read a warehouse as it was at a past point in time. It requires Ledger to be set. Optional.
 	Timeline Timeline
 	// CurrentAt returns when this node's state was last known to be current, or the zero time if that is unknown. If CurrentAt is

@@ -8,8 +8,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/authz/identity"
-	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -17,7 +15,7 @@ import (
 // viewAs handles wire.ViewAsHeader. If the header is set, the call's later permission checks must pass both for the caller
 // and for the principal that the header describes.
 func (c *Call) viewAs(ctx context.Context) error {
-	c.authorizer, c.viewedAs = c.server.opts.Authorizer, ""
+	c.authorizer, c.viewedAs, c.viewed = c.server.opts.Authorizer, "", nil
 	values := c.Request.Header[wire.ViewAsHeader]
 	if len(values) == 0 {
 		return nil
@@ -25,83 +23,32 @@ func (c *Call) viewAs(ctx context.Context) error {
 	if c.Route.Change {
 		return BadRequest("Header %s is only for reads: make changes as yourself", wire.ViewAsHeader)
 	}
-	described, err := url.ParseQuery(values[0])
-	if err != nil || len(values) > 1 || described.Get("id") == "" {
+	fields, err := url.ParseQuery(values[0])
+	isEmpty := fields.Get("id") == "" && fields.Get("group") == ""
+	if err != nil || len(values) > 1 || isEmpty {
 		return BadRequest("Header %s must describe one principal, such as id=ann&group=reader", wire.ViewAsHeader)
 	}
-	other := authz.Principal{
-		ID: described.Get("id"), Name: described.Get("name"), Tenant: described.Get("tenant"), Groups: described["group"],
-		AuthMethod: authz.AuthKey, Type: authz.TypeService,
-	}
-	if described.Get("type") == string(authz.TypeUser) {
-		other.AuthMethod, other.Type = authz.AuthOIDC, authz.TypeUser
-	}
+	other := describedPrincipal(fields)
 	c.viewedAs = other.ID
 	// The responses reveal the permissions of others.
 	if err := c.Authorize(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet}); err != nil {
 		return err
 	}
-	if other, err = c.withPerson(ctx, other); err != nil {
+	other, err = c.completePrincipal(ctx, other)
+	if err != nil {
 		return err
 	}
-	if other, err = c.withKey(ctx, other, len(described) == 1); err != nil {
-		return err
-	}
-	c.authorizer, c.viewedAs = jointAuthorizer{c.authorizer, other}, other.ID
+	c.authorizer, c.viewedAs, c.viewed = jointAuthorizer{c.authorizer, other}, other.ID, new(other)
 	return nil
 }
 
-// withPerson looks up the principal from wire.ViewAsHeader among the users of identity providers, and fills in the user's details. If the header
-// sets neither groups nor a tenant, and the caller may list keys, withPerson takes the groups and the tenant from the user's last sign-in.
-func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Principal, error) {
-	find := c.server.opts.FindPerson
-	if find == nil {
-		return other, nil
-	}
-	found, err := find(ctx, ledger.Read{Consistency: cluster.Stale}, c.Principal, other.ID)
-	if err != nil || found == nil {
-		return other, err
-	}
-	if len(other.Groups) > 0 || other.Tenant != "" || !c.Sees(ctx, authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}) {
-		found.Groups, found.Tenant = other.Groups, other.Tenant
-	}
-	found.Name = cmp.Or(other.Name, found.Name)
-	return *found, nil
-}
+// Reader returns the principal whose view the response shows: the one of wire.ViewAsHeader, or else the caller.
+func (c *Call) Reader() *authz.Principal { return cmp.Or(c.viewed, &c.Principal) }
 
-// withKey treats other.ID as the name or id of an API key, and replaces it with the id of the key's principal. If onlyID is true, withKey
-// also copies the key's groups and tenant. It changes nothing unless the caller may list keys.
-func (c *Call) withKey(ctx context.Context, other authz.Principal, onlyID bool) (authz.Principal, error) {
-	l := c.server.opts.Ledger
-	if l == nil || other.Type == authz.TypeUser || !c.Sees(ctx, authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}) {
-		return other, nil
-	}
-	read := c.Read
-	if c.Route.Operates { // cluster operations must work without a leader
-		read = ledger.Read{Consistency: cluster.Stale}
-	}
-	v, err := l.View(ctx, read)
-	if err != nil {
-		return other, err
-	}
-	defer v.Close()
-	found, err := identity.FindPrincipal(v, c.Principal, other.ID, max(l.NowMs(), v.TimeMs))
-	switch {
-	case ledger.KindOf(err) == ledger.KindNoSuchKey:
-		return other, nil
-	case err != nil || onlyID:
-		return found, err
-	}
-	other.ID, other.Name = found.ID, cmp.Or(other.Name, found.Name)
-	return other, nil
-}
-
-// Holders returns the holders of the caller's own grants. It returns nil if the call uses wire.ViewAsHeader.
-func (c *Call) Holders() []string {
-	if c.viewedAs != "" {
-		return nil
-	}
-	return c.Principal.Holders()
+// ShowsOwnGrants reports whether the response may have the Reader's own grants on a resource. With wire.ViewAsHeader, these are not the
+// caller's own, so the caller needs the permission to see them.
+func (c *Call) ShowsOwnGrants(ctx context.Context, on authz.Resource) bool {
+	return c.viewed == nil || c.OtherMay(ctx, c.Principal, authz.ActionShowGrants, on)
 }
 
 // jointAuthorizer allows a request only if both the caller and another principal may make it.

@@ -95,6 +95,8 @@ func (a *services) serveAPI(context.Context) error {
 		HasMember:        a.hasMember,
 		Ledger:           a.ledger,
 		FindPerson:       a.newGrants().FindPerson,
+		ProviderGroups:   a.config.OIDC.GroupsMap,
+		TrinoGroups:      a.config.Trino.GroupsMap,
 		Timeline:         cat.History,
 		CurrentAt:        a.node.CurrentAt,
 		Audit:            a.audit,

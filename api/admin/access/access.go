@@ -51,11 +51,13 @@ func (a *API) listAccess(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 			return nil, err
 		}
 	}
-	own := c.Holders()
+	reader, showsOwn := c.Reader(), c.ShowsOwnGrants(ctx, on)
+	own := reader.Holders()
 	list, err := a.Policies.Access(ctx, c.Read, policy.AccessQuery{
 		Request: c.AuthzRequest(authz.ActionShowGrants, on), Name: c.Query.Get("name"),
 		SeesGrantsOf: func(holder, tenant string) bool {
-			return out.AllGrants || slices.Contains(own, holder) && (tenant == "" || tenant == c.Principal.Tenant)
+			isOwn := slices.Contains(own, holder) && (tenant == "" || tenant == reader.Tenant)
+			return out.AllGrants || (isOwn && showsOwn)
 		},
 		SeesKeys: out.WithKeys, SeesPolicies: out.WithPolicies,
 		Applies: func(r authz.Rule) bool {

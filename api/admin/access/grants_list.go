@@ -59,7 +59,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return seesGranted(ctx, c, r.Place) }) {
 		out.Warnings = append(out.Warnings, "no namespace, table or view that you may see has this name")
 	}
-	own, holder, hides := c.Holders(), c.Query.Get("holder"), false
+	own, holder, hides := c.Reader().Holders(), c.Query.Get("holder"), false
 	if out.OnlyOwn = len(shown) == 0; out.OnlyOwn && holder != "" {
 		// Filtering by holder would let this caller probe for the names of API keys.
 		return nil, &authz.Denial{Action: authz.ActionShowGrants, Resource: authz.GrantedOn(asked[0].GrantName(""))}
@@ -71,7 +71,8 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 			return slices.ContainsFunc(shown, related) || slices.Contains(own, holder) && slices.ContainsFunc(asked, related)
 		},
 		Visible: func(holder string, on grant.Place) bool {
-			visible := slices.Contains(own, holder) || slices.ContainsFunc(shown, on.Covers) || c.May(ctx, authz.ActionShowGrants, on.Resource)
+			showsOwn := slices.Contains(own, holder) && c.ShowsOwnGrants(ctx, on.Resource)
+			visible := showsOwn || slices.ContainsFunc(shown, on.Covers) || c.May(ctx, authz.ActionShowGrants, on.Resource)
 			hides = hides || !visible
 			return visible
 		},
@@ -84,7 +85,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 	}
 	for _, g := range list.Grants {
 		// A grant to another tenant's group of the same name is not one of the caller's own grants.
-		if g.Tenant == "" || g.Tenant == c.Principal.Tenant || c.May(ctx, authz.ActionShowGrants, g.On.Resource) || slices.ContainsFunc(shown, g.On.Covers) {
+		if g.Tenant == "" || g.Tenant == c.Reader().Tenant || c.May(ctx, authz.ActionShowGrants, g.On.Resource) || slices.ContainsFunc(shown, g.On.Covers) {
 			out.Grants = append(out.Grants, shownGrant(ctx, c, g))
 		}
 	}
