@@ -72,6 +72,9 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	if principal := viewedAs(t.page); principal != nil && strings.HasPrefix(t.page.URL.Path, catalogPath) {
 		r.Header.Set(wire.ViewAsHeader, principal.Encode())
 	}
+	if principal, ok := r.Context().Value(viewAsKey{}).(string); ok {
+		r.Header.Set(wire.ViewAsHeader, principal)
+	}
 	a := &responseStream{ctx: r.Context(), header: http.Header{}, status: http.StatusOK}
 	a.next, a.stop = iter.Pull(func(yield func([]byte) bool) {
 		defer func() {
