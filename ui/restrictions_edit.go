@@ -12,28 +12,26 @@ import (
 )
 
 // editRestrictionLink returns the URL of the form that replaces a mask or filter. It returns "" if the restriction's object is missing. It
-// also returns "" if the restriction belongs to another tenant, or has a line break in a value. The form can't show a tenant or a line break,
-// so submitting the form would silently change the restriction.
+// also returns "" if the form would silently change the restriction: it can't hold another tenant, nor a value that is empty, has a line
+// break, or has a space at one end.
 func (r *request) editRestrictionLink(one *management.Restriction) string {
 	otherTenant := one.Tenant != "" && one.Tenant != r.permissionsAt(r.here()).caller.Tenant
-	if one.Missing || otherTenant || strings.ContainsAny(strings.Join(one.In, ""), "\r\n") {
+	isUnfit := func(value string) bool {
+		return value == "" || value != strings.TrimSpace(value) || strings.ContainsAny(value, "\r\n")
+	}
+	if one.Missing || otherTenant || slices.ContainsFunc(one.In, isUnfit) {
 		return ""
 	}
 	on, kind := placeOf(one.On)
 	return on.link(kinds[kind].path+"/restrictions", on.name) + "&" + url.Values{"type": {one.Type}, "edit": {one.ID}}.Encode()
 }
 
-// editedRestriction returns the mask or filter whose id is in the URL parameter "edit". It returns nil if that parameter is absent.
-func (r *request) editedRestriction(at place, list *management.RestrictionList) (*management.Restriction, error) {
-	if r.FormValue("edit") == "" {
-		return nil, nil
+// restrictionAction returns the address to which the form is sent. After an edited rule is gone, the form creates a new one.
+func (r *request) restrictionAction(old *management.Restriction) string {
+	if old == nil {
+		return r.with("edit", "", "saved", "")
 	}
-	for i, one := range list.Restrictions {
-		if one.ID == r.FormValue("edit") && slices.Equal(one.On.Path, at.name) {
-			return &list.Restrictions[i], nil
-		}
-	}
-	return nil, &client.Error{Status: http.StatusConflict, Message: "This " + r.restrictionType() + " was changed or dropped. Open the list of masks and row filters again."}
+	return r.with()
 }
 
 // restrictionFields returns the values of the form.
@@ -49,7 +47,7 @@ func commaJoined[T any](values []T) string {
 	var fields []string
 	for _, value := range values {
 		text := fmt.Sprint(value)
-		if text == "" || text != strings.TrimSpace(text) || strings.ContainsAny(text, `,"`) {
+		if strings.ContainsAny(text, `,"`) {
 			text = quoteIdentifier(text, `"`)
 		}
 		fields = append(fields, text)

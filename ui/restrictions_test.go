@@ -3,6 +3,7 @@ package ui_test
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"strings"
@@ -30,11 +31,11 @@ func TestOwnerManagesMasksAndFilters(t *testing.T) {
 		wantWords(t, n.submit("olga", masks, mask), "The mask applies", "for group:analysts, key:ann", "sales.eu.orders", "direct access: ann")
 		wantWords(t, n.submit("olga", masks, mask), "already exists")
 		wantWords(t, n.submit("olga", filters, url.Values{"column": {"id"}, "values": {"1, 2"}, "for": {"key:ann"}}), "The filter applies", "SHOW STATS")
-		for _, noun := range []string{"mask", "filter"} {
-			drop := n.linkTo(n.open("olga", masks), "Drop "+noun+" on id")
+		for range 2 {
+			drop := n.linkTo(n.open("olga", masks), "Drop")
 			wantWords(t, n.open("olga", drop), "sees the hidden data")
-			wantWords(t, n.submit("olga", drop, url.Values{}), "The "+noun+" was dropped.")
-			wantWords(t, n.submit("olga", drop, url.Values{}), "Nothing was dropped")
+			wantWords(t, n.submit("olga", drop, url.Values{}), " was dropped.")
+			wantWords(t, n.submit("olga", drop, url.Values{}), "no longer exists")
 		}
 		wantWords(t, n.open("olga", masks), "No masks or row filters")
 	}
@@ -47,7 +48,9 @@ func TestMaskForEveryoneLeavesAnOwnersPagesAlone(t *testing.T) {
 	n.grant("read", "key:ann", "sales")
 	pages := strings.Fields(n.crawl("olga"))
 	// The comparison ignores times, and the parts of a page that a mask hides or adds.
-	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|<span[^>]*>(only some rows or columns|mask: [\w-]+)</span>|<span id="(duckdb|spark|clickhouse|pyiceberg)">.*?</section>|name="revision" value="\d+"|\s+`)
+	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|` +
+		`<span[^>]*>(only some rows or columns|mask: [\w-]+)</span>|<span id="(duckdb|spark|clickhouse|pyiceberg)">.*?</section>|` +
+		`name="(revision|form)" value="[\w-]+"|\s+`)
 	show := func(path string) string {
 		w := n.open("olga", path)
 		return fmt.Sprint(w.Code, varying.ReplaceAllString(w.Body.String(), ""))
@@ -79,7 +82,7 @@ func TestEditReplacesARestriction(t *testing.T) {
 	n.grant("own", "key:olga", "sales")
 	n.restrict(management.ChangeRestriction{Type: management.TypeFilter, Column: "data", In: []string{"EU", "a,b"}, AllowDefinerViews: true})
 	const list = "/ui/catalog/restrictions?in=sales&warehouse=default"
-	edit := n.linkTo(n.open("olga", list), "Edit filter on data")
+	edit := n.linkTo(n.open("olga", list), "Edit")
 	wantText(t, n.open("olga", edit), http.StatusOK, `value="EU, &#34;a,b&#34;"`, `value="key:ann"`)
 	for _, c := range []struct{ values, preview, message, stored string }{
 		{`EU, "a,b"`, "", "already exists", `"EU", "a,b"`},
@@ -91,7 +94,7 @@ func TestEditReplacesARestriction(t *testing.T) {
 		wantWords(t, n.open("olga", list), "data in "+c.stored+" for key:ann, allows definer views")
 	}
 	wantNoText(t, n.open("olga", list), "a,b")
-	wantText(t, n.open("olga", edit), http.StatusConflict, "was changed or dropped")
+	wantWords(t, n.open("olga", edit), "was changed or dropped")
 }
 
 func TestTypoInAnEditLiftsNoMask(t *testing.T) {
@@ -99,8 +102,8 @@ func TestTypoInAnEditLiftsNoMask(t *testing.T) {
 	n := newNode(t)
 	n.grant("own", "key:olga", "sales")
 	n.restrict(management.ChangeRestriction{Type: management.TypeMask, Column: "data"})
-	edit := n.linkTo(n.open("olga", "/ui/catalog/restrictions?in=sales&warehouse=default"), "Edit mask on data")
-	wantWords(t, n.submit("olga", edit, url.Values{"column": {"dtaa"}, "for": {"key:ann"}}), "has or had the column", "Future column")
+	edit := n.linkTo(n.open("olga", "/ui/catalog/restrictions?in=sales&warehouse=default"), "Edit")
+	wantWords(t, n.submit("olga", edit, url.Values{"column": {"dtaa"}, "for": {"key:ann"}}), "has or had the column", "tick Future column")
 	for _, form := range []url.Values{
 		{"column": {"dtaa"}, "for": {"key:ann"}, "future-column": {"yes"}},
 		{"column": {"data"}, "for": {"group:analsyts"}},
@@ -110,7 +113,7 @@ func TestTypoInAnEditLiftsNoMask(t *testing.T) {
 	}
 	w := n.submit("olga", edit, url.Values{"column": {"data"}, "for": {"key:ann"}, "with": {"show-last-4"}})
 	wantNoText(t, w, "replace-with-null for key:ann")
-	wantText(t, n.open("olga", edit), http.StatusConflict, "was changed or dropped")
+	wantWords(t, n.open("olga", edit), "was changed or dropped")
 }
 
 func TestLeaksComeBeforeTheMasks(t *testing.T) {
@@ -121,4 +124,30 @@ func TestLeaksComeBeforeTheMasks(t *testing.T) {
 	w := get(t, a, "/ui/catalog/restrictions?in=a")
 	wantWords(t, w, "The mask on email can leak data", "can be inferred: a.sorted Rule |", "a.plain and 39 more")
 	wantText(t, w, http.StatusOK, "<details><summary>40 without this column")
+}
+
+func TestSlipsInTheFormOfAFilter(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.grant("own", "key:olga", "sales")
+	submit := func(values, holders string) *httptest.ResponseRecorder {
+		return n.submit("olga", salesMasks+"&type=filter", url.Values{"column": {"data"}, "values": {values}, "for": {holders}})
+	}
+	wantText(t, submit("DE , FR,", ""), http.StatusOK, "Entry 3 of Visible values is empty", `value="DE , FR,"`, "No masks or row filters")
+	wantWords(t, submit("DE", "group:analysts, owners"), `entry 2 of For: "owners"`)
+	w := submit("DE", "group:Analysts")
+	wantWords(t, w, "The filter applies", "no API key is in the group Analysts")
+	wantNoText(t, w, "did you mean", "analysts")
+	wantWords(t, submit(`DE , "a,b" , FR `, "group:analysts , key:ann"), `data in "DE", "FR", "a,b" for group:analysts, key:ann`)
+}
+
+func TestEditOfAChangedMaskKeepsItsInput(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.restrict(management.ChangeRestriction{Type: management.TypeMask, Column: "data"})
+	edit := n.linkTo(n.open("admin", salesMasks), "Edit")
+	wantWords(t, n.submit("admin", edit, url.Values{"column": {"data"}, "for": {"key:ann"}, "with": {"show-last-4"}}), "The mask applies", "show-last-4")
+	w := n.submit("admin", edit, url.Values{"column": {"data"}, "for": {"key:olga"}})
+	wantText(t, w, http.StatusOK, "was changed or dropped", `value="key:olga"`, "Create mask")
+	wantNoText(t, w, "for key:olga", `action="/ui/catalog/restrictions?edit=`)
 }
