@@ -38,6 +38,9 @@ type trinoSite struct {
 	env    []string
 	// admin is the admin's client. If there are several nodes, the admin and Trino use different nodes.
 	admin *client.Client
+	// console is the address of the admin's node, and transport trusts its certificate.
+	console   string
+	transport http.RoundTripper
 	// key is Trino's API key.
 	key string
 	// config has more lines for Trino's config.properties.
@@ -80,7 +83,8 @@ func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *tr
 		n.Env = strings.Fields(strings.Replace(steps[1].Text, "/etc/floeberg/trino-ca.crt", s.at("trino-ca/ca.crt"), 1))
 		s.check(n.Start())
 	}
-	s.admin = client.New(client.Options{URLs: urls, Token: cluster.Key, HTTP: &http.Client{Transport: &http.Transport{TLSClientConfig: trusted, MaxIdleConnsPerHost: 64}}})
+	s.console, s.transport = urls[len(urls)-1], &http.Transport{TLSClientConfig: trusted, MaxIdleConnsPerHost: 64}
+	s.admin = client.New(client.Options{URLs: urls, Token: cluster.Key, HTTP: &http.Client{Transport: s.transport}})
 	for i := range urls {
 		await.Success(t, "a node to be ready", func() error {
 			res, err := s.admin.DoAt(t.Context(), i, client.Get("/ready"))

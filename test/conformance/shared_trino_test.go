@@ -35,6 +35,7 @@ func TestSharedTrino(t *testing.T) {
 	}
 	trinoNestedFields(s, c)
 	trinoDefaultsHideValues(s, c)
+	trinoObeysTheConsole(s, c)
 	newTrinoModel(s, c, uint64(numberOf(t, "TRINO_SEED", 1))).run(numberOf(t, "TRINO_ROUNDS", 12))
 }
 
