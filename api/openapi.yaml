@@ -191,6 +191,13 @@ components:
       description: A join token's id.
       example: 3f9a1c07be42
       schema: { type: string, minLength: 1 }
+    usedIdempotencyKey:
+      name: uuid
+      in: path
+      required: true
+      description: The Idempotency-Key of an earlier request.
+      example: 0198f2e4-9f8e-7c3a-8e7b-5a3d2c1b0a99
+      schema: { type: string, minLength: 1 }
     task:
       name: task
       in: path

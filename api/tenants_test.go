@@ -233,6 +233,8 @@ var perTenant = map[string]string{
 	"DELETE /management/v1/labels":  "TestTenantsManageTheirOwn",
 
 	"POST /management/v1/grants/revoke-all": "TestRevokeAllStaysInItsTenant",
+
+	"GET /management/v1/idempotency-keys/{uuid}": "TestCallerLearnsTheOutcomeOfItsOwnChanges",
 }
 
 // scoped has a query and a body for each route that takes its warehouse from a parameter.

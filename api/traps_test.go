@@ -225,7 +225,8 @@ func TestTrapPoliciesThatDenyAll(t *testing.T) {
 	s.ask("admin", "GET", "/management/v1/policies", "").Want(t, s, 403)
 	index := s.Log.Index()
 	for _, r := range s.routes {
-		if strings.Contains(r.Path, "/policies") || strings.HasSuffix(r.Path, "/whoami") { // whoami needs no permission
+		needsNoPermission := strings.HasSuffix(r.Path, "/whoami") || strings.Contains(r.Path, "/idempotency-keys/")
+		if strings.Contains(r.Path, "/policies") || needsNoPermission {
 			continue
 		}
 		path := s.fill(place{"default", "acme"}, "beta").Replace(strings.NewReplacer("{key}", "id-acme", "{node}", "n1").Replace(r.Path))

@@ -63,4 +63,11 @@ var (
 		},
 		Returns: "The caller.",
 	})
+
+	OpShowIdempotencyKey = declare[None, IdempotencyKey](Declaration{
+		ID: "showIdempotencyKey", Tag: "keys", Method: http.MethodGet, Path: pathRoot + "/idempotency-keys/{uuid}", Permission: "GetConfig",
+		Summary:     "Show whether a change of the caller was made",
+		Description: "Needs no permission, because each caller has Idempotency-Keys of its own. The read is always linearizable.",
+		Returns:     "The outcome.",
+	})
 )

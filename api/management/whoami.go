@@ -17,3 +17,8 @@ type Caller struct {
 	OnWarehouse    []string   `json:"on_warehouse" doc:"The allowed actions on the warehouse and its policies."`
 	OnLevels       [][]string `json:"on_levels" doc:"For each level of the parameter name, the allowed actions on the namespace, table or view there. LoadTable is missing if policies hide rows or columns of the table."`
 }
+
+// IdempotencyKey is the outcome of the caller's request with an Idempotency-Key.
+type IdempotencyKey struct {
+	Applied bool `json:"applied" doc:"True if a retry would get a success. False for an unknown or expired key, and if the response had a secret."`
+}

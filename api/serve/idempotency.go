@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"math"
@@ -40,6 +41,20 @@ func idempotencyKey(h http.Header) (string, error) {
 		return "", BadRequest("Header %s must be a UUID of 36 characters", IdempotencyKeyHeader)
 	}
 	return strings.ToLower(key), nil
+}
+
+// HasApplied reports whether the catalog remembers a successful change that the caller has sent with an Idempotency-Key.
+func (c *Call) HasApplied(ctx context.Context, key string) (bool, error) {
+	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{})
+	if err != nil {
+		return false, err
+	}
+	defer v.Close()
+	record, found, err := v.IdempotencyRecord(c.Principal.ID, strings.ToLower(key))
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	return found && record.GetFailure() == nil, nil
 }
 
 // expectedMetadataHeader names the metadata file that the client expects the table to have. If the table has a different metadata file, the

@@ -66,6 +66,7 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpRevokeKey, a.revokeKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath}),
 		route.Bind(management.OpRotateKey, a.rotateKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath}),
 		route.Bind(management.OpWhoami, a.showCaller, serve.Route{Resource: route.OnCluster, ByBody: true, Operates: true, Checks: serve.ChecksNothing}),
+		route.Bind(management.OpShowIdempotencyKey, showIdempotencyKey, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing}),
 
 		route.Bind(management.OpGetPolicies, checkScope(a.getPolicies), serve.Route{Resource: onPolicies}),
 		route.Bind(management.OpPutPolicies, checkScope(a.putPolicies), serve.Route{Resource: onPolicies}),
