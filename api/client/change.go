@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"github.com/google/uuid"
-
 	"github.com/floeberg/floeberg/api/management"
 )
 
@@ -59,7 +57,8 @@ func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 		return err
 	}
 	header := http.Header{management.LiftRestrictionsHeader: {"true"}}
-	return c.call(ctx, &request{method: http.MethodPost, path: "/v1" + cfg.prefix + "/" + string(kind) + "s/rename", body: body, key: uuid.NewString(), header: header}, nil)
+	path := "/v1" + cfg.prefix + "/" + string(kind) + "s/rename"
+	return c.call(ctx, &request{method: http.MethodPost, path: path, body: body, key: c.opts.NewKey().String(), header: header}, nil)
 }
 
 // Drop removes a table, a view or an empty namespace. With purge, the server also deletes the

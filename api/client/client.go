@@ -48,6 +48,8 @@ type Options struct {
 	// MaxAnswer limits the size in bytes of a response that a call keeps in memory. If a response is larger, the call fails with
 	// *http.MaxBytesError. Optional.
 	MaxAnswer int64
+	// NewKey returns the Idempotency-Key for the next change. Default uuid.New.
+	NewKey func() uuid.UUID
 }
 
 const (
@@ -86,6 +88,9 @@ type Client struct {
 func New(opts Options) (*Client, error) {
 	opts.Timeout = cmp.Or(opts.Timeout, defaultTimeout)
 	opts.MaxPause = cmp.Or(opts.MaxPause, defaultMaxPause)
+	if opts.NewKey == nil {
+		opts.NewKey = uuid.New
+	}
 	c := &Client{opts: opts}
 	for _, address := range opts.Addresses {
 		base, err := ParseAddress(address)
@@ -188,7 +193,7 @@ func (c *Client) Delete(ctx context.Context, path string) error {
 }
 
 func (c *Client) change(ctx context.Context, method, path string, body, into any) error {
-	return c.changeOnce(ctx, uuid.New(), method, path, body, into)
+	return c.changeOnce(ctx, c.opts.NewKey(), method, path, body, into)
 }
 
 func (c *Client) changeOnce(ctx context.Context, key uuid.UUID, method, path string, body, into any) error {

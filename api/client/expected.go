@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"github.com/google/uuid"
-
 	"github.com/floeberg/floeberg/api/management"
 )
 
@@ -46,5 +44,5 @@ func (c *Client) RemoveAt(ctx context.Context, kind Kind, name Name, expected st
 
 func (c *Client) callExpecting(ctx context.Context, method, path, expected string, body []byte) error {
 	header := http.Header{"Floeberg-Expected-Metadata": {Segment(expected)}}
-	return c.call(ctx, &request{method: method, path: path, body: body, key: uuid.NewString(), header: header}, nil)
+	return c.call(ctx, &request{method: method, path: path, body: body, key: c.opts.NewKey().String(), header: header}, nil)
 }

@@ -24,7 +24,10 @@ func Call[Response any](ctx context.Context, c *Client, op management.Operation[
 
 // Send calls an operation with a request body. The response is nil after an error.
 func Send[Request, Response any](ctx context.Context, c *Client, op management.Operation[Request, Response], body Request) (*Response, error) {
-	return SendOnce(ctx, c, uuid.New(), op, body)
+	if op.Declaration.Change == "" {
+		return SendOnce(ctx, c, uuid.New(), op, body)
+	}
+	return SendOnce(ctx, c, c.opts.NewKey(), op, body)
 }
 
 // SendOnce is like Send with a given Idempotency-Key, for a change that the caller may repeat.

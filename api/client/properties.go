@@ -45,8 +45,8 @@ func (c *Client) Properties(ctx context.Context, kind Kind, name Name) (map[stri
 	return t.Properties, nil
 }
 
-// ChangeProperties sets properties of a namespace or a table in one change, and removes those whose value is nil. Other properties are
-// unchanged. If uuid is not "", the change fails unless the table has that UUID.
+// ChangeProperties sets properties of a namespace, table or view in one change, and removes those whose value is nil. Other properties are
+// unchanged. If uuid is not "", the change fails unless the table or view has that UUID.
 func (c *Client) ChangeProperties(ctx context.Context, kind Kind, name Name, uuid string, change map[string]*string) error {
 	type object = map[string]any
 	updates, removals := map[string]string{}, []string{}
@@ -65,10 +65,10 @@ func (c *Client) ChangeProperties(ctx context.Context, kind Kind, name Name, uui
 	}
 	requirements := []object{}
 	if uuid != "" {
-		requirements = append(requirements, object{"type": "assert-table-uuid", "uuid": uuid})
+		requirements = append(requirements, object{"type": "assert-" + string(kind) + "-uuid", "uuid": uuid})
 	}
 	namespace, last := name.Split()
 	return c.PostCatalog(ctx, object{"requirements": requirements, "updates": []object{
 		{"action": "remove-properties", "removals": removals}, {"action": "set-properties", "updates": updates},
-	}}, namespace, "tables", last)
+	}}, namespace, string(kind)+"s", last)
 }
