@@ -12,6 +12,7 @@ var (
 		Description: "The oldest first. Ended tasks stay listed for seven days.",
 		Query: []Parameter{
 			{Name: "status", Schema: "enum: [waiting, running, done, cancelled]", Description: "Only tasks with this status."},
+			{Name: "newest_first", AllowEmpty: true, Schema: "type: boolean", Description: "Reverse the order."},
 			pageToken, pageSize,
 		},
 		Returns: "The tasks.",

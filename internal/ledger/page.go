@@ -20,6 +20,8 @@ type Page struct {
 	// Filter hides entries that the caller may not see; nil hides none. Pages are
 	// counted in visible entries, and no token reveals a hidden one.
 	Filter Filter
+	// Reversed makes ScanPage begin with the greatest key. Each page then costs a scan of all smaller keys.
+	Reversed bool
 }
 
 // The default size of a page, and the largest.
@@ -95,6 +97,9 @@ func after(key []byte) []byte { return append(bytes.Clone(key), 0) }
 // the function read for each entry. If the entry belongs to the listing, read must return a function that adds the entry to the
 // page. Otherwise read must return nil.
 func ScanPage(v *state.View, all state.KeyRange, page Page, read func(key []byte, value state.Value) (add func(), err error)) (next string, err error) {
+	if page.Reversed {
+		return scanPageReversed(v, all, page, read)
+	}
 	return ScanPageIn(v, all, []state.KeyRange{all}, page, read)
 }
 

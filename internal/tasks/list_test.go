@@ -66,10 +66,11 @@ func TestTaskPages(t *testing.T) {
 			want[""] = append(want[""], task.ID)
 		}
 		for status, ids := range want {
-			for size := 1; size <= 12; size++ {
+			for i := range 24 {
+				size, reversed := 1+i/2, i%2 == 1
 				var got []string
 				pages := 0
-				for page := (ledger.Page{Paged: true, Size: size}); ; pages++ {
+				for page := (ledger.Page{Paged: true, Size: size, Reversed: reversed}); ; pages++ {
 					list, err := n.queue.List(t.Context(), ledger.Read{}, status, page)
 					if err != nil {
 						t.Fatal(err)
@@ -83,6 +84,9 @@ func TestTaskPages(t *testing.T) {
 					if page.Token = list.Next; page.Token == "" {
 						break
 					}
+				}
+				if reversed {
+					slices.Reverse(got)
 				}
 				if !slices.Equal(got, ids) || pages > len(ids)/size {
 					t.Errorf("status %q, pages of %d: %v in %d further pages, want %v", status, size, got, pages, ids)

@@ -29,6 +29,10 @@ func (a *API) listTasks(ctx context.Context, c *serve.Call, _ route.NoBody) (*ro
 	if err != nil {
 		return nil, err
 	}
+	p.Reversed, err = route.BoolParam(c, "newest_first")
+	if err != nil {
+		return nil, err
+	}
 	list, err := a.Tasks.List(ctx, c.Read, status, p)
 	if err != nil {
 		return nil, err
