@@ -123,7 +123,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), p.may.MayWrite); err != nil {
 		// If a permission is missing too, report that instead of the conflict. Otherwise an import would remove the conflicting table,
 		// and then still be refused.
-		return nil, cmp.Or(p.folders.RequireInArea(file), err)
+		return nil, p.nameOccupant(file, cmp.Or(p.folders.RequireInArea(file), err))
 	}
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
 		return &plannedTable{record: old.record, old: old, kept: true}, nil

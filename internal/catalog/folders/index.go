@@ -230,6 +230,14 @@ func (x *Index) RequireUnclaimed(file string, own []byte, mayWrite func(*state.L
 	})
 }
 
+// OccupantOf returns the id of a table or view in whose directory a canonical file lies. It returns nil if it finds none.
+func (x *Index) OccupantOf(file string) []byte {
+	if n, _ := x.firstNeighbour(file, nil); n != nil {
+		return n.Id
+	}
+	return nil
+}
+
 // Release removes the location and the other folders of an entry from the index.
 func (x *Index) Release(id []byte, location string, others []*state.Folder) {
 	x.plan.Write(command.DeleteKey(state.LocationKey(location)))
