@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/rest/wire"
 )
@@ -22,6 +24,8 @@ const (
 	readTimeout = 10 * time.Second
 	// slowReadTimeout is the timeout for API reads that get slower as the data grows. The page shows "Loading" during such a read.
 	slowReadTimeout = 5 * time.Minute
+	// leaderTimeout limits the wait for a leader before a form is processed. It is enough for an election.
+	leaderTimeout = loginTimeout
 )
 
 var errTooLarge = errors.New("this is too large for the console: use the floeberg command")
@@ -38,6 +42,9 @@ func (c *console) client(w http.ResponseWriter, page *http.Request, key string, 
 		opts.Timeout = timeout
 	} else if id := page.PostFormValue(uuidField); id != "" {
 		opts.Header = http.Header{wire.ExpectedUUIDHeader: {id}}
+	}
+	if s := submissionOf(page.Context()); s != nil && s.id != uuid.Nil {
+		opts.NewKey = s.nextKey
 	}
 	return client.New(opts)
 }
@@ -88,6 +95,9 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 		t.api.ServeHTTP(a, r)
 	})
 	a.unread, _ = a.next() // status and header are complete at the first write, or at the end
+	if s := submissionOf(t.page.Context()); s != nil {
+		s.recordStatus(r, a.status)
+	}
 	return &http.Response{
 		Status: fmt.Sprint(a.status, " ", http.StatusText(a.status)), StatusCode: a.status, Header: a.header,
 		Body: a, ContentLength: -1, Request: r, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -68,7 +69,7 @@ var editsDone = map[string]string{
 	"drop-table":     "The table was dropped. Its files stay, unless purge on drop applies to it.",
 	"purge":          "The table was dropped. A task deletes its files, after the warehouse's purge delay.",
 	"purge-metadata": "The table was dropped. A task deletes its metadata files. Its data files stay, because of its property gc.enabled.",
-	"set":            "The change was saved.", "remove": "The entry was removed.",
+	"set":            "The change was saved.", "remove": "The entry was removed.", "description": "The description was saved.",
 	"grant": "The grant applies on all nodes.", "granted-before": "Nothing was changed: the holder already has this grant.", "revoke": "The grant was revoked.",
 	"hidden-table":     "The change was saved. You can no longer open the table.",
 	"hidden-view":      "The change was saved. You can no longer open the view.",
@@ -108,7 +109,7 @@ func (r *request) subject(levels int) (s *subject, err error) {
 	case client.KindView:
 		var view *client.View
 		if view, err = r.api.View(r.Context(), s.name); err == nil {
-			s.uuid, s.labels, s.schemaID = view.UUID, view.Labels, view.SchemaID
+			s.uuid, s.labels, s.schemaID, s.properties = view.UUID, view.Labels, view.SchemaID, view.Properties
 		}
 	default:
 		s.properties, err = r.api.Namespace(r.Context(), s.name)
@@ -173,8 +174,15 @@ func (c *console) rename(r *request) (templ.Component, error) {
 			return "", fmt.Errorf("Invalid namespace: %w", err) //nolint:staticcheck // shown as a sentence
 		}
 		to := place{s.warehouse, namespace}.child(strings.TrimSpace(r.PostFormValue("name")))
+		if slices.Equal(to.name, s.name) {
+			return "", inputError("Nothing was renamed. Enter another name or another namespace.")
+		}
 		if s.warnings, err = r.renameWarnings(s.place, to); err != nil {
 			return "", err
+		}
+		if strings.Contains(titleOf(to), ".") && titleOf(to) != titleOf(s.place) {
+			s.warnings = append(s.warnings, "The dot becomes part of the name, so queries must write "+to.name.String()+
+				". To move the "+string(r.kind())+", change Namespace instead.")
 		}
 		if len(s.warnings) > 0 && r.PostFormValue("confirmed") != r.renameDigest(s) {
 			return "", errUnconfirmed

@@ -3,7 +3,6 @@ package ui
 import (
 	"context"
 	"encoding/csv"
-	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/a-h/templ"
-	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
@@ -24,6 +22,7 @@ const (
 	// keyFormLifetime is how long the form for a new key remains valid. It must be shorter than the time for which the
 	// API remembers an Idempotency-Key.
 	keyFormLifetime = 25 * time.Minute
+	maxKeyDays      = 36500
 )
 
 var keyColumns = sortable[management.Key]{
@@ -69,17 +68,12 @@ func works(k *management.Key) bool { return k.Status == "active" || k.Status == 
 
 var keyTones = map[string]string{"active": "good", "rotated": "warn", "revoked": "bad"}
 
-// newFormID returns the Idempotency-Key for a new form: a UUIDv7, which contains its creation time. A browser that
-// reloads the result page sends the same key again.
-func newFormID() string { return uuid.Must(uuid.NewV7()).String() }
-
 // newKey shows the form for a new key. On POST, it creates the key and shows it.
 func (c *console) newKey(r *request) (templ.Component, error) {
 	if r.Method == http.MethodGet {
 		return newKeyForm(r, "", false), nil
 	}
-	form, err := uuid.Parse(r.PostFormValue("form"))
-	if usable := err == nil && time.Since(time.Unix(form.Time().UnixTime())) <= keyFormLifetime; !usable {
+	if shownAt := time.Unix(submissionOf(r.Context()).id.Time().UnixTime()); time.Since(shownAt) > keyFormLifetime {
 		const expired = "This form has expired. If you have sent it before, the key may be in the list already. Otherwise send it again."
 		return newKeyForm(r, expired, false), nil
 	}
@@ -88,20 +82,45 @@ func (c *console) newKey(r *request) (templ.Component, error) {
 		body.Tenant = &tenant
 	}
 	if text := r.PostFormValue("days"); text != "" {
-		days, _ := strconv.ParseInt(text, 10, 32) // the API refuses 0
-		seconds := days * 24 * 60 * 60
-		body.ExpiresInSeconds = &seconds
+		days, err := strconv.ParseInt(text, 10, 64)
+		if err != nil || days < 1 || days > maxKeyDays {
+			text := "Days of validity must be a whole number from 1 to " + grouped(maxKeyDays) + ", or empty for a key that never ends."
+			return newKeyForm(r, text, body.Force), nil
+		}
+		body.ExpiresInSeconds = new(days * 24 * 60 * 60)
 	}
-	page, err := makeKey(r, form, management.OpCreateKey, body)
-	if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Type == "AlreadyExistsException" {
-		return keyExistsPage(r, body.Name), nil
+	made, err := client.Send(r.Context(), r.api, management.OpCreateKey, body)
+	if err == nil {
+		return newKeyPage(r, made), nil
 	}
-	if err != nil {
-		offerForce := needsForce(err, body.Groups, nil)
-		text, err := refused(err)
-		return newKeyForm(r, text, offerForce), err
+	if isRepeatedSecret(err) {
+		return keyExistsPage(r, "key "+body.Name), nil
 	}
-	return page, nil
+	if text := forcibleRefusal(err, body.Groups, nil); text != "" && !body.Force {
+		return newKeyForm(r, text, true), nil
+	}
+	text, err := refused(err)
+	return newKeyForm(r, text, body.Force), err
+}
+
+// isRepeatedSecret reports whether the API has refused to repeat a request that has created a key or a token. Only the first response has the
+// secret. So the console shows the secret without a redirect, and browsers don't cache that page.
+func isRepeatedSecret(err error) bool { return hasType(err, "AlreadyExistsException") }
+
+// keyText names a key by its name, and by its id because several keys can have one name.
+func keyText(k *management.Key) string { return "“" + k.Name + "” (" + k.ID + ")" }
+
+// describeKey names the key that has an id. If the key is not found, the text has only the id.
+func describeKey(r *request, id string) string {
+	for page, err := range client.List(r.Context(), r.api, management.OpListKeys) {
+		if err != nil {
+			break
+		}
+		if i := slices.IndexFunc(page.Keys, func(k management.Key) bool { return k.ID == id }); i >= 0 {
+			return "the key " + keyText(&page.Keys[i])
+		}
+	}
+	return "the key " + id
 }
 
 // groups returns the comma-separated names in the form field "groups". If a name contains commas, as an LDAP name does, it must be in double
@@ -118,34 +137,33 @@ func (r *request) groups() (names []string) {
 	return names
 }
 
-// makeKey creates or rotates a key and returns the page that shows it. Only this response contains the secret. The
-// secret is in no URL, and browsers don't cache the page.
-func makeKey[Request any](r *request, form uuid.UUID, op management.Operation[Request, management.NewKey], body Request) (templ.Component, error) {
-	made, err := client.SendOnce(r.Context(), r.api, form, op, body)
-	if err != nil && statusOf(err) >= http.StatusInternalServerError {
-		err = errors.New(messageOf(err) + " A key may have been created that nobody has: look for it in the list, and revoke it.")
-	}
-	return newKeyPage(r, made), err
-}
-
 var rotateKey = &change{
-	page: keysPath, name: "rotate", button: "Rotate", ask: "Replace %s by a new key?",
+	page: keysPath, name: "rotate", button: "Rotate", ask: "Replace %s by a new key?", describe: describeKey,
 	consequences: []string{
 		"The new key is shown once. It has the same name, groups and principal, so grants and policies continue to apply.",
 		"The old key stays valid for a day at most. Clients that still use it then fail.",
 		"If somebody else may know the old key, revoke it instead.",
 	},
 	send: func(r *request, id string) (templ.Component, error) {
-		// The API rotates a key only once, so a reload is safe even with a new Idempotency-Key.
-		return makeKey(r, uuid.New(), management.OpRotateKey.At(id), management.RotateKey{})
+		made, err := client.Send(r.Context(), r.api, management.OpRotateKey.At(id), management.RotateKey{})
+		if isRepeatedSecret(err) {
+			return keyExistsPage(r, "replacement for "+describeKey(r, id)), nil
+		}
+		return newKeyPage(r, made), err
 	},
 }
 
 var revokeKey = &change{
-	page: keysPath, name: "revoke", button: "Revoke", ask: "Revoke %s?", done: "The key was revoked.", dangerous: true,
+	page: keysPath, name: "revoke", button: "Revoke", ask: "Revoke %s?", done: "The key was revoked.", dangerous: true, describe: describeKey,
 	consequences: []string{
 		"This is permanent. All nodes refuse the key and the older keys that it has replaced, so clients that use them fail.",
 		"Vended credentials that its clients already have work until they expire, at most an hour later.",
 	},
-	send: callWithID(management.OpRevokeKey),
+	send: func(r *request, id string) (templ.Component, error) {
+		_, err := client.Call(r.Context(), r.api, management.OpRevokeKey.At(id))
+		if hasType(err, "KeyRefusedException") {
+			return nil, inputError("Nothing was revoked. " + lastAdminKey + ".")
+		}
+		return nil, err
+	},
 }

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -17,6 +18,7 @@ import (
 const (
 	keyGroupsPath = keysPath + "/groups"
 	keyGroupsDone = "The key has its new groups on all nodes."
+	lastAdminKey  = "No other key of the group admin is valid as long as this one. Create another admin key first"
 )
 
 // keyGroupsLink returns the address of the form for a key's groups. The URL carries the key's current groups, so that
@@ -32,7 +34,7 @@ func (c *console) keyGroups(r *request) (templ.Component, error) {
 		return nil, errNoPage
 	}
 	if r.Method != http.MethodPost {
-		return keyGroupsForm(r, id, strings.Join(had, ", "), "", false), nil
+		return keyGroupsForm(r, describeKey(r, id), strings.Join(had, ", "), "", false), nil
 	}
 	wanted := r.groups()
 	body := management.UpdateKey{AddGroups: without(wanted, had), RemoveGroups: without(had, wanted), Force: r.PostFormValue("force") != ""}
@@ -44,7 +46,10 @@ func (c *console) keyGroups(r *request) (templ.Component, error) {
 		if statusOf(err) == http.StatusUnauthorized {
 			return nil, err
 		}
-		return keyGroupsForm(r, id, r.PostFormValue("groups"), messageOf(err), needsForce(err, body.AddGroups, body.RemoveGroups)), nil
+		if text := forcibleRefusal(err, body.AddGroups, body.RemoveGroups); text != "" && !body.Force {
+			return keyGroupsForm(r, describeKey(r, id), "", text, true), nil
+		}
+		return keyGroupsForm(r, describeKey(r, id), "", messageOf(err), body.Force), nil
 	}
 	next := keysPath
 	if !r.may(authz.ActionListKeys) { // the user has removed this permission from their own key
@@ -53,17 +58,19 @@ func (c *console) keyGroups(r *request) (templ.Component, error) {
 	return warningsPage(r, keyGroupsDone, updated.Warnings, next), nil
 }
 
-// needsForce reports whether the form should offer to force a change of groups after the API has refused the change. Two changes can be forced:
+// forcibleRefusal returns the message for a refused change of groups that the user can force, and "" for other errors. Two changes can be forced:
 // adding a group that looks like a misspelled built-in group, and removing the last key from the group admin.
-func needsForce(err error, added, removed []string) bool {
-	switch statusOf(err) {
-	case http.StatusBadRequest:
-		custom := without(added, authz.BuiltInGroups)
-		return slices.ContainsFunc(custom, func(group string) bool { return identity.SimilarGroup(group) != "" })
-	case http.StatusConflict:
-		return slices.Contains(removed, authz.GroupAdmin)
+func forcibleRefusal(err error, added, removed []string) string {
+	const force = "tick “The groups are correct”."
+	for _, group := range without(added, authz.BuiltInGroups) {
+		if similar := identity.SimilarGroup(group); similar != "" && statusOf(err) == http.StatusBadRequest {
+			return fmt.Sprintf("The group %q is not built in; did you mean %q? If not, %s", group, similar, force)
+		}
 	}
-	return false
+	if hasType(err, "KeyRefusedException") && slices.Contains(removed, authz.GroupAdmin) {
+		return "Nothing was changed. " + lastAdminKey + ", or " + force
+	}
+	return ""
 }
 
 func without(names, others []string) []string {

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// newFormID returns the hidden field of a form for a new key.
+// newFormID returns the hidden field with the id of a new form.
 func newFormID() []string { return []string{uuid.Must(uuid.NewV7()).String()} }
 
 func TestKeyWithoutGroups(t *testing.T) {
@@ -21,7 +21,7 @@ func TestGroupsOfKeyChange(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.GiveKey("ann", "analysts", "crew")
-	page := n.linkTo(n.open("admin", "/ui/keys"), "Groups: id-ann")
+	page := n.linkTo(n.open("admin", "/ui/keys"), "Groups: “ann” (id-ann)")
 	wantText(t, n.open("admin", page), http.StatusOK, `value="analysts, crew"`)
 	wantWords(t, n.submit("admin", page, url.Values{"groups": {"raeder"}}), `did you mean "reader"`, "The groups are correct")
 	n.GiveKey("ann", "analysts", "crew", "meanwhile")

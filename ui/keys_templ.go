@@ -395,9 +395,9 @@ func keyRow(r *request, k *management.Key) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var19 string
-				templ_7745c5c3_Var19, templ_7745c5c3_Err = templruntime.NewAttributeExpression("Groups: " + k.ID).Resolve(ctx)
+				templ_7745c5c3_Var19, templ_7745c5c3_Err = templruntime.NewAttributeExpression("Groups: " + keyText(k)).Resolve(ctx)
 				if templ_7745c5c3_Err != nil {
-					return templ.Error{Err: templ_7745c5c3_Err, FileName: `keys.templ`, Line: 70, Col: 92}
+					return templ.Error{Err: templ_7745c5c3_Err, FileName: `keys.templ`, Line: 70, Col: 98}
 				}
 				_, templ_7745c5c3_Err = templ_7745c5c3_Buffer.WriteString(templ_7745c5c3_Var19)
 				if templ_7745c5c3_Err != nil {
@@ -409,13 +409,13 @@ func keyRow(r *request, k *management.Key) templ.Component {
 				}
 			}
 			if (k.Status == "active" || k.Renewable) && r.mayChangeKey(k) {
-				templ_7745c5c3_Err = changeButton(rotateKey, k.ID).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = namedChangeButton(rotateKey, k.ID, keyText(k)).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
 			}
 			if (works(k) || k.Renewable) && r.mayChangeKey(k) {
-				templ_7745c5c3_Err = changeButton(revokeKey, k.ID).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = namedChangeButton(revokeKey, k.ID, keyText(k)).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -468,7 +468,7 @@ func keyBadge(k *management.Key) templ.Component {
 const groupsHint = "admin may do everything, writer reads and writes all data, reader reads it, auditor reads the audit log. " +
 	"Other groups, and a key without a group, get their permissions from grants and policies. Separate several by commas."
 
-func keyGroupsForm(r *request, id, groups, refusal string, offerForce bool) templ.Component {
+func keyGroupsForm(r *request, key, groups, refusal string, offerForce bool) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -542,7 +542,7 @@ func keyGroupsForm(r *request, id, groups, refusal string, offerForce bool) temp
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = layout(r, "Groups of "+id).Render(templ.WithChildren(ctx, templ_7745c5c3_Var22), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = layout(r, "Groups of "+key).Render(templ.WithChildren(ctx, templ_7745c5c3_Var22), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -591,19 +591,19 @@ func newKeyForm(r *request, refusal string, offerForce bool) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("text", "name", "Name", "The application or person that will use it", r.FormValue("name")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("text", "name", "Name", "The application or person that will use it", "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("text", "groups", "Groups", groupsHint, r.FormValue("groups")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("text", "groups", "Groups", groupsHint, "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("text", "tenant", "Tenant", "Only for a key that belongs to one", r.FormValue("tenant")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("text", "tenant", "Tenant", "Only for a key that belongs to one", "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("number", "days", "Days of validity", "Without a number, the key never ends", r.FormValue("days")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("number", "days", "Days of validity", "Without a number, the key never ends", "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -723,8 +723,8 @@ func newKeyPage(r *request, k *management.NewKey) templ.Component {
 	})
 }
 
-// keyExistsPage is shown when the form for a new key was submitted twice.
-func keyExistsPage(r *request, name string) templ.Component {
+// keyExistsPage is shown when the form for a new or rotated key was submitted twice.
+func keyExistsPage(r *request, object string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -753,20 +753,20 @@ func keyExistsPage(r *request, name string) templ.Component {
 				}()
 			}
 			ctx = templ.InitializeContext(ctx)
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 46, "<p class=\"notice\">No second key <strong><bdi>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 46, "<p class=\"notice\">No second <bdi>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var32 string
-			templ_7745c5c3_Var32, templ_7745c5c3_Err = templ.JoinStringErrs(name)
+			templ_7745c5c3_Var32, templ_7745c5c3_Err = templ.JoinStringErrs(object)
 			if templ_7745c5c3_Err != nil {
-				return templ.Error{Err: templ_7745c5c3_Err, FileName: `keys.templ`, Line: 148, Col: 36}
+				return templ.Error{Err: templ_7745c5c3_Err, FileName: `keys.templ`, Line: 148, Col: 26}
 			}
 			_, templ_7745c5c3_Err = templ_7745c5c3_Buffer.WriteString(templ.EscapeString(templ_7745c5c3_Var32))
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 47, "</bdi></strong> was created. A key is shown only once: if you have not copied it, revoke it and create another.</p><p><a class=\"button\" href=\"")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 47, "</bdi> was created. A key is shown only once: if you have not copied it, rotate the new key or revoke it.</p><p><a class=\"button\" href=\"")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

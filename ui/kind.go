@@ -30,7 +30,7 @@ var kinds = map[client.Kind]struct {
 	client.KindView: {
 		path: viewPath, plural: "Views", columns: []string{"View", "Changed", "Labels"},
 		list: authz.ActionListViews, load: authz.ActionLoadView, label: authz.ActionManageLabels, rename: authz.ActionRenameView, drop: authz.ActionDropView,
-		create: authz.ActionCreateView,
+		create: authz.ActionCreateView, update: authz.ActionReplaceView,
 	},
 }
 

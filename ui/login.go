@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 
@@ -20,8 +21,13 @@ func (r *request) fromProvider() bool {
 
 // login lets the user confirm or deny the code of "floeberg login".
 func (c *console) login(r *request) (page templ.Component, err error) {
+	const confirmed, denied redirect = loginPath + "?done=confirm", loginPath + "?done=deny"
 	code := strings.TrimSpace(r.FormValue("code"))
 	switch {
+	case r.FormValue("done") == "confirm":
+		return loginDonePage(r, "Login confirmed", "Return to your terminal."), nil
+	case r.FormValue("done") == "deny":
+		return loginDonePage(r, "Login denied", "The terminal gets no token."), nil
 	case code == "":
 		return loginCodeForm(r, ""), nil
 	case r.Method != http.MethodPost:
@@ -30,10 +36,10 @@ func (c *console) login(r *request) (page templ.Component, err error) {
 		page = confirmLoginPage(r, pending)
 	case r.PostFormValue("decision") == "confirm":
 		_, err = client.Call(r.Context(), r.api, management.OpConfirmLogin.At(code))
-		page = loginDonePage(r, "Login confirmed", "Return to your terminal.")
+		err = cmp.Or[error](err, confirmed)
 	default:
 		_, err = client.Call(r.Context(), r.api, management.OpDenyLogin.At(code))
-		page = loginDonePage(r, "Login denied", "The terminal gets no token.")
+		err = cmp.Or[error](err, denied)
 	}
 	switch statusOf(err) {
 	case http.StatusNotFound:

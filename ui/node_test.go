@@ -41,8 +41,15 @@ type node struct {
 
 func newNode(t *testing.T, changes ...func(*serve.Options)) *node {
 	t.Helper()
+	return newNodeWith(t, func(*apitest.Site, *admin.Options) {}, changes...)
+}
+
+// newNodeWith is like newNode, and also adjusts the services of the management API.
+func newNodeWith(t *testing.T, adjust func(*apitest.Site, *admin.Options), changes ...func(*serve.Options)) *node {
+	t.Helper()
 	s := apitest.NewSite(t)
 	c, opts := s.Catalog(), s.Options("n1")
+	opts.Console = ui.New(ui.Options{SignIn: true, NodeID: "n1", Logger: slog.New(slog.DiscardHandler)})
 	for _, change := range changes {
 		change(&opts)
 	}
@@ -61,15 +68,16 @@ func newNode(t *testing.T, changes ...func(*serve.Options)) *node {
 	stores := func(context.Context, string) (*maintenance.Access, error) {
 		return &maintenance.Access{Store: s.Store, Root: s.Root}, nil
 	}
-	routes, err := admin.Routes(admin.Options{
+	services := admin.Options{
 		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ operate.Cluster }{}, Keys: keys, Policies: policies,
 		Grants: &grant.Grants{Ledger: s.Ledger()}, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20),
 		Previews: maintenance.NewPreviews(stores, worker.Run, 1),
-	})
+	}
+	adjust(s, &services)
+	routes, err := admin.Routes(services)
 	if err != nil {
 		t.Fatal(err)
 	}
-	opts.Console = ui.New(ui.Options{SignIn: true, NodeID: "n1", Logger: slog.New(slog.DiscardHandler)})
 	n := &node{s, t, s.Handler(opts, append(protocol, routes...))}
 	s.GiveKey("ann", "analysts")
 	s.GiveKey("olga", "owners")
@@ -110,15 +118,35 @@ func (n *node) open(as, path string) *httptest.ResponseRecorder {
 // submit posts a form and follows the redirects, as open does. With a nil form, it only opens the page.
 func (n *node) submit(as, path string, form url.Values) *httptest.ResponseRecorder {
 	n.t.Helper()
+	return n.follow(as, n.post(as, path, form))
+}
+
+func pageRequest(as, path string, form url.Values) apitest.Ask {
 	ask := apitest.Ask{Method: http.MethodGet, Path: path, As: apitest.NoKey, Header: http.Header{"Cookie": {"floeberg_key=" + apitest.KeyOf(as)}, "Accept": {"text/html"}}}
 	if form != nil {
 		ask.Method, ask.Body = http.MethodPost, form.Encode()
 		ask.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
-	w := ask.Of(n.h)
-	if w.Code == http.StatusSeeOther {
-		return n.open(as, w.Header().Get("Location"))
+	return ask
+}
+
+// follow returns the page at the end of a response's redirects. It sends the cookies that the response has set.
+func (n *node) follow(as string, w *httptest.ResponseRecorder) *httptest.ResponseRecorder {
+	n.t.Helper()
+	if w.Code != http.StatusSeeOther {
+		return w
 	}
+	return n.follow(as, n.post(as, w.Header().Get("Location"), nil, w.Result().Cookies()...))
+}
+
+// post is like submit, but follows no redirect.
+func (n *node) post(as, path string, form url.Values, cookies ...*http.Cookie) *httptest.ResponseRecorder {
+	n.t.Helper()
+	ask := pageRequest(as, path, form)
+	for _, cookie := range cookies {
+		ask.Header.Add("Cookie", cookie.Name+"="+cookie.Value)
+	}
+	w := ask.Of(n.h)
 	if w.Body.Len() > 60_000 { // static files use the rest of a page's budget of 100 kB
 		n.t.Errorf("%s has %d bytes", path, w.Body.Len())
 	}

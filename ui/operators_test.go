@@ -83,16 +83,13 @@ func TestKeyPages(t *testing.T) {
 	if got := w.Header().Get("Cache-Control"); got != "no-store" {
 		t.Errorf("the page with the key has Cache-Control %q", got)
 	}
-	post(t, a, "/ui/keys/new", url.Values{"form": newFormID(), "name": {"etl"}, "days": {"0.5"}})
-	wantSent(t, a, "POST", `{"name":"etl","expires_in_seconds":0}`)
-	a.responses["POST /management/v1/keys"] = "cut off"
-	wantText(t, post(t, a, "/ui/keys/new", form), http.StatusOK, "A key may have been created that nobody has")
+	wantWords(t, post(t, a, "/ui/keys/new", url.Values{"form": newFormID(), "name": {"etl"}, "days": {"0.5"}}), "must be a whole number")
 	a.refusals = map[string]string{"POST /management/v1/keys": "KeyRefusedException"}
 	wantText(t, post(t, a, "/ui/keys/new", form), http.StatusOK, "refused &lt;b&gt;", `value="etl"`, `value="reader, x,y,"`)
 
 	a.responses["POST /management/v1/keys/key-1/rotate"] = made
 	wantText(t, post(t, a, "/ui/keys/rotate?id=key-1", nil), http.StatusOK, "fb_secret")
-	a.refusals["POST /management/v1/keys/key-1/revoke"] = "KeyRefusedException"
+	a.refusals["POST /management/v1/keys/key-1/revoke"] = "CommitFailedException"
 	wantText(t, post(t, a, "/ui/keys/revoke?id=key-1", nil), http.StatusOK, "refused &lt;b&gt;", "This is permanent")
 }
 
@@ -104,8 +101,10 @@ func TestOldFormCreatesNoKey(t *testing.T) {
 		w := post(t, a, "/ui/keys/new", url.Values{"name": {"etl"}, "form": {id}})
 		wantText(t, w, http.StatusOK, "This form has expired", `value="etl"`)
 	}
-	if len(a.asked) > 0 {
-		t.Errorf("the API gets %s", a.asked[0].URL)
+	for _, r := range a.asked {
+		if r.Method != http.MethodGet {
+			t.Errorf("the API gets %s", r.URL)
+		}
 	}
 }
 
@@ -225,11 +224,11 @@ func TestWarehousePages(t *testing.T) {
 	a.responses[whoami] = caller(cedar.Actions()...)
 	a.responses["GET /management/v1/warehouses/lake/status"] = `{"namespaces":3,"tables":100000,"views":0,"problems":{"n2":"access <b>denied"}}`
 	wantText(t, get(t, a, "/ui/warehouses/settings?name=lake"), http.StatusOK, "<dd>100,000</dd>", "access &lt;b&gt;denied", "s3://more</textarea>",
-		`value="7"`, `name="read_only" value="yes" checked`, `<option selected>none`)
+		`name="read_only" value="yes" checked`, `<option selected>none`)
 	wantText(t, get(t, a, "/ui/warehouses/settings"), http.StatusNotFound)
 
 	a.responses["PATCH /management/v1/warehouses/lake"] = `{}`
-	form := url.Values{"generation": {"7"}, "allowed": {"s3://a\r\ns3://b c\r\n"}, "planning": {"yes"}, "delegation": {""}}
+	form := url.Values{"allowed": {"s3://a\r\ns3://b c\r\n"}, "planning": {"yes"}, "delegation": {""}, "delegation_shown": {"none"}, "read_only_shown": {"yes"}}
 	wantSeeOther(t, post(t, a, "/ui/warehouses/settings?name=lake", form), "/ui/warehouses/settings?name=lake&done=yes")
 	wantSent(t, a, "PATCH", `{"expected_generation":7,"allowed_roots":["s3://a","s3://b c"],"delegation":"","server_planning":true,"read_only":false}`)
 	a.refusals = map[string]string{"PATCH /management/v1/warehouses/lake": "CommitFailedException", "POST /management/v1/warehouses": "WarehouseRefusedException"}

@@ -80,6 +80,9 @@ func (c *console) putPolicies(r *request) (templ.Component, error) {
 			return nil, err
 		}
 		d.refusal = messageOf(err)
+		if hasType(err, "PolicyLockoutException") {
+			d.refusal = "Nothing was changed, because these policies would forbid you to change them again. Add one that permits you ManagePolicies."
+		}
 	}
 	current, err := r.policyVersion("")
 	if err != nil {

@@ -115,7 +115,7 @@ func TestPolicyChangesMeanwhile(t *testing.T) {
 	}
 	a.responses["GET "+policiesAPI] = currentSet
 	a.refusals = map[string]string{"PUT " + policiesAPI: "PolicyLockoutException"}
-	wantText(t, postPolicies(t, a, "mine", "put"), http.StatusOK, "refused &lt;b&gt;", "Apply")
+	wantText(t, postPolicies(t, a, "mine", "put"), http.StatusOK, "would forbid you", "Apply")
 }
 
 func TestLargeForm(t *testing.T) {

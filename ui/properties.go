@@ -10,9 +10,12 @@ import (
 	"github.com/a-h/templ"
 )
 
-// properties lists the properties of a namespace or a table, and sets or removes one. If the user has not seen a property's current value, the
-// handler refuses to change that property.
+// properties lists the properties of a namespace or a table, and sets or removes one. If the property may have changed since the form was
+// shown, the handler refuses to change it.
 func (c *console) properties(r *request) (templ.Component, error) {
+	if r.editsDescription() {
+		return r.editForm(1, descriptionForm, r.saveDescription)
+	}
 	return r.editForm(1, propertiesForm, func(s *subject) (string, error) {
 		done, name, value := "remove", r.PostFormValue("name"), (*string)(nil)
 		if r.PostFormValue("remove") == "" {
@@ -25,7 +28,7 @@ func (c *console) properties(r *request) (templ.Component, error) {
 		switch {
 		case name == "" && value != nil:
 			return "", errors.New("Nothing was changed. Enter the name of the property.") //nolint:staticcheck // shown as a sentence
-		case exists && r.PostFormValue("seen") != s.propertyDigest(name):
+		case exists && r.PostFormValue("seen") != s.propertyDigest(name) && r.PostFormValue("seen_all") != s.propertiesDigest():
 			return "", fmt.Errorf("Nothing was changed. The property %s now has the value “%s”. To change it anyway, press the button again.", clipped(name), clipped(now)) //nolint:staticcheck // shown as a sentence
 		case value != nil && *value == "" && !fitsField(now):
 			return "", errors.New("Nothing was changed. Enter a new value, or press Remove.") //nolint:staticcheck // shown as a sentence
@@ -70,6 +73,11 @@ func (s *subject) propertyDigest(name string) string {
 		return ""
 	}
 	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q", name, value)))
+}
+
+// propertiesDigest is like propertyDigest for all properties. It applies if the user types the name of a property.
+func (s *subject) propertiesDigest() string {
+	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q", s.properties)))
 }
 
 // fitsField reports whether a value survives unchanged in the form's input field. The field changes a value that is too long, has line breaks,

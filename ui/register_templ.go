@@ -46,11 +46,11 @@ func registerForm(r *request, s *subject) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("text", "name", "Table name", "", r.PostFormValue("name")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("text", "name", "Table name", "", "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("text", "location", "Metadata file", "The table's newest one, such as s3://lake/orders/metadata/00042-….metadata.json. It must be in a location of this warehouse.", r.PostFormValue("location")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("text", "location", "Metadata file", "The table's newest one, such as s3://lake/orders/metadata/00042-….metadata.json. It must be in a location of this warehouse.", "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -13,13 +13,25 @@ import (
 const tasksPath = "/ui/tasks"
 
 var cancelTask = &change{
-	page: tasksPath, name: "cancel", button: "Cancel task", ask: "Cancel the task %s?", done: "The task was cancelled.", dangerous: true,
+	page: tasksPath, name: "cancel", button: "Cancel task", ask: "Cancel %s?", done: "The task was cancelled.", dangerous: true,
 	consequences: []string{"This is permanent and undoes nothing. A cancelled purge leaves the remaining files, and no later task deletes them."},
 	send:         callWithID(management.OpCancelTask),
+	describe: func(r *request, id string) string {
+		task, err := client.Call(r.Context(), r.api, management.OpShowTask.At(id))
+		if err != nil {
+			return "the task " + id
+		}
+		return "the " + taskText(task)
+	},
+}
+
+// taskText names a task by its kind and its table.
+func taskText(t *management.Task) string {
+	return t.Kind + " task for " + subjectOf(t) + " in " + t.Warehouse
 }
 
 func (c *console) tasks(r *request) (templ.Component, error) {
-	query := url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}
+	query := url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}, "newest_first": {"true"}}
 	if status := r.FormValue("status"); status != "" {
 		query.Set("status", status)
 	}

@@ -246,7 +246,7 @@ func taskRow(r *request, t *management.Task) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			if t.FinishedAt == nil {
-				templ_7745c5c3_Err = changeButton(cancelTask, t.ID).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = namedChangeButton(cancelTask, t.ID, taskText(t)).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/a-h/templ"
 
@@ -43,12 +44,14 @@ type console struct {
 	Options
 	api    http.Handler
 	manual *manual.Manual
+	// attempts has an *attempt for each form that this node processes or has just processed.
+	attempts sync.Map
 }
 
 // New returns a function that makes the console for an API.
 func New(opts Options) func(api http.Handler) http.Handler {
 	return func(api http.Handler) http.Handler {
-		c := &console{opts, api, manual.New(opts.Manual)}
+		c := &console{Options: opts, api: api, manual: manual.New(opts.Manual)}
 		mux := http.NewServeMux()
 		mux.HandleFunc("GET "+homePath+"{$}", c.page(c.home))
 		mux.HandleFunc("GET "+accountPath, c.page(c.account))
@@ -76,21 +79,19 @@ func New(opts Options) func(api http.Handler) http.Handler {
 			mux.HandleFunc(kind.path+"/grant", c.page(c.grant))
 			mux.HandleFunc(kind.path+"/revoke", c.page(c.revoke))
 			mux.HandleFunc(kind.path+"/readers", c.page(c.readers))
-			mux.HandleFunc(kind.path+"/restrictions", c.page(c.restrictions))
+			mux.HandleFunc(kind.path+"/restrictions", c.page(inSteps(c.restrictions)))
 			mux.HandleFunc(kind.path+"/restrictions/drop", c.page(c.dropRestriction))
 			if kind.rename != "" {
 				mux.HandleFunc(kind.path+"/rename", c.page(c.rename))
 				mux.HandleFunc(kind.path+"/labels", c.page(c.labels))
 			}
-			if kind.update != "" {
-				mux.HandleFunc(kind.path+"/properties", c.page(c.properties))
-			}
+			mux.HandleFunc(kind.path+"/properties", c.page(c.properties))
 		}
 		mux.HandleFunc("GET "+warehousesPath, c.page(c.warehouses))
 		mux.HandleFunc(warehousePath, c.page(c.warehouse))
 		mux.HandleFunc(switchPath, c.page(c.switchMaintenance))
 		mux.HandleFunc(usagePath, c.page(c.usage))
-		mux.HandleFunc(reclaimPath, c.page(c.reclaim))
+		mux.HandleFunc(reclaimPath, c.page(inSteps(c.reclaim)))
 		mux.HandleFunc(newWarehousePath, c.page(c.newWarehouse))
 		mux.HandleFunc("GET "+backupsPath, c.page(c.backups))
 		mux.HandleFunc("POST "+backupsPath, c.page(c.startBackup))
@@ -110,7 +111,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("POST "+viewAsPath, c.page(c.viewAs))
 		mux.HandleFunc("GET "+peoplePath, c.page(c.people))
 		mux.HandleFunc("GET "+personPath, c.page(c.person))
-		mux.HandleFunc(offboardPath, c.page(c.offboard))
+		mux.HandleFunc(offboardPath, c.page(inSteps(c.offboard)))
 		mux.HandleFunc("GET "+keysPath, c.page(c.keys))
 		mux.HandleFunc(newKeyPath, c.page(c.newKey))
 		mux.HandleFunc(keyGroupsPath, c.page(c.keyGroups))
@@ -167,12 +168,15 @@ func (r redirect) Error() string { return "see " + string(r) }
 var errNoPage = errors.New("There is no page at this address.") //nolint:staticcheck // shown as a sentence
 
 // page returns the handler of a page for signed-in users.
-func (c *console) page(handle func(*request) (templ.Component, error)) http.HandlerFunc {
+func (c *console) page(handle handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		key := keyOf(r)
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-		page := &request{Request: r, console: c, header: w.Header(), signedIn: key != ""}
 		unparsed := r.ParseForm()
+		if r.Method == http.MethodPost {
+			r = withSubmission(r)
+		}
+		page := &request{Request: r, console: c, header: w.Header(), signedIn: key != ""}
 		if key == "" && c.SignIn && !hasCertificate(r) {
 			c.toSignIn(w, r, false)
 			return
@@ -189,7 +193,7 @@ func (c *console) page(handle func(*request) (templ.Component, error)) http.Hand
 			c.render(w, r, http.StatusRequestEntityTooLarge, problem(page, errTooLarge))
 			return
 		}
-		body, err := handle(page)
+		body, err := c.respond(page, handle)
 		var to redirect
 		switch {
 		case err == nil:
@@ -202,6 +206,17 @@ func (c *console) page(handle func(*request) (templ.Component, error)) http.Hand
 			c.render(w, r, statusOf(err), problem(page, err))
 		}
 	}
+}
+
+// respond returns the response to a request for a page.
+func (c *console) respond(r *request, handle handler) (templ.Component, error) {
+	if r.Method == http.MethodPost {
+		return c.submit(r, handle)
+	}
+	if result := r.redirectedResult(); result != nil {
+		return result, nil
+	}
+	return handle(r)
 }
 
 // noPage handles an unknown path. A browser gets an error page. Any other client gets the API's error, because that client may be using an API

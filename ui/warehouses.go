@@ -2,12 +2,12 @@ package ui
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,6 +24,9 @@ const (
 	warehousesPath   = "/ui/warehouses"
 	warehousePath    = "/ui/warehouses/settings"
 	newWarehousePath = "/ui/warehouses/new"
+	// defaultDelegation is the name of the empty management.Delegation.
+	defaultDelegation = "vended-credentials"
+	secretAgain       = "Enter it again: the console never sends a secret back."
 )
 
 func warehouseLink(name string) string {
@@ -53,18 +56,18 @@ func (c *console) warehouse(r *request) (templ.Component, error) {
 	if name == "" {
 		return nil, errNoPage
 	}
+	w, err := client.Call(r.Context(), r.api, management.OpShowWarehouse.In(name))
+	if err != nil {
+		return nil, err
+	}
 	if r.Method == http.MethodPost {
-		err := r.changeWarehouse(name)
+		done, err := r.changeWarehouse(w)
 		if err == nil {
-			return nil, redirect(warehouseLink(name) + "&done=yes")
+			return nil, redirect(warehouseLink(name) + "&done=" + done)
 		}
 		if refusal, err = refused(err); err != nil {
 			return nil, err
 		}
-	}
-	w, err := client.Call(r.Context(), r.api, management.OpShowWarehouse.In(name))
-	if err != nil {
-		return nil, err
 	}
 	if !r.mayAt(authz.ActionManageWarehouse, place{warehouse: name}) {
 		return warehousePage(r, w, nil, refusal), nil
@@ -75,24 +78,55 @@ func (c *console) warehouse(r *request) (templ.Component, error) {
 
 func isLineEnd(c rune) bool { return c == '\n' || c == '\r' }
 
-// changeWarehouse applies the submitted form of a warehouse's page.
-func (r *request) changeWarehouse(name string) error {
-	allowed, readOnly, planning := strings.FieldsFunc(r.PostFormValue("allowed"), isLineEnd), r.PostFormValue("read_only") != "", r.PostFormValue("planning") != ""
-	delegation := management.Delegation(r.PostFormValue("delegation"))
-	body := management.UpdateWarehouse{AllowedRoots: &allowed, ReadOnly: &readOnly, ServerPlanning: &planning, Delegation: &delegation}
-	// Send the generation (the version number) that the warehouse had when the page was opened. This keeps the form from undoing changes that
-	// others have made since.
-	if generation, err := strconv.ParseUint(r.PostFormValue("generation"), 10, 64); err == nil {
-		body.ExpectedGeneration = &generation
+// warehouseSetting is a field of the form on a warehouse's page.
+type warehouseSetting struct {
+	name, label string
+	// stored is the warehouse's setting, as a browser would submit it.
+	stored string
+}
+
+func warehouseSettings(w *management.Warehouse) []warehouseSetting {
+	return []warehouseSetting{
+		{"read_only", "Read only", checkboxValue(w.ReadOnly)},
+		{"planning", "Server planning", checkboxValue(w.ServerPlanning)},
+		{"delegation", "Access to files", strings.TrimPrefix(string(w.Delegation), defaultDelegation)},
+		{"purge_delay", "Purge delay", purgeDelayValue(w)},
+		{"allowed", "Additional locations", strings.Join(w.AllowedRoots, "\n")},
 	}
-	if r.PostFormValue("purge_delay") != r.PostFormValue("purge_delay_shown") {
-		delay, err := r.purgeDelay()
-		if err != nil {
-			return err
+}
+
+// changeWarehouse saves the settings that the user has changed, so that it undoes no change by somebody else. It returns the URL parameter "done".
+func (r *request) changeWarehouse(w *management.Warehouse) (done string, err error) {
+	body, done := management.UpdateWarehouse{ExpectedGeneration: &w.Generation}, "unchanged"
+	var problems []error
+	for _, setting := range warehouseSettings(w) {
+		edited, err := r.edited(setting.name, setting.label, setting.stored)
+		if edited && err == nil {
+			done, err = "yes", r.addSetting(&body, setting.name)
 		}
-		body.PurgeDelaySeconds = delay
+		problems = append(problems, err)
 	}
-	_, err := client.Send(r.Context(), r.api, management.OpUpdateWarehouse.In(name), body)
+	if err := errors.Join(problems...); err != nil || done == "unchanged" {
+		return done, err
+	}
+	_, err = client.Send(r.Context(), r.api, management.OpUpdateWarehouse.In(w.Name), body)
+	return done, err
+}
+
+// addSetting copies a submitted field into the request.
+func (r *request) addSetting(body *management.UpdateWarehouse, name string) (err error) {
+	switch value := r.PostFormValue(name); name {
+	case "read_only":
+		body.ReadOnly = new(value != "")
+	case "planning":
+		body.ServerPlanning = new(value != "")
+	case "delegation":
+		body.Delegation = new(management.Delegation(value))
+	case "purge_delay":
+		body.PurgeDelaySeconds, err = r.purgeDelay()
+	case "allowed":
+		body.AllowedRoots = new(strings.FieldsFunc(value, isLineEnd))
+	}
 	return err
 }
 
@@ -114,20 +148,12 @@ func (r *request) purgeDelay() (*jsonbody.Integer, error) {
 	return new(jsonbody.Integer(delay / time.Second)), nil
 }
 
-// newPurgeDelay returns the value of the purge delay field in the form for a new warehouse.
-func (r *request) newPurgeDelay() string {
-	if r.Method == http.MethodGet {
-		return timetext.FormatDuration(management.DefaultPurgeDelay)
-	}
-	return r.PostFormValue("purge_delay")
-}
-
 // secretHint returns a hint for a form that the API has refused. The hint explains why the secret that the user entered is now missing.
 func (r *request) secretHint() string {
-	if r.PostFormValue("secret_access_key") == "" {
+	if r.PostFormValue(secretField) == "" {
 		return ""
 	}
-	return "Enter it again: the console never sends a secret back."
+	return secretAgain
 }
 
 func propertiesText(w *management.Warehouse) string {
@@ -146,10 +172,13 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	body := management.CreateWarehouse{
 		Name: value("name"), Root: value("root"), Region: value("region"), Endpoint: value("endpoint"),
 	}
+	if body.Name == "" || body.Root == "" {
+		return newWarehousePage(r, "Enter a name and a location."), nil
+	}
 	if value("path_style") != "" {
 		body.PathStyle = new(true)
 	}
-	if id, secret := value("access_key_id"), value("secret_access_key"); id != "" || secret != "" {
+	if id, secret := value("access_key_id"), value(secretField); id != "" || secret != "" {
 		body.Credentials = &management.WarehouseCredentials{AccessKeyID: id, SecretAccessKey: secret}
 	}
 	if value("sts") != "" {

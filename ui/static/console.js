@@ -30,6 +30,29 @@ document.addEventListener('click', async (event) => {
   }, 2000);
 });
 
+// A form that changes something is sent only once.
+const sent = new Set();
+document.addEventListener('submit', (event) => {
+  const form = event.target;
+  if (form.method !== 'post') return;
+  if (sent.has(form)) return event.preventDefault();
+  sent.add(form);
+  // The browser reads the pressed button after this event, and would leave out a disabled one.
+  setTimeout(() => setDisabled(form, sent.has(form)));
+});
+
+function setDisabled(form, disabled) {
+  for (const button of form.querySelectorAll('button')) button.disabled = disabled;
+}
+
+// The forms work again if the user comes back to the page, or stops loading the next one.
+function enableForms() {
+  sent.forEach((form) => setDisabled(form, false));
+  sent.clear();
+}
+addEventListener('pageshow', (event) => event.persisted && enableForms());
+window.navigation?.addEventListener('navigateerror', enableForms);
+
 // The grant form suggests names of the chosen kind.
 document.getElementById('holder_kind')?.addEventListener('change', (event) => {
   document.getElementById('holder').setAttribute('list', `known-${event.target.value}s`);
