@@ -75,6 +75,9 @@ func (c *console) createToken(r *request) (templ.Component, error) {
 	if statusOf(err) == http.StatusForbidden {
 		return needsProviderPage(r, "Create a token", connectPath), nil
 	}
+	if isRepeatedSecret(err) {
+		return warningsPage(r, "The token was already created, and is shown only once. If you have not copied it, create another.", nil, connectPath), nil
+	}
 	return tokenPage(r, token), err
 }
 
