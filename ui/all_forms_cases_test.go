@@ -165,6 +165,28 @@ var formCases = map[string]formCase{
 			return s.linkOn("/ui/catalog/restrictions?warehouse=default&in=sales", "/restrictions/drop")
 		},
 	},
+	"drop recorded rename": {
+		templates: "dropRestrictionPage", button: "Drop", proof: inDefault + "/restrictions/renames?path=sales", lacks: "tax_id",
+		prepare: func(s *formSite) string {
+			s.send(inDefault+"/restrictions", management.ChangeRestriction{
+				Type: management.TypeMask, Path: []string{"sales"}, Column: "ssn", FutureColumn: true, For: []string{"key:ann"},
+			})
+			schema := func(column string) object {
+				return object{"type": "struct", "fields": []object{{"id": 1, "name": column, "type": "string", "required": false}}}
+			}
+			s.send(euAPI+"/tables", object{"name": "staff", "schema": schema("ssn")})
+			s.send(euAPI+"/tables/staff", object{"requirements": []any{}, "updates": []object{
+				{"action": "add-schema", "schema": schema("tax_id")}, {"action": "set-current-schema", "schema-id": -1},
+			}})
+			apitest.Ask{Method: http.MethodDelete, Path: euAPI + "/tables/staff"}.Want(s.t, s.h, http.StatusNoContent)
+			s.send(euAPI+"/tables", object{"name": "staff", "schema": schema("tax_id")})
+			return s.linkOn("/ui/catalog/restrictions?warehouse=default&in=sales", "to=tax_id")
+		},
+	},
+	"table maintenance": {
+		templates: "tableSwitchForm", button: "Turn", proof: ordersAPI, has: "floeberg.maintenance",
+		prepare: func(s *formSite) string { return s.linkOn(ordersPage, "/ui/warehouses/maintenance") },
+	},
 	"offboard": {
 		templates: "offboardPage", button: "Revoke", changes: 2, proof: inDefault + "/grants?path=sales", lacks: "id-ann",
 		prepare: func(s *formSite) string {
