@@ -146,7 +146,7 @@ func (r *request) revokeEverything(p *management.PersonAccess) (*management.Revo
 	for _, k := range p.Keys {
 		kind = "key:"
 		if works(&k) || k.Renewable {
-			if _, err := client.Call(r.Context(), r.api, management.OpRevokeKey.At(k.ID)); err != nil {
+			if _, err := client.SendOnce(r.Context(), r.api, r.stepKey(k.ID), management.OpRevokeKey.At(k.ID), management.None{}); err != nil {
 				return nil, err
 			}
 		}

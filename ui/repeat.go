@@ -27,17 +27,6 @@ const (
 // handler returns a page, or an error such as a redirect.
 type handler = func(*request) (templ.Component, error)
 
-// inSteps marks a handler that makes several changes, and that skips those which are already made. After an error its form gets a new id,
-// because a repeat would not make the remaining changes.
-func inSteps(handle handler) handler {
-	return func(r *request) (templ.Component, error) {
-		if s := submissionOf(r.Context()); s != nil {
-			s.stepwise = true
-		}
-		return handle(r)
-	}
-}
-
 // attempt is a form that this node processes, or has just processed.
 type attempt struct {
 	ended chan struct{}
@@ -52,7 +41,7 @@ func (c *console) submit(r *request, handle handler) (templ.Component, error) {
 	if s.id == uuid.Nil {
 		return r.redirectResult(handle(r))
 	}
-	key, mine := deriveID(s.digest, keyOf(r.Request)), &attempt{ended: make(chan struct{})}
+	key, mine := deriveID(s.digest, signInDigest(r.Request)), &attempt{ended: make(chan struct{})}
 	for {
 		stored, isRepeat := c.attempts.LoadOrStore(key, mine)
 		if !isRepeat {
@@ -94,8 +83,6 @@ func (r *request) actOnce(s *submission, handle handler) (templ.Component, error
 	page, err := handle(r)
 	failed := err != nil && !errors.As(err, new(redirect))
 	switch {
-	case s.stepwise && (s.made || s.unknown): // only the handler knows which steps are left
-		return page, err
 	case s.unknown: // The error page sends the same fields again. The handler's own form could have other hidden fields, and so other keys.
 		return nil, &client.Error{Status: http.StatusInternalServerError, Message: unknownText, RequestID: r.header.Get("X-Request-Id")}
 	case s.made && failed: // only a read for the next page has failed
@@ -109,7 +96,7 @@ func (r *request) actOnce(s *submission, handle handler) (templ.Component, error
 	return page, err
 }
 
-// hasApplied reports whether the API has made the form's first change. It fails soon if the cluster has no quorum.
+// hasApplied reports whether the API has made the form's change. It fails soon if the cluster has no quorum.
 func (r *request) hasApplied(s *submission) (bool, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), leaderTimeout)
 	defer cancel()

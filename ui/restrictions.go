@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
+	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
@@ -100,7 +101,7 @@ func (r *request) savedRestriction(at place, one *management.Restriction) *manag
 }
 
 // submitRestriction saves or previews the mask or filter in the form. The argument old is the edited one, or nil.
-func (r *request) submitRestriction(at place, old *management.Restriction) (*management.RestrictionChange, error) {
+func (r *request) submitRestriction(at place, old *management.Restriction) (made *management.RestrictionChange, err error) {
 	req := management.ChangeRestriction{
 		Type: r.restrictionType(), Path: at.name, Kind: string(r.kind()), Column: strings.TrimSpace(r.PostFormValue("column")), With: r.PostFormValue("with"),
 		In: commaSeparated(r.PostFormValue("values")), For: commaSeparated(r.PostFormValue("for")), Except: commaSeparated(r.PostFormValue("except")),
@@ -116,7 +117,11 @@ func (r *request) submitRestriction(at place, old *management.Restriction) (*man
 	if dryRun {
 		op = management.OpPreviewRestriction
 	}
-	made, err := client.Send(r.Context(), r.api, op.In(at.warehouse), req)
+	if old == nil {
+		made, err = client.Send(r.Context(), r.api, op.In(at.warehouse), req)
+	} else { // The drop completes an edit. Each repeat creates the rule anew, because somebody may have dropped it meanwhile.
+		made, err = client.SendOnce(r.Context(), r.api, uuid.New(), op.In(at.warehouse), req)
+	}
 	switch {
 	case statusOf(err) == http.StatusBadRequest && r.lacksOnlyFutureColumn(at, req):
 		return nil, invalidForm("No table or view here that you may see has or had the column %q. Correct its spelling, or tick Future column.", req.Column)

@@ -30,8 +30,6 @@ type submission struct {
 	lastKey string
 	// made is true once the API has made a change. unknown is true if an error leaves open whether the form has had its effect.
 	made, unknown bool
-	// stepwise is set by inSteps.
-	stepwise bool
 }
 
 type submissionKey struct{}
@@ -72,6 +70,15 @@ func (s *submission) nextKey() uuid.UUID {
 	return key
 }
 
+// stepKey returns the Idempotency-Key for a change of the named object that does not complete the form. Such a change must not get the
+// form's own key, or a repeat would report a half-made form as made.
+func (r *request) stepKey(object string) uuid.UUID {
+	if s := submissionOf(r.Context()); s.id != uuid.Nil {
+		return deriveID(s.digest, "step "+object)
+	}
+	return uuid.New()
+}
+
 // recordStatus records the status of an API request, if that request is one of the form's changes. Only 500 means an unknown outcome.
 func (s *submission) recordStatus(r *http.Request, status int) {
 	if key := r.Header.Get("Idempotency-Key"); key != "" && key == s.lastKey {
@@ -82,7 +89,7 @@ func (s *submission) recordStatus(r *http.Request, status int) {
 // nextFormID returns the id for a form on the page. It is a new UUIDv7, which contains its creation time. But if the submitted form may have had its
 // effect, the id stays, so that the user can safely send the form again.
 func nextFormID(ctx context.Context) string {
-	if s := submissionOf(ctx); s != nil && s.unknown && !s.stepwise {
+	if s := submissionOf(ctx); s != nil && s.unknown {
 		return s.id.String()
 	}
 	return uuid.Must(uuid.NewV7()).String()

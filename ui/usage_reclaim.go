@@ -95,8 +95,14 @@ func (r *request) purgeSelected(namespace string) (purged int, problems []string
 		}
 		selected = append(selected, slices.DeleteFunc(page.Tables, func(t management.Reclaimable) bool { return !r.selectsForPurge(&t) })...)
 	}
-	for _, t := range selected {
-		switch _, err := client.Send(r.Context(), r.api, management.OpPurgeNow, management.PurgeNow{Path: t.Path, ID: t.ID}); {
+	for i, t := range selected {
+		var err error
+		if body := (management.PurgeNow{Path: t.Path, ID: t.ID}); i == len(selected)-1 && problems == nil {
+			_, err = client.Send(r.Context(), r.api, management.OpPurgeNow, body)
+		} else {
+			_, err = client.SendOnce(r.Context(), r.api, r.stepKey(t.ID), management.OpPurgeNow, body)
+		}
+		switch {
 		case err == nil:
 			purged++
 		case statusOf(err) == http.StatusUnauthorized:
