@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"net/url"
@@ -77,7 +76,6 @@ func entryColumns(kind client.Kind) sortable[management.Overview] {
 			return int64(n.N)
 		}
 	}
-	rows := func(s *client.Summary) client.Count { return cmp.Or(estimatedRows(s), s.TotalRecords) }
 	size := func(s *client.Summary) client.Count { return s.TotalSize }
 	return sortable[entry]{
 		texts: map[string]func(*entry) string{
@@ -90,7 +88,7 @@ func entryColumns(kind client.Kind) sortable[management.Overview] {
 			},
 		},
 		numbers: map[string]func(*entry) int64{
-			"Rows": count(rows), "Size": count(size), "Changed": func(e *entry) int64 { return timeOrder(e.UpdatedAt) },
+			"Rows": count(estimatedRows), "Size": count(size), "Changed": func(e *entry) int64 { return timeOrder(e.UpdatedAt) },
 		},
 		description: func(e *entry) string { return e.Comment },
 	}

@@ -53,11 +53,7 @@ func (c *console) switchMaintenance(r *request) (templ.Component, error) {
 func (r *request) submittedParts(w *management.Warehouse) string {
 	var parts []string
 	for _, p := range maintenanceParts {
-		on := r.PostForm.Has(p.name)
-		if wasOn := r.PostFormValue(p.name+"_shown") != ""; on == wasOn {
-			on = p.isIn(w.Maintenance)
-		}
-		if on {
+		if ticked(r.Context(), p.name, p.isIn(w.Maintenance)) {
 			parts = append(parts, p.name)
 		}
 	}
@@ -78,14 +74,6 @@ func (r *request) submitMaintenance(w *management.Warehouse, setting string) (ne
 
 func (r *request) forecast(warehouse, setting string) (*management.Forecast, error) {
 	return client.Call(r.Context(), r.slowAPI, management.OpShowForecast.In(warehouse).With(url.Values{"maintenance": {setting}}))
-}
-
-// valueIn returns the value that the part's checkbox sends for a setting.
-func (p maintenancePart) valueIn(setting string) string {
-	if p.isIn(setting) {
-		return "yes"
-	}
-	return ""
 }
 
 // isIn reports whether a warehouse's maintenance setting enables this part.

@@ -135,9 +135,7 @@ func (r *request) submitRestriction(at place, old *management.Restriction) (made
 	return made, nil
 }
 
-func invalidForm(format string, args ...any) error {
-	return &client.Error{Status: http.StatusBadRequest, Message: fmt.Sprintf(format, args...)}
-}
+func invalidForm(format string, args ...any) error { return inputError(fmt.Sprintf(format, args...)) }
 
 // lacksOnlyFutureColumn reports whether the API would accept a refused request if "Future column" were ticked.
 func (r *request) lacksOnlyFutureColumn(at place, req management.ChangeRestriction) bool {
