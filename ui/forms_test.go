@@ -51,7 +51,7 @@ func TestWarehouseFormSavesOnlyTheUsersChanges(t *testing.T) {
 	want := func(days int64, planning bool) {
 		t.Helper()
 		w := apitest.Decode[management.Warehouse](t, apitest.Ask{Method: http.MethodGet, Path: api}.Want(t, n.h, http.StatusOK))
-		if int64(w.PurgeDelaySeconds) != days*86400 || w.ServerPlanning != planning {
+		if w.PurgeDelaySeconds != days*86400 || w.ServerPlanning != planning {
 			t.Errorf("the purge delay is %d s, and server planning is %t", w.PurgeDelaySeconds, w.ServerPlanning)
 		}
 	}

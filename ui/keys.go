@@ -82,8 +82,8 @@ func (c *console) newKey(r *request) (templ.Component, error) {
 		body.Tenant = &tenant
 	}
 	if text := r.PostFormValue("days"); text != "" {
-		days, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || days < 1 || days > maxKeyDays {
+		days, _ := strconv.ParseInt(text, 10, 64) // After an error, the result is out of range too.
+		if days < 1 || days > maxKeyDays {
 			text := "Days of validity must be a whole number from 1 to " + grouped(maxKeyDays) + ", or empty for a key that never ends."
 			return newKeyForm(r, text, body.Force), nil
 		}

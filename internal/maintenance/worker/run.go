@@ -78,7 +78,7 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 		return err
 	}
 	config := begun.Order.Storage
-	config.NoLinks = true // A symbolic link could bypass ownStore and expose another table's rows.
+	config.NoLinks = true                                // A symbolic link could bypass ownStore and expose another table's rows.
 	config.Patient, config.MaxQueued = true, math.MaxInt // The worker's memory already limits the reads ahead.
 	store, err := provider.Open(begun.Order.Root, config)
 	if err != nil {
