@@ -156,6 +156,11 @@ func (r *request) secretHint() string {
 	return secretAgain
 }
 
+// undoWindowText returns the API's description of the undo window, with the page's name for the purge delay.
+func undoWindowText(w *management.Warehouse) string {
+	return orElse(strings.ReplaceAll(w.UndoWindow, "--purge-delay", "purge delay"), "unknown")
+}
+
 func propertiesText(w *management.Warehouse) string {
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(w.Properties)) {

@@ -369,7 +369,7 @@ func warehousePage(r *request, w *management.Warehouse, status *management.Wareh
 			templ_7745c5c3_Err = facts(
 				"Location", w.Root, "Store", w.Access(), "Clients get", orNone(w.ClientsGet()),
 				"Endpoint", orNone(valueOf(w.Endpoint)), "Region", orNone(valueOf(w.Region)),
-				"Purge delay", w.PurgeDelayText(), "Undo window", orElse(w.UndoWindow, "unknown"), "Maintenance", w.MaintenanceText(),
+				"Purge delay", w.PurgeDelayText(), "Undo window", undoWindowText(w), "Maintenance", w.MaintenanceText(),
 				"Properties", orNone(propertiesText(w)), "Changed", timeOr(w.ChangedAt, "never"),
 			).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {

@@ -65,7 +65,7 @@ func TestUndoWindowFollowsTheSettings(t *testing.T) {
 	}
 	line := undoWindow(t, n, "default")
 	n.Expect(t, clitest.ExitDone, "warehouse show default", "undo window", line)
-	n.ConsolePage(t, "/ui/warehouses/settings?name=default", nil, "Undo window", "purge 9d (--purge-delay); commit 30d")
+	n.ConsolePage(t, "/ui/warehouses/settings?name=default", nil, "Undo window", "purge 9d (purge delay); commit 30d")
 
 	got := undoWindow(t, n.WithNewKey(t, "analyst", "reader"), "default")
 	if !strings.HasPrefix(got, "purge 9d") || strings.Contains(got, "30d") {
