@@ -43,8 +43,8 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.do("allow the clipboard", cdpbrowser.SetPermission(&cdpbrowser.PermissionDescriptor{Name: "clipboard-read"}, cdpbrowser.PermissionSettingGranted))
 	b.choose("spark", "spark.sql.catalog")
 	b.click(`[aria-label="Copy the settings for Spark"]`)
-	b.await("the copied example", `const shown = find('[aria-label="the settings for Spark"]').textContent;
-		return navigator.clipboard.readText().then((text) => { if (!text.endsWith(shown)) throw text })`, nil)
+	b.await("the copied example", `const settings = find('[aria-label="the settings for Spark"]').textContent;
+		return navigator.clipboard.readText().then((text) => { if (!text.endsWith(settings)) throw text })`, nil)
 
 	b.follow("Catalog")
 	b.follow("New namespace")
@@ -240,6 +240,7 @@ const fetchPage = `return (async (address) => {
 	const page = new DOMParser().parseFromString(await answer.text(), "text/html");
 	if (answer.status !== 200 || page.querySelector("main > .problem[role=alert]:not([hidden])")) faults.push("fails: " + page.querySelector("main")?.textContent);
 	if (page.querySelector("script:not([src])")) faults.push("has a user's script");
+	page.querySelectorAll("textarea").forEach((field) => field.remove()); // A form must send its text back unchanged.
 	if (page.documentElement.textContent.includes("\u202e")) faults.push("turns text around");
 	const links = [...page.querySelectorAll("a[href]")].map((a) => new URL(a.getAttribute("href"), address)).filter((to) => to.origin === location.origin);
 	return {faults, links: links.map((to) => ({
