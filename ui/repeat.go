@@ -15,13 +15,14 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// redirectLifetime is how long a node remembers the redirect of a successful form, for a second click.
-const redirectLifetime = time.Minute
+// redirectLifetime is how long a node remembers the redirect of a successful form, for a second click. It is short, because the redirect
+// reports a success that a later change may have taken back.
+const redirectLifetime = 10 * time.Second
 
 const (
 	noQuorumText = "The form was not processed, because this node gets no response from its cluster. The cluster may have no quorum."
 	unknownText  = "The cluster has not confirmed the change, so it is not known whether it was made."
-	repeatedText = "This form was sent before, and its change was made. Nothing was changed a second time."
+	repeatedText = "This form was sent before, and its change was made. Nothing was changed a second time. To repeat the change, open the form again."
 )
 
 // handler returns a page, or an error such as a redirect.

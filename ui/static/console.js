@@ -45,13 +45,14 @@ function setDisabled(form, disabled) {
   for (const button of form.querySelectorAll('button')) button.disabled = disabled;
 }
 
-// The forms work again if the user comes back to the page, or stops loading the next one.
-function enableForms() {
+// Back can restore a page whose form was sent. That form needs a new id, or the next change would count as a repeat.
+addEventListener('pageshow', (event) => event.persisted && sent.size > 0 && location.reload());
+
+// The forms work again if the user stops loading the next page.
+window.navigation?.addEventListener('navigateerror', () => {
   sent.forEach((form) => setDisabled(form, false));
   sent.clear();
-}
-addEventListener('pageshow', (event) => event.persisted && enableForms());
-window.navigation?.addEventListener('navigateerror', enableForms);
+});
 
 // The grant form suggests names of the chosen kind.
 document.getElementById('holder_kind')?.addEventListener('change', (event) => {
