@@ -232,8 +232,11 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 	var hold *deletion.Hold
 	index, err := h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) (err error) {
 		hold, err = p.purgeDropped(ctx, ch.Principal, o, force)
-		if err != nil || hold != nil {
-			return cmp.Or(err, refuseHeld(o, hold))
+		if err != nil {
+			return err
+		}
+		if hold != nil {
+			return refuseHeld(o, hold)
 		}
 		return p.recordPurge(o)
 	})

@@ -34,7 +34,8 @@ func TestConnectPage(t *testing.T) {
 		withPyIceberg := func() {
 			script := code["the settings for PyIceberg"] + code["the first read for PyIceberg"] + code["the first write for PyIceberg"]
 			printed := admin.with("FLOEBERG_KEY="+key, "PYTHON="+python, "SCRIPT="+script).run(t, `"$PYTHON" -c "$SCRIPT"`)
-			if rows++; strings.Count(printed, "Fram") != rows || !strings.Contains(printed, "('order',)") {
+			rows++
+			if strings.Count(printed, "Fram") != rows || !strings.Contains(printed, "('order',)") {
 				t.Errorf("PyIceberg in %s: want the namespaces and %d rows in:\n%s", namespace, rows, printed)
 			}
 		}
