@@ -77,66 +77,6 @@ func (ClaimKind) EnumDescriptor() ([]byte, []int) {
 	return file_fsm_state_claim_proto_rawDescGZIP(), []int{0}
 }
 
-// Sharing is the reason why tools outside of the catalog may need a table's data files.
-type Sharing int32
-
-const (
-	Sharing_SHARING_NONE         Sharing = 0
-	Sharing_SHARING_GC_DISABLED  Sharing = 1
-	Sharing_SHARING_REGISTERED   Sharing = 2
-	Sharing_SHARING_NAME_MAPPING Sharing = 3
-	Sharing_SHARING_UNKNOWN      Sharing = 4
-	// An older release has dropped the table, and has not recorded whether it was unregistered later, or by Trino.
-	Sharing_SHARING_OLDER_DROP Sharing = 5
-)
-
-// Enum value maps for Sharing.
-var (
-	Sharing_name = map[int32]string{
-		0: "SHARING_NONE",
-		1: "SHARING_GC_DISABLED",
-		2: "SHARING_REGISTERED",
-		3: "SHARING_NAME_MAPPING",
-		4: "SHARING_UNKNOWN",
-		5: "SHARING_OLDER_DROP",
-	}
-	Sharing_value = map[string]int32{
-		"SHARING_NONE":         0,
-		"SHARING_GC_DISABLED":  1,
-		"SHARING_REGISTERED":   2,
-		"SHARING_NAME_MAPPING": 3,
-		"SHARING_UNKNOWN":      4,
-		"SHARING_OLDER_DROP":   5,
-	}
-)
-
-func (x Sharing) Enum() *Sharing {
-	p := new(Sharing)
-	*p = x
-	return p
-}
-
-func (x Sharing) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (Sharing) Descriptor() protoreflect.EnumDescriptor {
-	return file_fsm_state_claim_proto_enumTypes[1].Descriptor()
-}
-
-func (Sharing) Type() protoreflect.EnumType {
-	return &file_fsm_state_claim_proto_enumTypes[1]
-}
-
-func (x Sharing) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use Sharing.Descriptor instead.
-func (Sharing) EnumDescriptor() ([]byte, []int) {
-	return file_fsm_state_claim_proto_rawDescGZIP(), []int{1}
-}
-
 // Claim says that a table has files in a directory that it does not own. Before command version 7, only tables with
 // masks or filters left a claim, with only the restricted columns.
 type Claim struct {
@@ -147,9 +87,11 @@ type Claim struct {
 	Namespace []string `protobuf:"bytes,2,rep,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string   `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	// The case-folded names of all columns that the table has had; empty if they are unknown.
-	Columns       []string  `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
-	Labels        *Labels   `protobuf:"bytes,5,opt,name=labels,proto3" json:"labels,omitempty"`
-	Kind          ClaimKind `protobuf:"varint,6,opt,name=kind,proto3,enum=floeberg.state.v1.ClaimKind" json:"kind,omitempty"`
+	Columns []string  `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
+	Labels  *Labels   `protobuf:"bytes,5,opt,name=labels,proto3" json:"labels,omitempty"`
+	Kind    ClaimKind `protobuf:"varint,6,opt,name=kind,proto3,enum=floeberg.state.v1.ClaimKind" json:"kind,omitempty"`
+	// The source of a clone, in a claim of the kind CLAIM_KIND_LEFT. From command version 9 on.
+	Source        *CloneSource `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -226,40 +168,45 @@ func (x *Claim) GetKind() ClaimKind {
 	return ClaimKind_CLAIM_KIND_LEFT
 }
 
-// Tombstone records a table that has left the catalog. The record lasts as long as the table's files. From command
-// version 7 on.
-type Tombstone struct {
+func (x *Claim) GetSource() *CloneSource {
+	if x != nil {
+		return x.Source
+	}
+	return nil
+}
+
+// CloneSource is the table whose files a clone reads. It never changes. From command version 9 on.
+type CloneSource struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The table as it was when it left the catalog. Its purge_folders are set while a purge waits, and its field imported
-	// is true only if it was not adopted.
-	Dropped *Dropped `protobuf:"bytes,1,opt,name=dropped,proto3" json:"dropped,omitempty"`
-	// Another catalog may have the table now.
-	External bool    `protobuf:"varint,2,opt,name=external,proto3" json:"external,omitempty"`
-	Sharing  Sharing `protobuf:"varint,3,opt,name=sharing,proto3,enum=floeberg.state.v1.Sharing" json:"sharing,omitempty"`
-	// The size of its files, as far as it is known.
-	Bytes int64 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// The latest task that was created to purge it.
-	TaskId []byte `protobuf:"bytes,5,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
-	// As in TableMaintenance.
-	OutsideFile   string `protobuf:"bytes,6,opt,name=outside_file,json=outsideFile,proto3" json:"outside_file,omitempty"`
+	// The id of the source's catalog entry, and the table-uuid in its metadata.
+	Id   []byte `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Uuid string `protobuf:"bytes,2,opt,name=uuid,proto3" json:"uuid,omitempty"`
+	// The source's warehouse, name, labels and columns when it was cloned. They decide access to the clone once the source
+	// no longer exists.
+	Table *Claim `protobuf:"bytes,3,opt,name=table,proto3" json:"table,omitempty"`
+	// The snapshot that was cloned. It is missing if the clone began empty.
+	SnapshotId *int64 `protobuf:"varint,4,opt,name=snapshot_id,json=snapshotId,proto3,oneof" json:"snapshot_id,omitempty"`
+	// The source's own directories at that time, in canonical form, beginning with its location. They contain all files
+	// of the snapshot.
+	Directories   []string `protobuf:"bytes,5,rep,name=directories,proto3" json:"directories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Tombstone) Reset() {
-	*x = Tombstone{}
+func (x *CloneSource) Reset() {
+	*x = CloneSource{}
 	mi := &file_fsm_state_claim_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Tombstone) String() string {
+func (x *CloneSource) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Tombstone) ProtoMessage() {}
+func (*CloneSource) ProtoMessage() {}
 
-func (x *Tombstone) ProtoReflect() protoreflect.Message {
+func (x *CloneSource) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_claim_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -271,51 +218,44 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
-func (*Tombstone) Descriptor() ([]byte, []int) {
+// Deprecated: Use CloneSource.ProtoReflect.Descriptor instead.
+func (*CloneSource) Descriptor() ([]byte, []int) {
 	return file_fsm_state_claim_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *Tombstone) GetDropped() *Dropped {
+func (x *CloneSource) GetId() []byte {
 	if x != nil {
-		return x.Dropped
+		return x.Id
 	}
 	return nil
 }
 
-func (x *Tombstone) GetExternal() bool {
+func (x *CloneSource) GetUuid() string {
 	if x != nil {
-		return x.External
+		return x.Uuid
 	}
-	return false
+	return ""
 }
 
-func (x *Tombstone) GetSharing() Sharing {
+func (x *CloneSource) GetTable() *Claim {
 	if x != nil {
-		return x.Sharing
+		return x.Table
 	}
-	return Sharing_SHARING_NONE
+	return nil
 }
 
-func (x *Tombstone) GetBytes() int64 {
-	if x != nil {
-		return x.Bytes
+func (x *CloneSource) GetSnapshotId() int64 {
+	if x != nil && x.SnapshotId != nil {
+		return *x.SnapshotId
 	}
 	return 0
 }
 
-func (x *Tombstone) GetTaskId() []byte {
+func (x *CloneSource) GetDirectories() []string {
 	if x != nil {
-		return x.TaskId
+		return x.Directories
 	}
 	return nil
-}
-
-func (x *Tombstone) GetOutsideFile() string {
-	if x != nil {
-		return x.OutsideFile
-	}
-	return ""
 }
 
 // ClaimSearch is the progress of the search for the files that a warehouse's tables use outside of their own directories.
@@ -450,21 +390,23 @@ var File_fsm_state_claim_proto protoreflect.FileDescriptor
 
 const file_fsm_state_claim_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/state/claim.proto\x12\x11floeberg.state.v1\x1a\x17fsm/state/history.proto\x1a\x16fsm/state/labels.proto\"\xd6\x01\n" +
+	"\x15fsm/state/claim.proto\x12\x11floeberg.state.v1\x1a\x16fsm/state/labels.proto\"\x8e\x02\n" +
 	"\x05Claim\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x03(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
 	"\acolumns\x18\x04 \x03(\tR\acolumns\x121\n" +
 	"\x06labels\x18\x05 \x01(\v2\x19.floeberg.state.v1.LabelsR\x06labels\x120\n" +
-	"\x04kind\x18\x06 \x01(\x0e2\x1c.floeberg.state.v1.ClaimKindR\x04kind\"\xe5\x01\n" +
-	"\tTombstone\x124\n" +
-	"\adropped\x18\x01 \x01(\v2\x1a.floeberg.state.v1.DroppedR\adropped\x12\x1a\n" +
-	"\bexternal\x18\x02 \x01(\bR\bexternal\x124\n" +
-	"\asharing\x18\x03 \x01(\x0e2\x1a.floeberg.state.v1.SharingR\asharing\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x17\n" +
-	"\atask_id\x18\x05 \x01(\fR\x06taskId\x12!\n" +
-	"\foutside_file\x18\x06 \x01(\tR\voutsideFile\")\n" +
+	"\x04kind\x18\x06 \x01(\x0e2\x1c.floeberg.state.v1.ClaimKindR\x04kind\x126\n" +
+	"\x06source\x18\a \x01(\v2\x1e.floeberg.state.v1.CloneSourceR\x06source\"\xb9\x01\n" +
+	"\vCloneSource\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
+	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12.\n" +
+	"\x05table\x18\x03 \x01(\v2\x18.floeberg.state.v1.ClaimR\x05table\x12$\n" +
+	"\vsnapshot_id\x18\x04 \x01(\x03H\x00R\n" +
+	"snapshotId\x88\x01\x01\x12 \n" +
+	"\vdirectories\x18\x05 \x03(\tR\vdirectoriesB\x0e\n" +
+	"\f_snapshot_id\")\n" +
 	"\vClaimSearch\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\"\x98\x01\n" +
 	"\rSearchFailure\x12\x12\n" +
@@ -476,14 +418,7 @@ const file_fsm_state_claim_proto_rawDesc = "" +
 	"\tClaimKind\x12\x13\n" +
 	"\x0fCLAIM_KIND_LEFT\x10\x00\x12\x13\n" +
 	"\x0fCLAIM_KIND_USES\x10\x01\x12\x19\n" +
-	"\x15CLAIM_KIND_USES_BELOW\x10\x02*\x93\x01\n" +
-	"\aSharing\x12\x10\n" +
-	"\fSHARING_NONE\x10\x00\x12\x17\n" +
-	"\x13SHARING_GC_DISABLED\x10\x01\x12\x16\n" +
-	"\x12SHARING_REGISTERED\x10\x02\x12\x18\n" +
-	"\x14SHARING_NAME_MAPPING\x10\x03\x12\x13\n" +
-	"\x0fSHARING_UNKNOWN\x10\x04\x12\x16\n" +
-	"\x12SHARING_OLDER_DROP\x10\x05B(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x15CLAIM_KIND_USES_BELOW\x10\x02B(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_claim_proto_rawDescOnce sync.Once
@@ -497,23 +432,21 @@ func file_fsm_state_claim_proto_rawDescGZIP() []byte {
 	return file_fsm_state_claim_proto_rawDescData
 }
 
-var file_fsm_state_claim_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_fsm_state_claim_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_fsm_state_claim_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_fsm_state_claim_proto_goTypes = []any{
 	(ClaimKind)(0),        // 0: floeberg.state.v1.ClaimKind
-	(Sharing)(0),          // 1: floeberg.state.v1.Sharing
-	(*Claim)(nil),         // 2: floeberg.state.v1.Claim
-	(*Tombstone)(nil),     // 3: floeberg.state.v1.Tombstone
-	(*ClaimSearch)(nil),   // 4: floeberg.state.v1.ClaimSearch
-	(*SearchFailure)(nil), // 5: floeberg.state.v1.SearchFailure
-	(*Labels)(nil),        // 6: floeberg.state.v1.Labels
-	(*Dropped)(nil),       // 7: floeberg.state.v1.Dropped
+	(*Claim)(nil),         // 1: floeberg.state.v1.Claim
+	(*CloneSource)(nil),   // 2: floeberg.state.v1.CloneSource
+	(*ClaimSearch)(nil),   // 3: floeberg.state.v1.ClaimSearch
+	(*SearchFailure)(nil), // 4: floeberg.state.v1.SearchFailure
+	(*Labels)(nil),        // 5: floeberg.state.v1.Labels
 }
 var file_fsm_state_claim_proto_depIdxs = []int32{
-	6, // 0: floeberg.state.v1.Claim.labels:type_name -> floeberg.state.v1.Labels
+	5, // 0: floeberg.state.v1.Claim.labels:type_name -> floeberg.state.v1.Labels
 	0, // 1: floeberg.state.v1.Claim.kind:type_name -> floeberg.state.v1.ClaimKind
-	7, // 2: floeberg.state.v1.Tombstone.dropped:type_name -> floeberg.state.v1.Dropped
-	1, // 3: floeberg.state.v1.Tombstone.sharing:type_name -> floeberg.state.v1.Sharing
+	2, // 2: floeberg.state.v1.Claim.source:type_name -> floeberg.state.v1.CloneSource
+	1, // 3: floeberg.state.v1.CloneSource.table:type_name -> floeberg.state.v1.Claim
 	4, // [4:4] is the sub-list for method output_type
 	4, // [4:4] is the sub-list for method input_type
 	4, // [4:4] is the sub-list for extension type_name
@@ -526,14 +459,14 @@ func file_fsm_state_claim_proto_init() {
 	if File_fsm_state_claim_proto != nil {
 		return
 	}
-	file_fsm_state_history_proto_init()
 	file_fsm_state_labels_proto_init()
+	file_fsm_state_claim_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_claim_proto_rawDesc), len(file_fsm_state_claim_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      1,
 			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -800,8 +800,10 @@ type Table struct {
 	Unfenced bool `protobuf:"varint,11,opt,name=unfenced,proto3" json:"unfenced,omitempty"`
 	// The spans of time whose deletes an undo, an undrop or a rollback has taken back, the oldest first.
 	RestoredDeletes []*TimeSpan `protobuf:"bytes,12,rep,name=restored_deletes,json=restoredDeletes,proto3" json:"restored_deletes,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Set only for a clone. From command version 9 on.
+	Source        *CloneSource `protobuf:"bytes,13,opt,name=source,proto3" json:"source,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Table) Reset() {
@@ -914,6 +916,13 @@ func (x *Table) GetUnfenced() bool {
 func (x *Table) GetRestoredDeletes() []*TimeSpan {
 	if x != nil {
 		return x.RestoredDeletes
+	}
+	return nil
+}
+
+func (x *Table) GetSource() *CloneSource {
+	if x != nil {
+		return x.Source
 	}
 	return nil
 }
@@ -1910,8 +1919,10 @@ type TableResponse struct {
 	// The document of a staged create, which is not stored elsewhere.
 	StagedMetadata []byte `protobuf:"bytes,3,opt,name=staged_metadata,json=stagedMetadata,proto3" json:"staged_metadata,omitempty"`
 	Location       string `protobuf:"bytes,4,opt,name=location,proto3" json:"location,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// As in Table.
+	Source        *CloneSource `protobuf:"bytes,5,opt,name=source,proto3" json:"source,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TableResponse) Reset() {
@@ -1970,6 +1981,13 @@ func (x *TableResponse) GetLocation() string {
 		return x.Location
 	}
 	return ""
+}
+
+func (x *TableResponse) GetSource() *CloneSource {
+	if x != nil {
+		return x.Source
+	}
+	return nil
 }
 
 // ViewResponse refers to the view and its generation in the response.
@@ -2843,7 +2861,7 @@ var File_fsm_state_record_proto protoreflect.FileDescriptor
 
 const file_fsm_state_record_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/state/record.proto\x12\x11floeberg.state.v1\"\xe1\x01\n" +
+	"\x16fsm/state/record.proto\x12\x11floeberg.state.v1\x1a\x15fsm/state/claim.proto\"\xe1\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -2920,7 +2938,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\tinherited\x18\x1e \x03(\tR\tinherited\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdf\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x97\x04\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2935,7 +2953,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\bimported\x18\n" +
 	" \x01(\bH\x00R\bimported\x88\x01\x01\x12\x1a\n" +
 	"\bunfenced\x18\v \x01(\bR\bunfenced\x12F\n" +
-	"\x10restored_deletes\x18\f \x03(\v2\x1b.floeberg.state.v1.TimeSpanR\x0frestoredDeletesB\v\n" +
+	"\x10restored_deletes\x18\f \x03(\v2\x1b.floeberg.state.v1.TimeSpanR\x0frestoredDeletes\x126\n" +
+	"\x06source\x18\r \x01(\v2\x1e.floeberg.state.v1.CloneSourceR\x06sourceB\v\n" +
 	"\t_imported\"8\n" +
 	"\bTimeSpan\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x04R\x06fromMs\x12\x13\n" +
@@ -3012,12 +3031,13 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x10PropertiesChange\x12\x18\n" +
 	"\aupdated\x18\x01 \x03(\tR\aupdated\x12\x18\n" +
 	"\aremoved\x18\x02 \x03(\tR\aremoved\x12\x18\n" +
-	"\amissing\x18\x03 \x03(\tR\amissing\"\x91\x01\n" +
+	"\amissing\x18\x03 \x03(\tR\amissing\"\xc9\x01\n" +
 	"\rTableResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12'\n" +
 	"\x0fstaged_metadata\x18\x03 \x01(\fR\x0estagedMetadata\x12\x1a\n" +
-	"\blocation\x18\x04 \x01(\tR\blocation\"g\n" +
+	"\blocation\x18\x04 \x01(\tR\blocation\x126\n" +
+	"\x06source\x18\x05 \x01(\v2\x1e.floeberg.state.v1.CloneSourceR\x06source\"g\n" +
 	"\fViewResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -3164,6 +3184,7 @@ var file_fsm_state_record_proto_goTypes = []any{
 	nil,                       // 32: floeberg.state.v1.WarehouseClients.DefaultsEntry
 	nil,                       // 33: floeberg.state.v1.WarehouseClients.OverridesEntry
 	nil,                       // 34: floeberg.state.v1.Namespace.PropertiesEntry
+	(*CloneSource)(nil),       // 35: floeberg.state.v1.CloneSource
 }
 var file_fsm_state_record_proto_depIdxs = []int32{
 	3,  // 0: floeberg.state.v1.Cluster.successor:type_name -> floeberg.state.v1.Successor
@@ -3176,25 +3197,27 @@ var file_fsm_state_record_proto_depIdxs = []int32{
 	11, // 7: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
 	0,  // 8: floeberg.state.v1.Table.origin:type_name -> floeberg.state.v1.TableOrigin
 	10, // 9: floeberg.state.v1.Table.restored_deletes:type_name -> floeberg.state.v1.TimeSpan
-	17, // 10: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
-	20, // 11: floeberg.state.v1.IdempotencyRecord.failure:type_name -> floeberg.state.v1.Failure
-	19, // 12: floeberg.state.v1.IdempotencyRecord.done:type_name -> floeberg.state.v1.Done
-	8,  // 13: floeberg.state.v1.IdempotencyRecord.namespace:type_name -> floeberg.state.v1.Namespace
-	21, // 14: floeberg.state.v1.IdempotencyRecord.properties:type_name -> floeberg.state.v1.PropertiesChange
-	22, // 15: floeberg.state.v1.IdempotencyRecord.table:type_name -> floeberg.state.v1.TableResponse
-	23, // 16: floeberg.state.v1.IdempotencyRecord.view:type_name -> floeberg.state.v1.ViewResponse
-	24, // 17: floeberg.state.v1.IdempotencyRecord.warehouse:type_name -> floeberg.state.v1.WarehouseResponse
-	5,  // 18: floeberg.state.v1.WarehouseResponse.warehouse:type_name -> floeberg.state.v1.Warehouse
-	29, // 19: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
-	1,  // 20: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
-	26, // 21: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
-	27, // 22: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
-	28, // 23: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	35, // 10: floeberg.state.v1.Table.source:type_name -> floeberg.state.v1.CloneSource
+	17, // 11: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
+	20, // 12: floeberg.state.v1.IdempotencyRecord.failure:type_name -> floeberg.state.v1.Failure
+	19, // 13: floeberg.state.v1.IdempotencyRecord.done:type_name -> floeberg.state.v1.Done
+	8,  // 14: floeberg.state.v1.IdempotencyRecord.namespace:type_name -> floeberg.state.v1.Namespace
+	21, // 15: floeberg.state.v1.IdempotencyRecord.properties:type_name -> floeberg.state.v1.PropertiesChange
+	22, // 16: floeberg.state.v1.IdempotencyRecord.table:type_name -> floeberg.state.v1.TableResponse
+	23, // 17: floeberg.state.v1.IdempotencyRecord.view:type_name -> floeberg.state.v1.ViewResponse
+	24, // 18: floeberg.state.v1.IdempotencyRecord.warehouse:type_name -> floeberg.state.v1.WarehouseResponse
+	35, // 19: floeberg.state.v1.TableResponse.source:type_name -> floeberg.state.v1.CloneSource
+	5,  // 20: floeberg.state.v1.WarehouseResponse.warehouse:type_name -> floeberg.state.v1.Warehouse
+	29, // 21: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
+	1,  // 22: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
+	26, // 23: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
+	27, // 24: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
+	28, // 25: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_record_proto_init() }
@@ -3202,6 +3225,7 @@ func file_fsm_state_record_proto_init() {
 	if File_fsm_state_record_proto != nil {
 		return
 	}
+	file_fsm_state_claim_proto_init()
 	file_fsm_state_record_proto_msgTypes[7].OneofWrappers = []any{}
 	file_fsm_state_record_proto_msgTypes[14].OneofWrappers = []any{}
 	file_fsm_state_record_proto_msgTypes[16].OneofWrappers = []any{
