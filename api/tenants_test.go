@@ -209,6 +209,9 @@ var bodies = map[string][]string{
 	"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders": {`{"locations":["ROOT/NS/x"]}`},
 	"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/register":               {`{"name":"t","metadata_location":"ROOT/NS/t/metadata/x.json"}`},
 
+	"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/clone": {
+		`{"name":"c","source":{"warehouse":"default","namespace":["NS"],"name":"t","uuid":"other"}}`,
+	},
 	"POST /management/v1/warehouses/{warehouse}/measure": {`{"namespace":["NS"]}`},
 
 	"POST /management/v1/warehouses/{warehouse}/restrictions":         {`{"type":"mask","path":["NS","t"],"column":"id","for":["group:none"]}`},

@@ -19,6 +19,7 @@ const permitAll = `permit (principal, action, resource);`
 func actionOfChange(r serve.Route) string {
 	for action, operations := range map[string]string{
 		"CommitTable":     "AddFolders",
+		"CreateTable":     "CloneTable",
 		"DropTable":       "ReleaseFolder ReleaseHold",
 		"LoadDropped":     "Undrop",
 		"ManageCluster":   "SetHistory ForgetHistory SetMaintenance",

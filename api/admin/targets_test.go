@@ -61,6 +61,8 @@ var recordedChanges = []struct {
 		404, "DropRecordedRename table a.t to column d renamed from c"},
 	{"POST /management/v1/warehouses/{warehouse}/measure", "", "{}", 200, "MeasureUsage warehouse default"},
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/register", "", `{"name":"r","metadata_location":"s3://elsewhere/x"}`, 403, "RegisterTable table a.r"},
+	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/clone", "",
+		`{"name":"c","source":{"warehouse":"default","namespace":["a"],"name":"t","uuid":"other"}}`, 404, "CloneTable table a.t to table a.c"},
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders", "", `{"locations":[]}`, 400, "AddFolders table a.t"},
 	{"DELETE /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders", "?location=s3://b/x", "", 400, "ReleaseFolder table a.t"},
 	{"PATCH /management/v1/labels", "?namespace=a&table=t", `{"labels":{"k":"v"}}`, 204, "ChangeLabels table a.t"},

@@ -74,6 +74,14 @@ var (
 		Returns:     "The table was registered.",
 	})
 
+	OpCloneTable = declare[CloneTable, None](Declaration{
+		ID: "cloneTable", Tag: "tables", Method: http.MethodPost, Path: pathNamespace + "/clone", Permission: "CreateTable", Change: "CloneTable",
+		Summary: "Clone a table of another warehouse into this namespace",
+		Description: "The clone gets copies of the snapshot's manifests, and no data file is copied. " +
+			"The caller must be allowed to read the source without a mask or filter, and must own a source that has an erasure deadline.",
+		Returns: "The clone was created, or the dry run found no obstacle.",
+	})
+
 	OpReleaseFolder = declare[None, None](Declaration{
 		ID: "releaseFolder", Tag: "tables", Method: http.MethodDelete, Path: pathTable + "/folders", Permission: "DropTable", Change: "ReleaseFolder",
 		Summary:     "Release an earlier or added directory of a table",

@@ -21,7 +21,7 @@ func allFolders(rec *state.Table) []*state.Folder {
 // describe returns a table's name, labels and columns, for permission checks. It omits the columns if the table's metadata is damaged.
 func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	id := o.path.Identifier()
-	c := &state.Claim{Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name, Labels: o.labels}
+	c := &state.Claim{Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name, Labels: o.labels, Source: sourceOf(o.record)}
 	if t, err := p.core.cache.Outline(p.View, o.record.GetId(), o.revision); err == nil {
 		if l, err := t.SchemaHistory(); err == nil {
 			c.Columns = l.Names()
@@ -102,7 +102,7 @@ func successor(v *state.View, c claims.Claim) (*object, error) {
 // claimOf returns the claim that a dropped table has on its location.
 func claimOf(v *state.View, left *state.Dropped) (*state.Claim, error) {
 	id := Path(left.Path).Identifier()
-	c := &state.Claim{Warehouse: left.Warehouse, Namespace: id.Namespace, Name: id.Name, Labels: left.Labels}
+	c := &state.Claim{Warehouse: left.Warehouse, Namespace: id.Namespace, Name: id.Name, Labels: left.Labels, Source: left.GetTable().GetSource()}
 	stored := &state.Claim{}
 	value, _, err := v.Get(claims.Key(left.GetTable().GetLocation(), left.Id))
 	if err != nil {

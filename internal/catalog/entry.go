@@ -47,7 +47,7 @@ func (e *entry[R]) generation(wh *WarehouseInfo, index uint64) *Table {
 	return &Table{
 		MetadataLocation: e.record.GetMetadataLocation(), ID: e.record.GetId(), Revision: e.revision,
 		Warehouse: wh.Name, WarehouseRevision: wh.Revision, ServerPlanning: wh.ServerPlanning, Location: e.record.GetLocation(), Index: index,
-		RecordedFolders: e.folders(),
+		RecordedFolders: e.folders(), Source: sourceOf(e.record),
 	}
 }
 
@@ -64,6 +64,12 @@ func (e *entry[R]) labelledGeneration(c *core, v *state.View, wh *WarehouseInfo)
 func (e *entry[R]) folders() []*state.Folder {
 	rec, _ := any(e.record).(*state.Table)
 	return rec.GetFolders()
+}
+
+// sourceOf returns the source of a clone. It returns nil for other tables, and for views.
+func sourceOf(rec record) *state.CloneSource {
+	table, _ := rec.(*state.Table)
+	return table.GetSource()
 }
 
 // holder is the kind of entry, table or view, that occupies a name.

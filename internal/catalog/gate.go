@@ -24,6 +24,7 @@ type versionRule[D any] struct {
 
 var tableRules = []versionRule[*draft]{
 	{check: (*plan).checkFormatVersion},
+	{check: (*plan).checkClone},
 	// A register and an undo bring back properties that were stored before, here or in another catalog.
 	{check: (*plan).checkKnownProperties, except: byRegister | byUndo},
 	// A register and an undo bring back snapshots whose files exist already. The empty snapshot of an undo has no rows.

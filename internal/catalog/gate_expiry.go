@@ -19,7 +19,12 @@ func (p *plan) checkExpiry(_ context.Context, d *draft) error {
 	if d.byMaintenance { // It obeys the same settings, and also those of each branch.
 		return nil
 	}
-	return p.requireExpired(d.id, d.base, d.table, d.changes)
+	err := p.requireExpired(d.id, d.base, d.table, d.changes)
+	if d.record.Source != nil && ledger.KindOf(err) == ledger.KindInvalid { // A clone can't follow the advice to set gc.enabled.
+		return ledger.Refuse(ledger.KindInvalid, "Cannot expire snapshots of table %s: it is a clone, so they have the files of its source. "+
+			"To free their space, drop the clone, or clone its source again with --replace", d.id)
+	}
+	return err
 }
 
 // requireExpired refuses the changes from base to t if they remove a snapshot that must stay.

@@ -309,7 +309,13 @@ func (g *gateSite) modelIsLabelledByName() bool {
 }
 
 // markUnfenced makes the table look like an import whose source still accepts commits.
-func (g *gateSite) markUnfenced() {
+func (g *gateSite) markUnfenced() { g.editRecord(func(rec *state.Table) { rec.Unfenced = true }) }
+
+func (g *gateSite) markClone() {
+	g.editRecord(func(rec *state.Table) { rec.Source = &state.CloneSource{} })
+}
+
+func (g *gateSite) editRecord(edit func(*state.Table)) {
 	key, rec := state.TableKey("default", g.id.Namespace, g.id.Name), &state.Table{}
 	v, err := g.c.ledger.Local()
 	g.must(err)
@@ -318,7 +324,7 @@ func (g *gateSite) markUnfenced() {
 	g.must(err)
 	if exists {
 		g.must(state.Decode(value, rec))
-		rec.Unfenced = true
+		edit(rec)
 		g.log.Put(g.t, key, rec)
 	}
 }

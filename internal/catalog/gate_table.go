@@ -34,6 +34,24 @@ func (p *plan) checkFormatVersion(_ context.Context, d *draft) error {
 		"an administrator can raise that with floeberg warehouse update --max-format-version", version, p.wh.Name, allowed)
 }
 
+// checkClone keeps gc.enabled=false on a clone, and refuses to overwrite a clone. An engine with its own keys for the store would otherwise
+// delete the source's files.
+func (p *plan) checkClone(_ context.Context, d *draft) error {
+	if d.replaced != nil && d.replaced.record.Source != nil {
+		return ledger.Refuse(ledger.KindInvalid, "Table %s is a clone, and a register can't overwrite it. Drop it first", d.id)
+	}
+	return requireNoGC(d.id, d.record, d.table)
+}
+
+// requireNoGC refuses a version of a clone that lacks gc.enabled=false.
+func requireNoGC(id Identifier, rec *state.Table, t *iceberg.Table) error {
+	if value, _ := t.Property(inherit.GCEnabled); rec.Source == nil || strings.EqualFold(value, "false") {
+		return nil
+	}
+	return ledger.Refuse(ledger.KindInvalid, "Table %s is a clone, and must keep %s=false, or an engine could delete the files of its source. "+
+		"For an ordinary table, drop the clone and create the table anew", id, inherit.GCEnabled)
+}
+
 // checkEncrypted refuses a new snapshot without a key-id in a table that asks for encryption. A client that can't encrypt ignores the
 // property, so the table would only seem to be encrypted.
 func (p *plan) checkEncrypted(_ context.Context, d *draft) error {

@@ -48,6 +48,11 @@ var tableViolations = map[string]violation{
 		bad: upgradeTo3, arm: (*gateSite).limitFormat, refusal: "allows tables up to version 2",
 		impossible: byUndo, // It keeps the format version.
 	},
+	"checkClone": {
+		good: setting("gc.enabled", "false"), bad: setting("gc.enabled", "true"), back: []string{setting("gc.enabled", "false")},
+		arm: (*gateSite).markClone, refusal: "is a clone",
+		impossible: byCreate | byUndo, // The catalog writes the first version of a clone, and an undo keeps gc.enabled=false.
+	},
 	"checkKnownProperties": {
 		bad: setting("floeberg.maintenace", "off"), back: []string{removing("floeberg.maintenace")}, refusal: `did you mean "floeberg.maintenance"?`,
 	},

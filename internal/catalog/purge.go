@@ -234,7 +234,7 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 // sees only the table's own properties.
 func (p *plan) inheritsKeptData(o *object) (bool, error) {
 	c, err := p.chain(o.path.Identifier().Namespace, nil)
-	if err != nil || c.Get(inherit.GCEnabled).IsTrue() {
+	if err != nil || c.Get(inherit.GCEnabled).IsTrue() || sourceOf(o.record) != nil {
 		return false, err
 	}
 	c, err = p.storedChain(o)

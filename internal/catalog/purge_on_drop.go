@@ -57,6 +57,7 @@ func purgeExemption(rec *state.Table, c inherit.Chain) string {
 		return "the table's origin is unknown"
 	case maintenance.Origin != inherit.FromDefault && strings.EqualFold(strings.TrimSpace(maintenance.Value), "off"):
 		return PropMaintenance + " is off"
+	case rec.Source != nil: // A clone has gc.enabled=false and a name mapping only for the files of its source.
 	case !c.Get(inherit.GCEnabled).IsTrue():
 		return inherit.GCEnabled + " is not true"
 	case hasNameMapping(c.Table):

@@ -240,7 +240,7 @@ func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error
 // tableIdempotencyRecord returns the idempotency record for a response with this version of a table.
 func tableIdempotencyRecord(rec *state.Table) *state.IdempotencyRecord {
 	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Table{Table: &state.TableResponse{
-		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location,
+		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Source: rec.Source,
 	}}}
 }
 
@@ -254,7 +254,7 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 	defer v.Close()
 	t := &Table{
 		MetadataLocation: response.MetadataLocation, ID: response.Id, Warehouse: wh.Name, WarehouseRevision: wh.Revision,
-		Location: response.Location, Index: v.Index,
+		Location: response.Location, Index: v.Index, Source: response.Source,
 	}
 	if response.MetadataLocation == "" {
 		t.Metadata = [][]byte{response.StagedMetadata}

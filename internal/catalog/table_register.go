@@ -165,6 +165,9 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err != nil {
 		return nil, err
 	}
+	if err := p.inheritSource(r.req.Identifier, rec, earlier); err != nil {
+		return nil, err
+	}
 	rec.Imported = new(r.req.Imported || slices.ContainsFunc(earlier, func(e *state.Tombstone) bool { return e.Dropped.GetTable().GetImported() }))
 	rec.Unfenced, err = r.isUnfenced(p, old)
 	if err != nil {

@@ -95,6 +95,9 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	if e.record.Uuid != "" && file.UUID() != e.record.Uuid {
 		return ledger.Refuse(ledger.KindInvalid, "Metadata file %s is of another table: its table-uuid is %q and not %q", e.record.MetadataLocation, file.UUID(), e.record.Uuid)
 	}
+	if err := requireNoGC(id, e.record, file); err != nil {
+		return err
+	}
 	named, err := file.Locations()
 	if err != nil {
 		return metadata.Refusal(err)

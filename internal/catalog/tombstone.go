@@ -74,6 +74,7 @@ func (p *plan) tombstoneOf(o *object, left *state.Dropped) (*state.Tombstone, er
 	switch c, err := p.storedChain(o); {
 	case err != nil: // A damaged table can still be dropped.
 		tombstone.Sharing = state.Sharing_SHARING_UNKNOWN
+	case rec.Source != nil: // A clone has gc.enabled=false only for the files of its source, which its purge never deletes.
 	case left.KeepsData || !c.Get(inherit.GCEnabled).IsTrue():
 		tombstone.Sharing = state.Sharing_SHARING_GC_DISABLED
 	case hasNameMapping(c.Table):

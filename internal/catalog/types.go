@@ -68,6 +68,8 @@ type Table struct {
 	Location string
 	Labels   Labels
 	Index    uint64
+	// Source is nil unless the table is a clone. It must not be modified.
+	Source *state.CloneSource
 
 	// RecordedFolders and StagedPaths are inputs of Catalog.Folders. RecordedFolders are the folders in the table's
 	// record. StagedPaths are the paths of a staged table that has no metadata.

@@ -110,6 +110,8 @@ func (m *maintained) refusal(t *iceberg.Table, cleanup bool) error {
 	switch hold, err := deletion.Check(m.tx.View, req); {
 	case err != nil:
 		return skip("%s", ledger.MessageOf(err))
+	case m.Record.Source != nil:
+		return skip("the table is a clone, which shares the files of its source")
 	case t.UsesEncryption():
 		return skip("%s", t.EncryptionReason())
 	case t.HasKafkaSegments():

@@ -17,6 +17,8 @@ const (
 	Overwrite Mode = "overwrite"
 	// Staged is a CreateTable that only prepares the table: a later CommitTable creates it.
 	Staged Mode = "staged"
+	// DryRun is a CloneTable that only checks.
+	DryRun Mode = "dry run"
 	// Logins is a RevokeGrant that ends all logins of a user, who is offboarded.
 	Logins Mode = "logins"
 )
@@ -45,7 +47,7 @@ func Actions[Action ~string](ofPolicies []Action) []string {
 func Operations() []string {
 	return strings.Fields(`
 		CreateNamespace UpdateNamespace DropNamespace
-		CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable AddFolders ReleaseFolder
+		CreateTable CloneTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable AddFolders ReleaseFolder
 		CreateView RegisterView ReplaceView RenameView DropView
 		ChangeLabels RemoveLabels CreateRestriction DropRestriction DropRecordedRename
 		Undrop Undo ReleaseHold SetHistory ForgetHistory

@@ -35,6 +35,9 @@ func (a *API) Routes() []serve.Route {
 		route.Bind(management.OpRegisterTableWithFolders, a.registerTable, serve.Route{
 			Resource: route.OnNamespace, Checks: serve.Check(authz.OpRegister), Targets: registeredTable, Timeout: registerTimeout,
 		}),
+		route.Bind(management.OpCloneTable, a.cloneTable, serve.Route{
+			Resource: route.OnNamespace, Checks: serve.Check(authz.OpCreate), Targets: clonedTable, Timeout: cloneTimeout,
+		}),
 		// Releasing a directory needs the same permissions as dropping the table, because after either operation another table can claim
 		// the directory and read its files.
 		route.Bind(management.OpReleaseFolder, a.releaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop}),
