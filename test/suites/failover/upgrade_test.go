@@ -5,6 +5,7 @@ package failover
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/load"
+	check "github.com/floeberg/floeberg/test/helpers/must"
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
@@ -46,7 +48,9 @@ func upgradeToNext(t testing.TB) load.Gaps {
 func upgrade(t testing.TB, older, newer string, raised uint32) load.Gaps {
 	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
-	c, tr := trial.Start(t, cluster.Options{Binary: older})
+	dev := "file://" + t.TempDir()
+	c, tr := trial.Start(t, cluster.Options{Binary: older, Args: []string{"--warehouse-locations", dev}})
+	clone := prepareClone(t, c, dev)
 	metrics, err := c.Nodes[0].Metrics(t.Context())
 	must(t, err)
 	old := uint32(metrics["floeberg_newest_command_version"])
@@ -72,9 +76,13 @@ func upgrade(t testing.TB, older, newer string, raised uint32) load.Gaps {
 			must(t, n.Uses(t.Context(), old))
 		}
 		awaitNoFalseAlarm(t, c, i)
+		if old < command.CloneVersion {
+			wantCloneRefused(t, c.At(i), clone)
+		}
 	}
 	install(last, newer)
 	c.AwaitVersion(t, raised)
+	check.Do(t, c.At(c.Follower(t)), http.StatusNoContent, clone)
 	verifyFeed := tr.Follow()
 	// Force another election while the log has entries of the new version.
 	install(c.MustLeader(t), newer)
