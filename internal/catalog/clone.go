@@ -123,7 +123,8 @@ func (cl *cloning) attempt(ctx context.Context, p *plan) (*Table, error) {
 		return nil, errNotCopied
 	}
 	if !manifests.hasSameFiles(cl.manifests) {
-		return nil, ledger.Refuse(ledger.KindUnavailable, "Table %s or the clone's namespace got other directories meanwhile; nothing was changed, try again", cl.req.Source)
+		return nil, ledger.Refuse(ledger.KindUnavailable,
+			"Table %s or the clone's namespace got other directories meanwhile; nothing was changed, try again", cl.req.Source)
 	}
 	made, err := p.storeOne(ctx, d)
 	if err != nil {

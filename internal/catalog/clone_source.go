@@ -31,7 +31,8 @@ func cannotClone(source Identifier, format string, args ...any) error {
 // name and the snapshot.
 func (p *plan) requireCloneSource(ctx context.Context, req CloneTable) (*cloneSource, error) {
 	if p.View.CommandVersion < command.CloneVersion {
-		return nil, cannotClone(req.Source, "the cluster's upgrade is not finished. Upgrade all nodes, and with --upgrade manual also run: floeberg cluster upgrade finish")
+		return nil, cannotClone(req.Source, "the cluster's upgrade is not finished. "+
+			"Upgrade all nodes, and with --upgrade manual also run: floeberg cluster upgrade finish")
 	}
 	if err := CheckIdentifier(req.Source); err != nil {
 		return nil, err

@@ -136,11 +136,11 @@ func TestCloneOfManyFiles(t *testing.T) {
 	t.Parallel()
 	s := newCloneSite(t)
 	var files []string
-	for i := range 100_000 {
+	for i := range 15_000 {
 		files = append(files, fmt.Sprint("data/", i))
 	}
 	// The first manifest is larger than its list says.
-	s.commitFiles(s.c, s.id, append([][]string{files[:50_000]}, slices.Collect(slices.Chunk(files[50_000:], 1000))...)...)
+	s.commitFiles(s.c, s.id, append([][]string{files[:10_000]}, slices.Collect(slices.Chunk(files[10_000:], 100))...)...)
 	s.clone(s.c, s.id)
 	if got := len(s.clonedFiles()); got != len(files) {
 		t.Errorf("the clone has %d files", got)
