@@ -22,6 +22,9 @@ type Grant struct {
 	// Locations are canonical. Temporary credentials give access only to the objects below these locations.
 	Locations []string
 
+	// GetOnly are further canonical locations, in which the client may get objects, but not list, write or delete them. Only S3 has them.
+	GetOnly []string
+
 	// Write allows the client to write, besides reading and listing.
 	Write bool
 

@@ -109,6 +109,30 @@ func checkIssued(t *testing.T, endpoint storage.S3Config, more ...string) {
 		t.Error(err)
 	}
 
+	// A clone's credentials only get the files of its source.
+	const source, clone = "s3://lake/wh/注文/orders2", table
+	cloner := as(storage.Grant{Write: true, Delete: true, GetOnly: []string{source}})
+	if got, err := cloner.Get(t.Context(), source+"/file", 10); err != nil || string(got) != "x" {
+		t.Errorf("reading the source: %q, %v", got, err)
+	}
+	if err := cloner.Put(t.Context(), clone+"/new", []byte("x")); err != nil {
+		t.Error(err)
+	}
+	refused("list", source, listError(cloner, source))
+	refused("write", source, cloner.Put(t.Context(), source+"/new", []byte("x")))
+	refused("write in parts", source, s3.PutMultipart(t.Context(), cloner, own, source+"/new", []byte("x")))
+	refused("delete", source, cloner.Delete(t.Context(), source+"/file"))
+	if deletes, _ := s3.DeletesInBatch(t.Context(), cloner, source+"/file"); deletes {
+		t.Error("a clone's credentials delete its source's files in a batch")
+	}
+	if _, err := own.Get(t.Context(), source+"/file", 10); err != nil {
+		t.Errorf("after the refused deletions: %v", err)
+	}
+	for _, unfit := range []string{"or*rs", strings.Repeat("long/", 400) + "name"} { // The source is never left out.
+		_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{clone}, GetOnly: []string{"s3://lake/wh/" + unfit}, Session: "test"})
+		refused("get credentials for a clone of", unfit, err)
+	}
+
 	// These stores expand wildcards even if they are escaped, so no credentials are issued for a table whose name contains a wildcard.
 	for _, name := range []string{"or*rs", "a${aws:username}"} {
 		_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/wh/注文/" + name}, Session: "test"})

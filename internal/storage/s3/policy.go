@@ -43,7 +43,7 @@ func seaweedActions(g storage.Grant) []string {
 	return actions
 }
 
-// sessionPolicy returns the policy that limits vended credentials to a grant. It also allows moreActions on the grant's files. If
+// sessionPolicy returns the policy that limits vended credentials to a grant. It also allows moreActions below g.Locations. If
 // ofAWS is set, the policy includes the KMS permissions that encrypted buckets need.
 func sessionPolicy(partition string, ofAWS bool, g storage.Grant, moreActions []string) (string, error) {
 	objects := policyStatement{Effect: "Allow", Action: []string{"s3:GetObject"}}
@@ -56,13 +56,19 @@ func sessionPolicy(partition string, ofAWS bool, g storage.Grant, moreActions []
 	objects.Action = append(objects.Action, moreActions...)
 	var buckets []string
 	prefixes := make(map[string][]string)
-	for _, location := range g.Locations {
+	getOnly := policyStatement{Effect: "Allow", Action: []string{"s3:GetObject"}}
+	for i, location := range slices.Concat(g.Locations, g.GetOnly) {
 		bucket, key := storepath.SplitBucket(location)
 		if storepath.Scheme(location) != storepath.SchemeS3 || key == "" {
 			return "", fmt.Errorf("%w: %q: credentials can only be limited to a prefix in a bucket", storepath.ErrInvalid, location)
 		}
 		below := literal.Replace(key) + "/*"
-		objects.Resource = append(objects.Resource, "arn:"+partition+":s3:::"+bucket+"/"+below)
+		resource := "arn:" + partition + ":s3:::" + bucket + "/" + below
+		if i >= len(g.Locations) {
+			getOnly.Resource = append(getOnly.Resource, resource)
+			continue
+		}
+		objects.Resource = append(objects.Resource, resource)
 		if !slices.Contains(buckets, bucket) {
 			buckets = append(buckets, bucket)
 		}
@@ -72,6 +78,9 @@ func sessionPolicy(partition string, ofAWS bool, g storage.Grant, moreActions []
 		return "", errors.New("credentials for no location")
 	}
 	statements := []policyStatement{objects}
+	if len(getOnly.Resource) > 0 {
+		statements = append(statements, getOnly)
+	}
 	for _, bucket := range buckets {
 		statements = append(statements, policyStatement{
 			Effect: "Allow", Action: []string{"s3:ListBucket"}, Resource: []string{"arn:" + partition + ":s3:::" + bucket},

@@ -109,9 +109,12 @@ func (s *stsIssuer) Close() error {
 
 // Issue implements Issuer.
 func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued, error) {
-	if i := slices.IndexFunc(g.Locations, hasWildcard); !s.ofAWS && i >= 0 {
-		return storage.Issued{}, &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.UnfitLocationError{Location: g.Locations[i], Reason: "credentials can't be limited to a location with a *, ? or ${, " +
-			"which some stores take for wildcards: move the table, or let clients sign their requests (remote-signing)"}}
+	all := slices.Concat(g.Locations, g.GetOnly)
+	if i := slices.IndexFunc(all, hasWildcard); !s.ofAWS && i >= 0 {
+		return storage.Issued{}, &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.UnfitLocationError{
+			Location: all[i], Reason: "credentials can't be limited to a location with a *, ? or ${, " +
+				"which some stores take for wildcards: move the table, or let clients sign their requests (remote-signing)",
+		}}
 	}
 	plain, err := sessionPolicy(s.partition, s.ofAWS, g, nil)
 	if err != nil {
