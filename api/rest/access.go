@@ -55,6 +55,9 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 		// Serve the table's metadata without file access, because the client may have its own storage settings.
 		return f, nil //nolint:nilerr // see above
 	}
+	if t.Source != nil && f.offer.SharesKeys() { // The store's own keys could delete the source's files.
+		f.offer.Way = warehouse.DelegateSigning
+	}
 	if f.offer.Way != warehouse.DelegateNothing {
 		f.permissions, err = c.FileAccess(ctx, table)
 	}
@@ -89,7 +92,9 @@ func (f *fileAccess) identity(t *catalog.Table) string {
 type credentialAudit struct {
 	Access    authz.Access `json:"access"`
 	Locations []string     `json:"locations"`
-	ID        string       `json:"id,omitempty"`
+	// GetOnly lists the directories of a clone's source.
+	GetOnly []string `json:"source_locations,omitempty"`
+	ID      string   `json:"id,omitempty"`
 	// Expires is text because a string is encoded faster than a time.Time.
 	Expires string `json:"expires,omitempty"`
 }
@@ -100,6 +105,10 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	out := &wire.Access{Config: settings(c.Request, t, f)}
 	if f.offer == nil || f.offer.Way == warehouse.DelegateNothing || f.permissions == authz.AccessNone {
 		return out, nil
+	}
+	getOnly, err := a.Catalog.SourceFolders(ctx, t, c.Permissions())
+	if err != nil {
+		return nil, err
 	}
 	if f.offer.Way == warehouse.DelegateSigning {
 		return out, a.allowSigning(ctx, c, out, table, t)
@@ -119,7 +128,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		current++
 	}
 	issued, err := f.offer.Credentials(ctx, storage.Grant{
-		Locations: folders.Locations(), Write: f.permissions == authz.AccessWrite, Delete: f.deletes,
+		Locations: folders.Locations(), GetOnly: getOnly, Write: f.permissions == authz.AccessWrite, Delete: f.deletes,
 		Session: cmp.Or(c.Principal.Tenant, string(c.Principal.Type)),
 	}, current)
 	if errors.Is(err, storage.ErrNotIssued) {
@@ -128,7 +137,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	if err != nil {
 		return nil, err
 	}
-	given := credentialAudit{Access: f.permissions, Locations: issued.Locations, ID: issued.ID}
+	given := credentialAudit{Access: f.permissions, Locations: issued.Locations, GetOnly: getOnly, ID: issued.ID}
 	if !issued.Write {
 		given.Access = authz.AccessRead
 	}
@@ -147,7 +156,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		scheme, _, _ := strings.Cut(f.offer.Store.Root, ":")
 		out.Config[refreshSettings[scheme]] = tablePath(t, table) + "/credentials" + queryOf(properties)
 	}
-	for _, prefix := range credentialPrefixes(c.Request, all[0].Spelling, issued.Locations) {
+	for _, prefix := range credentialPrefixes(c.Request, all[0].Spelling, slices.Concat(issued.Locations, getOnly)) {
 		out.StorageCredentials = append(out.StorageCredentials, wire.StorageCredential{Prefix: prefix, Config: issued.Settings})
 	}
 	return out, nil
@@ -274,6 +283,9 @@ func (a *api) loadCredentials(ctx context.Context, c *serve.Call) (*serve.Reply,
 	}
 	t, err := a.tableForCredentials(ctx, c, loaded)
 	if err != nil {
+		return nil, err
+	}
+	if err := c.RequireSource(ctx, t.Source); err != nil {
 		return nil, err
 	}
 	f, err := a.chooseAccess(ctx, c, table, t, []warehouse.Delegation{warehouse.DelegateCredentials})

@@ -34,6 +34,8 @@ type Catalog interface {
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	// Folders returns the directories that contain a table's files. The table's location comes first.
 	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, may catalog.Permissions) (folders.Folders, error)
+	// SourceFolders returns the directories in which the readers of a clone may get files. It returns nil for other tables.
+	SourceFolders(ctx context.Context, t *catalog.Table, may catalog.Permissions) ([]string, error)
 	// Protection returns the reason why clients may not delete the files of a table, or catalog.Unprotected.
 	Protection(ctx context.Context, id catalog.Identifier, t *catalog.Table) (catalog.Protection, error)
 	// FindTable is LoadTable without a request to the object store.

@@ -169,6 +169,9 @@ func (a *api) scan(ctx context.Context, c *serve.Call, q *wire.PlanScan, reading
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := c.RequireSource(ctx, t.Source); err != nil {
+		return nil, nil, err
+	}
 	limits, err := reading.Bind(t.Metadata, document(t, false), t.Today)
 	if err != nil {
 		return nil, nil, err

@@ -26,11 +26,11 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err != nil {
 		return nil, err
 	}
-	if visible, ok := reading.Outline(); ok {
+	if visible, ok := c.LimitReading(ctx, reading, t.Source).Outline(); ok {
 		return outlineReply(t, visible, "")
 	}
 	access, _ := a.accessAfter(ctx, c, tableResource(c, id), t) // the client can load the table for its credentials
-	return tableReply(c, t, reading, access)
+	return tableReply(ctx, c, t, reading, access)
 }
 
 func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -46,14 +46,17 @@ func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply,
 	case access == authz.AccessNone:
 		return nil, &authz.Denial{Action: authz.ActionLoadTable, Resource: onTable(c), Access: authz.AccessRead}
 	}
+	if err := c.RequireSourceOf(ctx, onTable(c)); err != nil {
+		return nil, err
+	}
 	t, err := a.Catalog.UnregisterTable(ctx, c.Change(), c.Warehouse, c.Identifier())
 	if err != nil {
 		return nil, err
 	}
-	if visible, ok := reading.Outline(); ok { // Without the file, the table would be lost.
+	if visible, ok := c.LimitReading(ctx, reading, t.Source).Outline(); ok { // Without the file, the table would be lost.
 		return outlineReply(t, visible, t.MetadataLocation)
 	}
-	rep, err := tableReply(c, t, reading, nil)
+	rep, err := tableReply(ctx, c, t, reading, nil)
 	if err == nil {
 		// The table can't be loaded any more, so the response gets no ETag and is not cached.
 		rep.ETag, rep.Document = "", serve.Document{}

@@ -116,7 +116,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 		everywhere = true // Do the full check, because another table may own the past location now.
 	}
 	t, err := a.Catalog.FindTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{
-		Read: read, ID: loaded.id, Unless: func(*catalog.Table) bool { return !everywhere },
+		Read: read, ID: loaded.id, Unless: func(t *catalog.Table) bool { return !everywhere && t.Source == nil },
 	})
 	if staged := stagedPaths(c, req.Properties); staged != nil && loaded.id == nil && ledger.KindOf(err) == ledger.KindNoSuchTable {
 		t, err = a.stagedTable(ctx, c, read, staged, req.Properties)
@@ -145,7 +145,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 		}
 	}
 	locations := []string{t.Location}
-	if everywhere || t.Revision == 0 {
+	if everywhere || t.Revision == 0 || t.Source != nil { // Folders checks the source of a clone.
 		folders, err := a.Catalog.Folders(ctx, read, t, c.Permissions())
 		if err != nil {
 			return nil, err
@@ -155,11 +155,15 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	if len(locations) == 0 { // Other tables have taken all directories of this dropped table.
 		return nil, authz.FilesDenied(onTable(c), needed)
 	}
-	signed, err := a.Access.Sign(ctx, t.Warehouse, locations, req)
+	getOnly, err := a.Catalog.SourceFolders(ctx, t, c.Permissions())
 	if err != nil {
 		return nil, err
 	}
-	return signed, a.recordSigning(ctx, c, credentialAudit{Access: needed, Locations: locations})
+	signed, err := a.Access.Sign(ctx, t.Warehouse, locations, req, getOnly...)
+	if err != nil {
+		return nil, err
+	}
+	return signed, a.recordSigning(ctx, c, credentialAudit{Access: needed, Locations: locations, GetOnly: getOnly})
 }
 
 // recordSigning writes one audit record for all signatures that a caller gets for a table within signingPeriod.

@@ -55,7 +55,7 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil && req.StageCreate {
 		return nil, err // nothing was changed yet, and the client can't get the credentials later by loading a staged table
 	}
-	rep, err := tableReply(c, t, reading, access)
+	rep, err := tableReply(ctx, c, t, reading, access)
 	if err == nil && req.StageCreate {
 		// A staged table can't be loaded yet, so the response gets no ETag and is not cached.
 		rep.ETag, rep.Document = "", serve.Document{}
@@ -64,9 +64,9 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 }
 
 // tableReply returns the response to a change of a table. access is nil if the client already has its storage settings
-// and credentials.
-func tableReply(c *serve.Call, t *catalog.Table, reading serve.Reading, access *wire.Access) (*serve.Reply, error) {
-	if visible, ok := reading.Outline(); ok {
+// and credentials. If the caller may not read a clone's source, it gets an outline instead of an error, because the change was made.
+func tableReply(ctx context.Context, c *serve.Call, t *catalog.Table, reading serve.Reading, access *wire.Access) (*serve.Reply, error) {
+	if visible, ok := c.LimitReading(ctx, reading, t.Source).Outline(); ok {
 		return outlineReply(t, visible, "")
 	}
 	restrictions, err := reading.RestrictionsAfter(t.Metadata, document(t, false))
@@ -96,7 +96,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		if err != nil {
 			return nil, err
 		}
-		return outlineReply(t, visible, "")
+		return outlineReply(t, min(visible, c.SourceVisibility(ctx, t.Source)), "")
 	}
 	// Choose the file access once, after the node has caught up for the read. Before that, the node's state may lack a new grant.
 	var chosen *fileAccess
@@ -118,11 +118,19 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 			if tag := etag(c, t, refs, reading, files.identity(t)); err == nil && serve.MatchesETag(c.Request.Header, tag) {
 				held = tag
 			}
-			return held != ""
+			return held != "" && t.Source == nil // A clone's outline needs the document.
 		}
 	}
 	t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), opts)
 	if err != nil {
+		return nil, err
+	}
+	if c.AcceptsOutline() {
+		if visible := c.SourceVisibility(ctx, t.Source); visible != catalog.Whole {
+			return outlineReply(t, visible, "")
+		}
+	}
+	if err := c.RequireSource(ctx, t.Source); err != nil {
 		return nil, err
 	}
 	c.RecordRead(ctx, onTable(c))
@@ -202,7 +210,7 @@ func (a *api) commitTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	return tableReply(c, t, reading, nil)
+	return tableReply(ctx, c, t, reading, nil)
 }
 
 // checkCommit parses a commit to one table. The commit may be part of a transaction. Some commits need more permissions than authz.OpUpdate,
@@ -221,6 +229,9 @@ func checkCommit(ctx context.Context, c *serve.Call, id catalog.Identifier, requ
 		err = requireNew(ctx, c, authz.OpCreate.On(table))
 	case slices.ContainsFunc(req.Updates, func(u iceberg.Update) bool { return u.Action() == "remove-schemas" }):
 		err = c.Require(ctx, authz.OpRemoveSchemas.On(table))
+	}
+	if err == nil && !iceberg.IsCreate(req.Requirements) {
+		err = c.RequireSourceOf(ctx, table) // A commit could have the clone's metadata written to another table's directory.
 	}
 	if err == nil {
 		reading, err = c.ReadingOrOutline(ctx, table)

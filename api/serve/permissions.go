@@ -28,7 +28,8 @@ func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	ctx := p.c.Request.Context()
 	// The caller wants to share the directory of this table, so the caller must also have no read restrictions on this table. If this table is
 	// dropped later, the caller's own table becomes the only owner of the directory.
-	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
+	isUnrestricted := p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
+	return isUnrestricted && p.c.sourceVisibilityOf(ctx, on, nil) == catalog.Whole
 }
 
 // DropsToUnregister reports whether a drop without a purge means "unregister" for this caller, which is true for Trino. Trino's DROP TABLE
@@ -46,6 +47,9 @@ func (p permissions) IsTrustedEngine() bool {
 
 func (p permissions) MayTake(claim *state.Claim) (bool, error) {
 	ctx, s := p.c.Request.Context(), catalog.ObjectVersionOfClaim(claim)
+	if readsSource, err := p.c.consultSource(ctx, claim.Source); err != nil || !readsSource {
+		return false, err
+	}
 	decision, err := p.c.consultPast(ctx, p.c.server.opts.Authorizer, &s, authz.AccessRead)
 	if err != nil || !decision.Allowed {
 		return false, err
@@ -184,7 +188,7 @@ func (p permissions) Sees(s catalog.ObjectVersion) (catalog.Visibility, error) {
 	case s.Kind != catalog.TableObject: // only a table's metadata can reveal row data
 		return catalog.Whole, nil
 	}
-	return VisibilityUnder(decision.Restrictions), nil
+	return min(VisibilityUnder(decision.Restrictions), p.c.SourceVisibility(p.c.Request.Context(), s.Source)), nil
 }
 
 // consultPast is like consult, but decides about loading a past version of an object. The decision combines the
@@ -222,6 +226,9 @@ func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 	}
 	if err == nil && s.Reverts {
 		err = may.check(authz.OpRevert.On(today))
+	}
+	if err == nil && s.Reverts && p.c.SourceVisibility(may.ctx, s.Source) != catalog.Whole {
+		return "It " + sourceAdvice, nil
 	}
 	if err == nil && s.ChangesInherited {
 		err = may.check(authz.OpChangeInherited.On(today))

@@ -46,7 +46,12 @@ func (q *request) readMetadataTable(n name) error {
 	if o.isView() {
 		return deniedMissing
 	}
-	return q.RequireUnrestricted(o.Resource)
+	return q.readWhole(o.Resource)
+}
+
+// readWhole requires unrestricted access to a table's rows. RequireUnrestricted ignores the source of a clone, because renames and drops do.
+func (q *request) readWhole(table authz.Resource) error {
+	return inOrder(func() error { return q.RequireUnrestricted(table) }, func() error { return q.requireSource(table) })
 }
 
 // readRows returns the restrictions with which the user may read the rows of a table or view. Trino reads a table's files for the

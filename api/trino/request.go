@@ -47,6 +47,7 @@ const (
 	deniedUnfit      denial = "restrictions_do_not_fit"
 	deniedInvoker    denial = "invoker_view_in_definer_view"
 	deniedDefiner    denial = "definer_view_reads_restricted_table"
+	deniedSource     denial = "clone_of_unreadable_table"
 	deniedPast       denial = "warehouse_of_the_past"
 )
 

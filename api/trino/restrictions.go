@@ -30,6 +30,9 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 		return nil, err
 	}
 	set, inapplicable, err := q.readRows(o.Resource)
+	if err == nil {
+		err = q.requireSource(o.Resource)
+	}
 	if err != nil || len(set)+len(inapplicable) == 0 {
 		return nil, err
 	}

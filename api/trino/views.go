@@ -33,6 +33,9 @@ func (q *request) readForView(n name) error {
 // read is denied if a policy, mask or filter restricts the object for any principal, because the node does not know who is querying the
 // view. A mask or filter can allow such views. The check ignores the request's columns, because Trino does not always list all of them.
 func (q *request) checkOpenToViews(on authz.Resource) error {
+	if err := q.refuseCloneInView(on); err != nil {
+		return err
+	}
 	blockers, err := q.user.DefinerViewBlockers(q.state, on)
 	if err != nil {
 		return err

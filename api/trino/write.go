@@ -32,7 +32,7 @@ func (q *request) change(n name) error {
 	}
 	// Require unrestricted access. A restricted user could otherwise change hidden rows, count them, or copy a masked column into
 	// an unmasked column.
-	return inOrder(func() error { return q.commit(o.Resource) }, func() error { return q.RequireUnrestricted(o.Resource) })
+	return inOrder(func() error { return q.commit(o.Resource) }, func() error { return q.readWhole(o.Resource) })
 }
 
 // commit returns a denial unless the user may commit to a table and write its files.

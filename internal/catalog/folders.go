@@ -19,8 +19,11 @@ import (
 
 // Folders returns the directories of a table. t must include its metadata, or come from StagedTable. For a staged table, a dropped one
 // or a past version, Folders also checks that the caller may take over the files in each directory. A directory that fails this check is
-// marked as shared.
+// marked as shared. For a clone, Folders fails unless the caller may read the source, and SourceFolders has the source's directories.
 func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may Permissions) (_ folders.Folders, err error) {
+	if err := orDenied(may).RequireSource(t.Source); err != nil {
+		return nil, err
+	}
 	paths := t.StagedPaths
 	if t.Metadata != nil {
 		if paths, err = c.cache.Paths(t.ID, t.Revision, t.Metadata); err != nil {

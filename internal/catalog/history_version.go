@@ -24,10 +24,12 @@ type ObjectVersion struct {
 	DroppedBy string
 	// Rebuilt is true if dbt has dropped the object and replaced it with a new build. See NoteRebuild.
 	Rebuilt bool
+	// Source is nil unless the object is a clone.
+	Source *state.CloneSource
 
 	// versions has the past and the current version of the object. Either may be nil.
 	versions [2]*object
-	// columns lists the table's columns if its schemas are no longer in the state.
+	// columns lists the table's columns if its schemas are no longer in the state, and those that a source had when it was cloned.
 	columns []string
 	// isNameUnproven is true if a client has chosen the first name, and the history doesn't confirm it.
 	isNameUnproven bool
@@ -36,13 +38,16 @@ type ObjectVersion struct {
 // ObjectVersionOf returns the ObjectVersion of a dropped object.
 func ObjectVersionOf(rec *state.Dropped) ObjectVersion {
 	o := droppedObject(nil, 0, rec)
-	return ObjectVersion{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal, versions: [2]*object{o}}
+	return ObjectVersion{
+		Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal,
+		Source: sourceOf(o.record), versions: [2]*object{o},
+	}
 }
 
 // ObjectVersionOfClaim returns the ObjectVersion of a claim's table, as if the table were still in the catalog.
 func ObjectVersionOfClaim(c *state.Claim) ObjectVersion {
 	name := LabelledName{Identifier{c.Namespace, c.Name}.Path(), cmp.Or(c.Labels, &state.Labels{})}
-	return ObjectVersion{Kind: TableObject, Warehouse: c.Warehouse, Names: []LabelledName{name}, columns: c.Columns}
+	return ObjectVersion{Kind: TableObject, Warehouse: c.Warehouse, Names: []LabelledName{name}, Source: c.Source, columns: c.Columns}
 }
 
 // LabelledName is the name of an object and the labels that it had under that name. Labels is never nil.
@@ -108,7 +113,7 @@ func (o *object) today(v *state.View, warehouse string) (*object, error) {
 
 func newObjectVersion(v *state.View, warehouse string, then, today *object) (*ObjectVersion, error) {
 	s := &ObjectVersion{Kind: then.kind, Warehouse: warehouse, Names: []LabelledName{then.name()}, Dropped: today == nil || today.dropped != nil}
-	s.versions = [2]*object{then, today}
+	s.Source, s.versions = sourceOf(then.record), [2]*object{then, today}
 	if today != nil && today != then && (s.Dropped || !slices.Equal(today.path, then.path) || today.labelsRevision != then.labelsRevision) {
 		s.Names = append(s.Names, today.name())
 	}

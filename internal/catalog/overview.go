@@ -20,6 +20,8 @@ type Overview struct {
 	Counts map[string]string
 	// ManifestList belongs to that snapshot.
 	ManifestList string
+	// Source is nil unless the table is a clone.
+	Source *state.CloneSource
 }
 
 // ListOverviews returns the tables, or the views, of a namespace in byte order. It reads only the
@@ -83,7 +85,7 @@ func describeTable(v *state.View, rec *state.Table, out *Overview) error {
 	if err != nil {
 		return err
 	}
-	out.Comment = properties["comment"]
+	out.Comment, out.Source = properties["comment"], rec.Source
 	return describeContents(v, rec, out)
 }
 

@@ -27,6 +27,8 @@ type Permissions interface {
 	Loads(ObjectVersion) (bool, error)
 	// UndoDenial returns why the caller may not perform a step of an undo, or "" if it may.
 	UndoDenial(*UndoStep) (string, error)
+	// RequireSource returns an error unless the caller may read a clone's source without a mask or filter. It returns nil for nil.
+	RequireSource(*state.CloneSource) error
 }
 
 // Visibility is how much of an object a caller may see. Each level includes the ones before it.
@@ -35,8 +37,8 @@ type Visibility uint8
 // The visibility levels. WithoutCounts and WithoutFiles apply only to tables.
 const (
 	Invisible Visibility = iota
-	// WithoutCounts is the visibility of a table with a row filter. The caller sees the name, the columns and the times
-	// of changes.
+	// WithoutCounts is the visibility of a table with a row filter, or of a clone whose source the caller may not read in full. The
+	// caller sees the name, the columns and the times of changes.
 	WithoutCounts
 	// WithoutFiles is the visibility of a table with a mask. In addition to WithoutCounts, the caller sees the numbers
 	// of rows, files and bytes.
@@ -146,6 +148,13 @@ func (denied) RequireInheritedChange(string, []string) error {
 	return ledger.Refuse(ledger.KindInvalid, "You have no permissions")
 }
 
+func (denied) RequireSource(source *state.CloneSource) error {
+	if source == nil {
+		return nil
+	}
+	return ledger.Refuse(ledger.KindInvalid, "You have no permissions")
+}
+
 // as gives the plan the permissions of its caller.
 func (p *plan) as(may ledger.Permissions) *plan {
 	p.may = cmp.Or[ledger.Permissions](may, p.core.opts.DefaultPermissions, denied{})
@@ -155,6 +164,9 @@ func (p *plan) as(may ledger.Permissions) *plan {
 		table, err := p.claimant(c)
 		if err != nil || table == nil {
 			return err == nil, err
+		}
+		if table.Source != nil && c.Kind != state.ClaimKind_CLAIM_KIND_LEFT {
+			return true, nil // A clone must not block its source's jobs. The source's own claim guards these files.
 		}
 		return p.mayTake(table)
 	})

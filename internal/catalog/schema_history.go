@@ -15,7 +15,7 @@ import (
 // be at least as new as the ObjectVersion.
 func (s *ObjectVersion) SchemaHistories(v *state.View, cache *newest.Cache[*types.SchemaHistory]) (all []*types.SchemaHistory, err error) {
 	if len(s.columns) > 0 {
-		return []*types.SchemaHistory{types.SchemaHistoryOfNames(s.columns)}, nil
+		all = append(all, types.SchemaHistoryOfNames(s.columns))
 	}
 	for _, o := range s.versions {
 		if o == nil {

@@ -49,6 +49,9 @@ func (c *Catalog) PreviewRegister(ctx context.Context, read ledger.Read, warehou
 	if err != nil {
 		return nil, err
 	}
+	if err := orDenied(req.Permissions).RequireSource(planned.record.Source); err != nil {
+		return nil, err
+	}
 	t := r.table
 	if planned.kept {
 		if t, err = c.cache.Table(v, planned.record.Id, planned.old.revision); err != nil {

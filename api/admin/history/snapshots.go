@@ -29,7 +29,7 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call, _ route.NoBody) 
 		return nil, ledger.Unreadable(err)
 	}
 	out := management.SnapshotList{Snapshots: make([]management.ListedSnapshot, len(newest)), Total: t.Decoded.NumSnapshots()}
-	visible := c.Visibility(ctx, route.OnTable(c))
+	visible := c.VisibilityOf(ctx, route.OnTable(c), t.Source)
 	for i, s := range slices.Backward(newest) {
 		out.Snapshots[len(newest)-1-i] = route.ListedSnapshot(t.Decoded, s, visible)
 	}

@@ -91,7 +91,7 @@ func (a *API) listOverviews(kind authz.Kind) route.Handler[management.None, mana
 			entry := overviewOf(&found)
 			visible := catalog.Whole
 			if kind == authz.KindTable {
-				visible = c.Visibility(ctx, authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: found.Name})
+				visible = c.VisibilityOf(ctx, authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: found.Name}, found.Source)
 			}
 			if entry.Restricted, entry.Filtered = visible != catalog.Whole, visible == catalog.WithoutCounts; !entry.Filtered {
 				entry.Counts = found.Counts

@@ -47,11 +47,11 @@ func (a *API) previewRetention(ctx context.Context, c *serve.Call, _ route.NoBod
 	case status.Order == nil || a.Previews == nil:
 		return nil, serve.Unsupported(cmp.Or(status.Problem, "This node makes no previews"))
 	}
-	all, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
+	locations, err := a.previewLocations(ctx, c, t)
 	if err != nil {
 		return nil, err
 	}
-	found, err := a.Previews.ReadRetention(ctx, t, all.Own().Locations(), status.Order)
+	found, err := a.Previews.ReadRetention(ctx, t, locations, status.Order)
 	if err != nil {
 		return nil, err
 	}

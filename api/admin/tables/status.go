@@ -20,7 +20,7 @@ func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.Table
 	if err != nil {
 		return nil, err
 	}
-	visible := c.Visibility(ctx, route.OnTable(c))
+	visible := c.VisibilityOf(ctx, route.OnTable(c), t.Source)
 	out := &management.TableStatus{
 		Filtered: visible == catalog.WithoutCounts, CheckedAt: route.OptionalTime(runs.Checked), CheckFailed: runs.CheckFailed,
 		MisplacedRows: runs.MisplacedRows,

@@ -58,6 +58,9 @@ func (a *API) compareTable(ctx context.Context, c *serve.Call, files bool, hold 
 // rebuildTable replaces a table's metadata in the catalog with the content of the table's metadata file. The response lists how the catalog
 // and the file differed before the rebuild.
 func (a *API) rebuildTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Verification], error) {
+	if err := c.RequireSourceOf(ctx, route.OnTable(c)); err != nil {
+		return nil, err
+	}
 	before, err := a.Catalog.RebuildTable(ctx, c.Change(), c.Param("warehouse"), c.Identifier())
 	if err != nil {
 		return nil, err

@@ -25,17 +25,17 @@ func (a *API) previewRows(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 	if err := c.AuthorizeRows(ctx, route.OnTable(c)); err != nil {
 		return nil, err
 	}
-	if a.Previews == nil {
-		return nil, serve.Unsupported("This node previews no rows")
-	}
-	all, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
+	locations, err := a.previewLocations(ctx, c, t)
 	if err != nil {
 		return nil, err
+	}
+	if a.Previews == nil {
+		return nil, serve.Unsupported("This node previews no rows")
 	}
 	if err := c.Credentials(ctx, "preview", route.OnTable(c), map[string]any{"metadata_location": t.MetadataLocation, "limit": limit}); err != nil {
 		return nil, err
 	}
-	preview, err := a.Previews.Read(ctx, t, all.Own().Locations(), limit)
+	preview, err := a.Previews.Read(ctx, t, locations, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -52,4 +52,14 @@ func (a *API) previewRows(ctx context.Context, c *serve.Call, _ route.NoBody) (*
 		reply.Secret = true
 	}
 	return reply, err
+}
+
+// previewLocations returns the directories in which a preview may read. For a clone, they include those of its source.
+func (a *API) previewLocations(ctx context.Context, c *serve.Call, t *catalog.Table) ([]string, error) {
+	all, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
+	if err != nil {
+		return nil, err
+	}
+	ofSource, err := a.Catalog.SourceFolders(ctx, t, c.Permissions())
+	return append(all.Own().Locations(), ofSource...), err
 }

@@ -58,5 +58,10 @@ func (a *Access) Choose(ctx context.Context, name string, asked []warehouse.Dele
 	return &Offer{Way: store.Choose(asked...), Store: store, access: a}, nil
 }
 
+// SharesKeys reports whether the client would get the store's own credentials, which no grant limits.
+func (o *Offer) SharesKeys() bool {
+	return o.Way == warehouse.DelegateCredentials && o.Store.Issuer.Lifetime() == 0
+}
+
 // Settings returns the settings with which clients find the store. None of them is secret.
 func (o *Offer) Settings() map[string]string { return maps.Clone(o.Store.Settings) }

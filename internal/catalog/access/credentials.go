@@ -49,8 +49,8 @@ func (o *Offer) Period(location string) int64 {
 
 // Credentials returns vended credentials for g.Locations, which must begin with the table's own location. The parameter needed is the
 // number of leading locations that are mandatory. If the store can't limit credentials to a mandatory location, the call fails. If the
-// store can't limit them to a later location, that location is omitted. Concurrent calls with equal arguments share one request to the
-// store.
+// store can't limit them to a later location, that location is omitted. All of g.GetOnly are mandatory. Concurrent calls with equal
+// arguments share one request to the store.
 func (o *Offer) Credentials(ctx context.Context, g storage.Grant, needed int) (Credentials, error) {
 	if o.Store.Config.IsReadOnly() {
 		if o.Store.Issuer.Lifetime() == 0 { // These are the store's own credentials, which no grant limits.
@@ -60,7 +60,7 @@ func (o *Offer) Credentials(ctx context.Context, g storage.Grant, needed int) (C
 	}
 	a, table := o.access, g.Locations[0]
 	key := o.Store.ID + "\x00" + strconv.FormatBool(g.Write) + strconv.FormatBool(g.Delete) + strconv.Itoa(needed) + "\x00" +
-		g.Session + "\x00" + strings.Join(g.Locations, "\x00")
+		g.Session + "\x00" + strings.Join(g.Locations, "\x00") + "\x00\x00" + strings.Join(g.GetOnly, "\x00")
 	kept := func() (Credentials, bool) {
 		c, ok := a.issued.Get(key)
 		return c.Credentials, ok && c.period == o.Period(table) && time.Now().Before(c.renew)

@@ -54,10 +54,11 @@ type Signed struct {
 }
 
 // Sign signs a request with the credentials of the warehouse's store. The parameter locations lists a table's locations, which must be
-// canonical. If the request concerns anything but files below these locations, Sign refuses it.
+// canonical. If the request concerns anything but files below these locations, Sign refuses it. The exception is a request to get a file below
+// getOnly, which lists the directories of a clone's source.
 //
 // Sign signs and returns a canonical form of the request. So the store can't interpret the request differently than Sign did.
-func (a *Access) Sign(ctx context.Context, warehouse string, locations []string, r *SignRequest) (*Signed, error) {
+func (a *Access) Sign(ctx context.Context, warehouse string, locations []string, r *SignRequest, getOnly ...string) (*Signed, error) {
 	store, err := a.stores.Of(ctx, warehouse)
 	if err != nil {
 		return nil, err
@@ -78,11 +79,7 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 	files := &tableFiles{
 		endpoints: endpoints(cmp.Or(store.Settings["s3.endpoint"], store.Config.S3.Endpoint), region),
 		hostNames: store.Settings["s3.path-style-access"] == "false",
-	}
-	for _, location := range locations {
-		if place, ok := strings.CutPrefix(location, "s3://"); ok {
-			files.folders = append(files.folders, place+"/")
-		}
+		folders:   prefixesOf(locations), getOnly: prefixesOf(getOnly),
 	}
 	if len(files.folders) == 0 {
 		return nil, ledger.Refuse(ledger.KindUnsupported, "Requests are signed only for tables in an S3 store")
@@ -102,6 +99,16 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 		}
 	}
 	return &Signed{URI: signed.URL.String(), Headers: signed.Header}, nil
+}
+
+// prefixesOf returns the bucket and the key of each location in S3, with a slash at the end.
+func prefixesOf(locations []string) (prefixes []string) {
+	for _, location := range locations {
+		if place, ok := strings.CutPrefix(location, "s3://"); ok {
+			prefixes = append(prefixes, place+"/")
+		}
+	}
+	return prefixes
 }
 
 // endpoints returns the addresses of a store. AWS has several for each region.

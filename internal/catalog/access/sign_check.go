@@ -22,6 +22,8 @@ type tableFiles struct {
 	hostNames bool
 	// folders are the bucket and the key of each location, with a slash at the end.
 	folders []string
+	// getOnly are like folders, for the directories of a clone's source.
+	getOnly []string
 }
 
 // operation is a kind of request to S3.
@@ -110,8 +112,14 @@ func (f *tableFiles) check(r *SignRequest) (*http.Request, error) {
 		sum := sha256.Sum256([]byte(r.Body))
 		header.Set(contentHash, hex.EncodeToString(sum[:]))
 	}
+	// Some stores list a directory if a key ends with a slash.
+	getsFile := r.Reads() && key != "" && !strings.HasSuffix(key, "/") && !query.Has("uploadId")
 	for _, key := range keys {
-		if !f.has(bucket + "/" + key) {
+		isOfSource := isBelow(f.getOnly, bucket+"/"+key)
+		if isOfSource && !getsFile {
+			return nil, refuse("the table is a clone, and %q is in a directory of its source, where it can't list, write or delete files", key)
+		}
+		if !isOfSource && !isBelow(f.folders, bucket+"/"+key) {
 			return nil, refuse("%q in bucket %s is not below the table's location s3://%s, nor in another directory that the table has to itself", key, bucket, f.folders[0])
 		}
 	}
@@ -181,7 +189,7 @@ func (f *tableFiles) checkHeader(header http.Header) (http.Header, error) {
 	if sources, ok := signed["X-Amz-Copy-Source"]; ok {
 		// Refuse a source that contains "+" or "?". The store may read "+" as a space, and "?" starts the ID of an object version.
 		source, err := url.PathUnescape(sources[0])
-		if err != nil || len(sources) != 1 || strings.ContainsAny(sources[0], "+?") || !f.has(strings.TrimPrefix(source, "/")) {
+		if err != nil || len(sources) != 1 || strings.ContainsAny(sources[0], "+?") || !isBelow(f.folders, strings.TrimPrefix(source, "/")) {
 			return nil, refuse("the source %q of the copy is not below the table's location", sources)
 		}
 	}
@@ -196,9 +204,9 @@ func (f *tableFiles) checkHeader(header http.Header) (http.Header, error) {
 	return signed, nil
 }
 
-// has reports whether a file, given as its bucket and key, is below a location of the table.
-func (f *tableFiles) has(file string) bool {
-	if !slices.ContainsFunc(f.folders, func(folder string) bool { return strings.HasPrefix(file, folder) }) {
+// isBelow reports whether a file, given as its bucket and key, is below one of the folders.
+func isBelow(folders []string, file string) bool {
+	if !slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(file, folder) }) {
 		return false
 	}
 	if _, err := storepath.CanonicalFile("s3://" + strings.TrimRight(file, "/")); err != nil {

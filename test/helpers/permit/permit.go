@@ -19,6 +19,9 @@ func (w Writer) MayWrite(*state.LocationOwner) bool { return w.Shares }
 // MayTake implements ledger.Permissions.
 func (w Writer) MayTake(*state.Claim) (bool, error) { return !w.Restricted, nil }
 
+// RequireSource is a method of catalog.Permissions.
+func (Writer) RequireSource(*state.CloneSource) error { return nil }
+
 // RequireUsable implements ledger.Permissions.
 func (Writer) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
 
