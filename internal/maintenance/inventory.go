@@ -119,7 +119,9 @@ func (s *Schedule) formerTables(v *state.View, warehouse string) (formerTables, 
 			external[string(e.Record.Dropped.Id)] = e.Record.External
 			d, err := tx.AsReclaimable(e.Record)
 			if d != nil {
-				found.reclaimable = append(found.reclaimable, &TableUsage{Name: d.Names[0].Path.Identifier(), Path: d.Names[0].Path, Dropped: d})
+				found.reclaimable = append(found.reclaimable, &TableUsage{
+					Name: d.Names[0].Path.Identifier(), Path: d.Names[0].Path, Dropped: d, Source: d.Source,
+				})
 			}
 			return err
 		})
@@ -143,7 +145,7 @@ func readTableUsage(v *state.View, stored *catalog.StoredTable, dropped *catalog
 		return nil, ledger.Unreadable(err)
 	}
 	t := &TableUsage{
-		Name: stored.Name, Path: stored.Name.Path(), Dropped: dropped,
+		Name: stored.Name, Path: stored.Name.Path(), Dropped: dropped, Source: stored.Record.Source,
 		id: stored.Record.Id, directories: directoriesOf(stored.Record), dueMs: rec.DueMs, ranMs: rec.RanMs, skipped: hasSkippedPart(rec),
 	}
 	t.setStats(cmp.Or(rec.Usage, &state.TableUsage{}))

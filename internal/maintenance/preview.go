@@ -68,6 +68,7 @@ func (p *Previews) read(ctx context.Context, t *catalog.Table, locations []strin
 		switch c.Op {
 		case worker.OpBegin:
 			order.Root, order.Storage = access.Root, access.Config
+			order.Storage.AllowLocations = slices.Concat(access.Config.AllowLocations, t.Source.GetDirectories())
 			return &worker.Reply{Order: &order}, nil
 		case worker.OpLoad: // Pass the locations as AddedFolders, because a worker treats those as read-only.
 			return &worker.Reply{Table: &worker.Table{Metadata: slices.Concat(t.Metadata...), AddedFolders: locations}}, nil

@@ -46,6 +46,8 @@ type TableUsage struct {
 	Unregistered bool
 	// Stats are empty if the table has never been measured.
 	Stats *state.TableUsage
+	// Source is nil unless the table is a clone.
+	Source *state.CloneSource
 
 	id           []byte
 	directories  []string

@@ -183,6 +183,7 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 			return nil, err
 		}
 		if t.visibility != catalog.Invisible {
+			t.visibility = min(t.visibility, c.SourceVisibility(ctx, t.Source))
 			t.problem = c.Diagnostic(ctx, table, t.Dropped, t.visibility, t.Stats.GetProblem())
 			visible = append(visible, t)
 		}
