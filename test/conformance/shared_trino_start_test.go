@@ -109,11 +109,11 @@ func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *tr
 }
 
 // chainFileRules applies the steps that "floeberg trino config --other-catalogs rules" prints. The resulting file-based
-// rules let the group etl read the catalog crm.
-func (s *trinoSite) chainFileRules() {
+// rules let the group etl read the catalog crm. The parameter catalogs is the value of --catalog.
+func (s *trinoSite) chainFileRules(catalogs string) {
 	s.t.Helper()
 	var steps []setup.Step
-	s.check(json.Unmarshal(s.shell("floeberg trino config --catalog lake=default --other-catalogs rules --output json"), &steps))
+	s.check(json.Unmarshal(s.shell("floeberg trino config --catalog "+catalogs+" --other-catalogs rules --output json"), &steps))
 	names := strings.NewReplacer("ADMIN_GROUP", "ops", "OTHER_CATALOG", "crm", "READER_GROUP", "etl")
 	for _, step := range steps[3:] {
 		if step.File == "" {

@@ -23,7 +23,12 @@ func TestSharedTrino(t *testing.T) {
 		recorder = &trinoRecorder{}
 	}
 	s := newTrinoSiteOnS3(t, recorder)
-	s.chainFileRules()
+	catalogs := "lake=default"
+	if recorder == nil { // The replay has only one warehouse.
+		s.addDevCatalog()
+		catalogs += ",dev=dev"
+	}
+	s.chainFileRules(catalogs)
 	c := s.startTrino(javaFlags()...)
 
 	trinoRestrictions(s, c)
@@ -36,6 +41,9 @@ func TestSharedTrino(t *testing.T) {
 	trinoNestedFields(s, c)
 	trinoDefaultsHideValues(s, c)
 	trinoObeysTheConsole(s, c)
+	if recorder == nil {
+		trinoClonesFollowTheirSource(s, c)
+	}
 	newTrinoModel(s, c, uint64(numberOf(t, "TRINO_SEED", 1))).run(numberOf(t, "TRINO_ROUNDS", 12))
 }
 

@@ -22,6 +22,9 @@ type client struct {
 	t      *testing.T
 	access *access.Access
 	bucket string // its URL
+	// table is the location for which requests are signed, and source lists the directories of a clone's source.
+	table  string
+	source []string
 }
 
 func newClient(t *testing.T) *client {
@@ -31,7 +34,7 @@ func newClient(t *testing.T) *client {
 	a := accessTo(t, storage.S3Config{
 		Endpoint: server.Endpoint, Region: server.Region, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, PathStyle: true,
 	})
-	return &client{t: t, access: a, bucket: server.Endpoint + "/lake"}
+	return &client{t: t, access: a, bucket: server.Endpoint + "/lake", table: orders}
 }
 
 // do signs a request, sends it, and returns the store's response. The function change, if not nil, modifies the request after signing.
@@ -41,7 +44,7 @@ func (c *client) do(method, uri, body string, header http.Header, change func(*h
 	if strings.Contains(uri, "delete") {
 		r.Body = body
 	}
-	signed, err := c.access.Sign(c.t.Context(), "default", []string{orders}, r)
+	signed, err := c.access.Sign(c.t.Context(), "default", []string{c.table}, r, c.source...)
 	if err != nil {
 		c.t.Fatalf("%s %s: %v", method, uri, err)
 	}
@@ -123,6 +126,23 @@ func TestSignaturesInARealStore(t *testing.T) {
 	c.want("DELETE", odd, "", nil)
 	if n := list(); n != 0 {
 		t.Errorf("%d objects, want none", n)
+	}
+}
+
+func TestCloneSignaturesInARealStore(t *testing.T) {
+	t.Parallel()
+	c := newClient(t)
+	const file = "/wh/sales/orders/data/a"
+	c.want("PUT", file, "rows", nil)
+	c.table, c.source = "s3://lake/dev/sales/orders", []string{orders}
+	c.want("HEAD", file, "", nil)
+	for _, method := range []string{"PUT", "DELETE"} {
+		if status, _ := c.do("GET", file, "", nil, func(r *http.Request) { r.Method = method }); status != http.StatusForbidden {
+			t.Errorf("%s with the signature of a GET: %d", method, status)
+		}
+	}
+	if got := c.want("GET", file, "", nil); got != "rows" {
+		t.Errorf("read %q", got)
 	}
 }
 
