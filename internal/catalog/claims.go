@@ -125,6 +125,11 @@ type Claimant struct {
 	Tombstone *state.Tombstone
 	// Uses is true if the table has added files from those directories.
 	Uses bool
+	// IsClone is true if the table is a clone, and those directories include one of its source.
+	IsClone bool
+
+	// object is set for a clone that is in the catalog.
+	object *object
 }
 
 // Claimants returns the tables that may have files in the given canonical directories. Those tables' files must not be deleted. The parameter
@@ -156,7 +161,7 @@ func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, al
 				}
 			}
 			if table != nil && uses {
-				table.Uses = true
+				table.Uses, table.IsClone = true, table.IsClone || isOnSource(c, table.Record)
 			}
 		}
 	}
@@ -184,7 +189,7 @@ func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
 	if o == nil {
 		return nil, err
 	}
-	return &Claimant{Warehouse: c.Warehouse, Record: o.asTable().record, Revision: o.revision}, nil
+	return &Claimant{Warehouse: c.Warehouse, Record: o.asTable().record, Revision: o.revision, object: o}, nil
 }
 
 // findOwner scans the tables of a warehouse for an id. The scan is necessary because the location index does not store the name of a

@@ -167,5 +167,8 @@ func (p *plan) inheritSource(id Identifier, rec *state.Table, predecessors []*st
 		return nil
 	}
 	rec.Source = predecessors[i].Dropped.GetTable().Source
+	if err := p.requireClonedSnapshot(id, rec.Source); err != nil {
+		return err
+	}
 	return p.claimSource(id, rec)
 }

@@ -54,6 +54,7 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 		if o.dropped == nil { // The key of a dropped table lasts as long as its tombstone, which no search would read again.
 			p.Write(command.DeleteKey(state.UnsearchedKey(p.wh.Name, id)))
 		}
+		p.releaseSource(o.asTable().record)
 		if err := p.forgetMaintenance(id, keepsUnused); err != nil {
 			return err
 		}

@@ -89,6 +89,9 @@ func (p *plan) undrop(o *object, as Identifier) (*object, error) {
 	if err := p.wh.CheckInside(as, o.record.GetLocation()); err != nil {
 		return nil, err
 	}
+	if err := p.requireSourceKept(o); err != nil {
+		return nil, err
+	}
 	p.deleteDropped(o)
 	back := *o
 	var err error

@@ -83,7 +83,10 @@ func (p *plan) tombstoneOf(o *object, left *state.Dropped) (*state.Tombstone, er
 		tombstone.Sharing = state.Sharing_SHARING_REGISTERED
 	}
 	current, u := Overview{}, maintained.GetUsage()
-	_ = describeContents(p.View, rec, &current)                             // The size of a damaged table is unknown.
+	// The summary of a clone also counts the files of its source.
+	if rec.Source == nil {
+		_ = describeContents(p.View, rec, &current) // The size of a damaged table is unknown.
+	}
 	size, _ := strconv.ParseInt(current.Counts["total-files-size"], 10, 64) // Not all writers report the size.
 	tombstone.Bytes = max(size, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes())
 	return tombstone, nil
