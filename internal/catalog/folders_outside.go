@@ -56,7 +56,11 @@ func (c *Catalog) FindOutsideFiles(ctx context.Context, read ledger.Read, wareho
 	if err != nil {
 		return nil, err
 	}
-	return p.searchOutside(ctx, t, has, p.foldersOf(id, e.record).Tally(has), walk, func(string) bool { return false })
+	expected := slices.Clone(has)
+	for _, directory := range e.record.Source.GetDirectories() {
+		expected = append(expected, folders.Folder{Location: directory, Shared: true})
+	}
+	return p.searchOutside(ctx, t, has, p.foldersOf(id, e.record).Tally(expected), walk, func(string) bool { return false })
 }
 
 func (p *plan) searchOutside(
