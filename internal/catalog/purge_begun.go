@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -56,6 +57,8 @@ func holdOfTask(task *state.Task, deletionIsHeld bool) deletion.Hold {
 		return deletion.Hold{Code: deletion.UnreadableTable, Reason: UnreadableHold}
 	case task.Failures > 0:
 		return deletion.Hold{Code: deletion.PurgeFails, Reason: "it has failed, and is retried; an admin finds the cause with floeberg task list"}
+	case problem == "" && claims.WaitsForClone(task):
+		return deletion.Hold{Code: deletion.OtherTable, Reason: "some files stay as long as a clone needs them"}
 	case problem != "" || task.GetPurge().GetHoldCode() != "":
 		return deletion.Hold{Code: deletion.OtherTable, Reason: cmp.Or(problem, "some files stay as long as another table needs them")}
 	}

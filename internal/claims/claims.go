@@ -100,3 +100,9 @@ func PurgeWaits(v *state.View, rec *state.Dropped) (bool, error) {
 	}
 	return waits, nil
 }
+
+// CloneHold is the hold code of a purge that has kept files for a clone of its table. It is stored, and the API does not show it.
+const CloneHold = "clone"
+
+// WaitsForClone reports whether a task continues a purge that has ended with CloneHold.
+func WaitsForClone(task *state.Task) bool { return task.GetPurge().GetHoldCode() == CloneHold }

@@ -51,7 +51,8 @@ func checkWaitingPurges(v *state.View, name string, removed, kept []string) erro
 		if err = cmp.Or(err, errTask); err != nil {
 			return ledger.Unreadable(err)
 		}
-		if ok && task.FinishedMs == 0 && cancels(e.Record.Dropped) {
+		// A clone must not stop a request in the warehouse of its source.
+		if ok && task.FinishedMs == 0 && cancels(e.Record.Dropped) && !claims.WaitsForClone(task) {
 			return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: the purge of a dropped table has not finished; wait for it, or leave its files with floeberg task cancel %s", uuid.UUID(task.Id))
 		}
 	}
