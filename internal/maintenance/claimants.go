@@ -32,13 +32,18 @@ type claimants struct {
 	// tookFiles is true if the table with the id tableID may refer to files that a claimant has written. If that claimant has moved to another
 	// catalog, this catalog can't see which of those files the claimant uses now.
 	tookFiles bool
+	// uuid is the UUID of the table with the id tableID. Only a purge sets it.
+	uuid string
 
-	files map[reach.Digest]struct{}
+	// files has the files that other tables need. The value is true if a clone of the table with that UUID needs the file.
+	files map[reach.Digest]bool
 	// walked holds the other tables that have already been read, keyed by table id.
 	walked map[string]*walkedTable
 	// unknown is true if the files that another table needs could not all be determined. alone is true if no other table or view owns, or has
 	// owned, any of the searched directories; see catalog.Tx.Claimants.
 	unknown, alone bool
+	// unknownClone is true if a clone of the table has made unknown true. refreshed is true after the first call of refresh.
+	unknownClone, refreshed bool
 }
 
 type walkedTable struct {
@@ -47,10 +52,19 @@ type walkedTable struct {
 	incomplete, logged bool
 }
 
+func newClaimants(s *search, attempt *tasks.Attempt, tableID []byte) *claimants {
+	return &claimants{search: s, attempt: attempt, tableID: tableID, files: map[reach.Digest]bool{}, walked: map[string]*walkedTable{}}
+}
+
 // reach reports whether another table may need a file, so that it must not be deleted.
 func (c *claimants) reach(file string) bool {
 	_, ok := c.files[reach.DigestOf(file)]
 	return ok || c.unknown
+}
+
+// isCloned is like reach, but considers only the clones of the table.
+func (c *claimants) isCloned(file string) bool {
+	return c.files[reach.DigestOf(file)] || c.unknownClone
 }
 
 // refresh reads each table that has a claim on the directories and has changed since the last call. If overrule is set, it ignores
@@ -64,9 +78,7 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 	if err != nil {
 		return err
 	}
-	if c.unknown = false; c.files == nil {
-		c.files, c.walked = map[reach.Digest]struct{}{}, map[string]*walkedTable{}
-	}
+	c.unknown, c.unknownClone, c.refreshed = false, false, true
 	for _, table := range tables {
 		wasOwner := table.Tombstone != nil && !table.Uses
 		isUnrelated := len(tables) > manyClaimants && !c.tookFiles && table.Tombstone.GetSharing() == state.Sharing_SHARING_NONE
@@ -79,10 +91,12 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 		}
 		// Missing manifests of a dropped table are harmless, because clients delete such files themselves. But if the
 		// table is in another catalog now, its missing manifests may just have been moved.
-		isExternal := table.Tombstone.GetExternal()
-		mayNeedMore := table.Tombstone == nil || (isExternal && (table.Uses || table.Tombstone.Sharing == state.Sharing_SHARING_NAME_MAPPING))
+		// A dropped clone can still be undropped, and keeps no files for another catalog.
+		isExternal := table.Tombstone.GetExternal() && !table.IsClone
+		mayNeedMore := table.Tombstone == nil || table.IsClone || (isExternal && (table.Uses || table.Tombstone.Sharing == state.Sharing_SHARING_NAME_MAPPING))
 		if !overrule && ((walked.incomplete && mayNeedMore) || (isExternal && c.tookFiles)) {
-			if c.unknown = true; !walked.logged {
+			c.unknown, c.unknownClone = true, c.unknownClone || isCloneOf(table, c.uuid)
+			if !walked.logged {
 				walked.logged = true
 				c.attempt.Logger.Warn("all files stay, because another table may need them: it is unregistered, or its manifests can't be read",
 					"other_warehouse", table.Warehouse, "other_location", table.Record.Location)
@@ -97,9 +111,11 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 	if walked.revision == table.Revision {
 		return walked, nil
 	}
+	isClone := isCloneOf(table, c.uuid)
 	keep := func(f reach.File) {
 		if file, err := reach.CanonicalUse(f.Location); err == nil && reach.Inside(directories, file) {
-			c.files[reach.DigestOf(file)] = struct{}{}
+			id := reach.DigestOf(file)
+			c.files[id] = c.files[id] || isClone
 		}
 	}
 	t, err := openTable(ctx, c.search.ledger, c.search.catalog, table.Warehouse, table.Record, 0)

@@ -109,7 +109,11 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 	if !r.order.Erases || (c.Op == worker.OpRewritten && c.Round == nil) {
 		return skip("the call about erasure does not fit the run")
 	}
-	err := r.changeRecords(ctx, func(m *maintained) error {
+	byClones, err := r.findCloneBlocker(ctx, c.Files)
+	if err != nil {
+		return err
+	}
+	err = r.changeRecords(ctx, func(m *maintained) error {
 		t, err := m.metadata()
 		if err != nil {
 			return err
@@ -130,7 +134,7 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		lists := e.StoreBlocker == "" || r.order.Rewrite || !r.attempt.Task.Scheduled || slices.Contains(r.parts, worker.Orphans)
 		switch {
 		case c.Op == worker.OpErased:
-			m.recordErasure(c.Round, c.Caveats, c.Blocker)
+			m.recordErasure(c.Round, c.Caveats, cmp.Or(byClones, c.Blocker))
 		case c.Op == worker.OpRounds && lists:
 			reply.Rounds, err = m.verifiableRounds(t)
 		}

@@ -95,9 +95,18 @@ func (s *Schedule) checkDroppedErasure(v *state.View) (problems []health.Problem
 				break
 			}
 			overdue++
-			if overdue <= maxNamed {
-				problems = append(problems, d.problem())
+			if overdue > maxNamed {
+				continue
 			}
+			task, _, _, err := v.Task(d.tombstone.TaskId)
+			if err != nil {
+				return nil, err
+			}
+			clones, err := s.awaitedClones(v, task)
+			if err != nil {
+				return nil, err
+			}
+			problems = append(problems, d.problem(clones))
 		}
 	}
 	if overdue > maxNamed {
@@ -106,10 +115,13 @@ func (s *Schedule) checkDroppedErasure(v *state.View) (problems []health.Problem
 	return problems, nil
 }
 
-func (d droppedDeadline) problem() health.Problem {
+func (d droppedDeadline) problem(clones []*catalog.Claimant) health.Problem {
 	fix := "if no other catalog uses it, run " + catalog.PurgeCommand(d.tombstone)
 	if len(d.tombstone.TaskId) > 0 {
 		fix = "its purge has not finished, see floeberg task list"
+	}
+	if len(clones) > 0 {
+		fix = "its purge waits for a clone" + NameClones(clones)
 	}
 	left := d.tombstone.Dropped
 	return kindDroppedNotErased.Problemf("the dropped table %s in warehouse %s still has files, although its erasure deadline was %s; %s",

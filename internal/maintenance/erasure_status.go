@@ -32,6 +32,8 @@ type Erasure struct {
 	Through time.Time
 	// BlockedBy is the reason why erasure can't proceed, or "" if erasure only needs more time.
 	BlockedBy string
+	// Clones are the clones for which erasure waits. BlockedBy does not name them; see NameClones.
+	Clones []*catalog.Claimant
 	// Caveats describe the data to which the fields Through and Within don't apply. A caveat never contains a file name.
 	Caveats []string
 }
@@ -81,6 +83,9 @@ func (m *maintained) erasureStatus() (*Erasure, error) {
 	status.BlockedBy, err = m.erasureBlocker(t, status)
 	if status.Within > 0 && !inherit.HasPart(parts, string(worker.Orphans)) {
 		status.BlockedBy = strings.TrimPrefix(status.BlockedBy+"; "+inherit.OrphansOff, "; ")
+	}
+	if len(status.Clones) > 0 {
+		status.BlockedBy = strings.TrimPrefix(status.BlockedBy+"; "+waitsForClone, "; ")
 	}
 	if err != nil || invalid == nil {
 		return status, err
@@ -178,15 +183,19 @@ func (m *maintained) erasureBlocker(t *iceberg.Table, status *Erasure) (string, 
 	if err != nil {
 		return "", err
 	}
-	var off string
+	var off, inStore string
+	inStore, status.Clones, err = m.storeBlocker()
+	if err != nil {
+		return "", err
+	}
 	parts, _ := m.scheduledParts() // An invalid value switches all parts off.
 	if status.Within > 0 && (!slices.Contains(parts, worker.Compact) || !slices.Contains(parts, worker.Expire)) {
 		off = "the property " + catalog.PropMaintenance + " switches compact or expire off"
 	}
 	e := m.schedule.Erasure
 	exemption, _ := refusalOf(m.refusal(t, true))
-	reason := cmp.Or(unused.paused, exemption, m.beyondReach(t), off, e.GetRewriteBlocker(), e.GetStoreBlocker())
-	if reason != "" || len(m.rounds()) == 0 {
+	reason := cmp.Or(unused.paused, exemption, m.beyondReach(t), off, e.GetRewriteBlocker(), inStore)
+	if reason != "" || len(status.Clones) > 0 || len(m.rounds()) == 0 {
 		return cmp.Or(reason, unrewritable(t)), nil
 	}
 	if !slices.Contains(parts, worker.Expire) {
@@ -268,7 +277,7 @@ func (r *reviewer) reviewDeadline(ctx context.Context, p *ledger.Plan, key []byt
 		return err
 	}
 	p.Require(command.KeyUnchanged(key, revision))
-	switch reason := cmp.Or(status.BlockedBy, "maintenance is behind; see floeberg maintenance status"); {
+	switch reason := cmp.Or(status.BlockedBy, "maintenance is behind; see floeberg maintenance status") + NameClones(status.Clones); {
 	case status.Overdue && reason != old.ErasureBlocker:
 		if err := p.Put(key, &state.TableProblem{Name: name, ErasureBlocker: reason}); err != nil {
 			return err

@@ -86,6 +86,10 @@ type purging struct {
 	// metadata files through which the file is reachable. These metadata files are kept so that a later task can find the file.
 	again bool
 	held  map[string]bool
+	// keptOrphans are unused files that maintenance has kept for other tables. No metadata leads to them.
+	keptOrphans map[reach.Digest]bool
+	// waitsForClone is true if a clone of the table needs a file in the table's directories.
+	waitsForClone bool
 	// sweepsAgain is true if a later task can delete unreferenced files that this task must leave.
 	sweepsAgain bool
 }
@@ -110,7 +114,8 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 	}
 	g.files = &deleter{attempt: attempt, store: g.store, spare: g.spare, allow: g.allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
 	tookFiles := g.tombstone.GetSharing() != state.Sharing_SHARING_NONE
-	g.others = &claimants{search: p.search, attempt: attempt, tableID: g.work.TableId, tookFiles: tookFiles && !g.work.Forced}
+	g.others = newClaimants(p.search, attempt, g.work.TableId)
+	g.others.tookFiles, g.others.uuid = tookFiles && !g.work.Forced, g.tombstone.GetDropped().GetTable().GetUuid()
 	t, err := reach.ReadMetadata(ctx, g.store, g.work.MetadataLocation)
 	if err == nil {
 		err = g.deleteReached(ctx, t)
@@ -143,6 +148,9 @@ func (g *purging) readState() error {
 	if g.paused = hold != nil && g.work.Implied && g.attempt.Task.Scheduled; err != nil {
 		return err
 	}
+	if g.keptOrphans, err = readKept(v, g.work.TableId); err != nil {
+		return err
+	}
 	g.expired, err = v.ExpiredFiles(g.work.TableId)
 	return err
 }
@@ -161,7 +169,7 @@ func (g *purging) allow(_ context.Context, files []string) error {
 // refreshClaimants updates the set of files that other tables need. It searches for new claims (see package claims) before the first
 // batch, and before each batch of data files.
 func (g *purging) refreshClaimants(ctx context.Context, isData bool) error {
-	if isData || g.others.walked == nil {
+	if isData || !g.others.refreshed {
 		if err := g.search.beforeDeletion(ctx, g.attempt); err != nil {
 			return err
 		}
@@ -198,8 +206,9 @@ func (g *purging) keep(file, message string) {
 
 // deleteReached deletes the files that are reachable from the table's metadata, except its metadata file.
 func (g *purging) deleteReached(ctx context.Context, t *iceberg.Table) error {
-	// Like the reference implementation, keep data files that other tables may share.
-	walker := reach.Walker{Store: g.store, Folders: g.work.AllFolders(), SkipData: g.work.KeepsData || !t.OwnsFiles()}
+	// Like the reference implementation, keep data files that other tables may share. A clone shares only those in its source's directories.
+	source := g.tombstone.GetDropped().GetTable().GetSource()
+	walker := reach.Walker{Store: g.store, Folders: g.work.AllFolders(), SkipData: g.work.KeepsData || (!t.OwnsFiles() && source == nil)}
 	current, _ := storepath.CanonicalObject(g.work.MetadataLocation)
 	var firstDamage *reach.Damage
 	damaged := 0
@@ -209,7 +218,7 @@ func (g *purging) deleteReached(ctx context.Context, t *iceberg.Table) error {
 			if firstDamage, damaged = cmp.Or(firstDamage, f.Damage), damaged+1; damaged <= maxKeptLogged {
 				g.attempt.Logger.Warn("kept a file of a dropped table that can't be read to its end", "file", f.Location, "error", f.Damage.Cause)
 			}
-		case f.Missing:
+		case f.Missing, f.Outside && isBorrowed(source, f.Location):
 		case f.Outside:
 			g.keep(f.Location, "kept a file of a dropped table that is outside the table's own directories")
 		case f.Location == current:

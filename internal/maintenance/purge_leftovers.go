@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
@@ -55,6 +56,9 @@ func (g *purging) finish(ctx context.Context) error {
 	removeEmptyFolders(ctx, g.attempt, g.store)
 	if g.again {
 		result.Hold = deletion.OtherTable
+	}
+	if g.waitsForClone {
+		result.Hold = claims.CloneHold
 	}
 	switch {
 	case g.again && g.others.unknown:
@@ -113,8 +117,8 @@ func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause fun
 }
 
 // sweep searches a directory for leftovers of the purged table, such as files from failed writes. It deletes the leftovers only if the
-// directory's name was generated and no other table has ever used the directory. It returns the number of remaining files that may belong to
-// the purged table.
+// directory's name was generated and no other table has ever used the directory, or if they are in g.keptOrphans. It returns the number of
+// remaining files that may belong to the purged table.
 func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ error) {
 	rec := g.tombstone.GetDropped().GetTable()
 	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)
@@ -135,6 +139,8 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 			if dropped := g.droppedAt().Add(min(0, skew) - time.Second); dropped.After(before) {
 				before = dropped
 			}
+		case g.others.isCloned(o.Location): // The file may be an orphan. The table's claim must guard it, because that of a clone does not.
+			more, g.again, g.waitsForClone = true, true, true
 		case g.held[o.Location] || g.others.reach(o.Location) || len(found) == maxSwept:
 			more = true
 		default:
@@ -143,8 +149,9 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 	}
 	g.sweepsAgain = g.sweepsAgain || (sweeps && more)
 	for _, o := range found {
+		isDeletable := sweeps || (g.keptOrphans[reach.DigestOf(o.Location)] && !g.work.KeepsData)
 		switch canonical, _ := storepath.CanonicalObject(o.Location); {
-		case !sweeps || canonical != o.Location:
+		case !isDeletable || canonical != o.Location:
 			if g.others.alone || g.mayBeItsOwn(o, skew) {
 				left++
 			}

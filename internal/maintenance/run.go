@@ -87,6 +87,8 @@ type run struct {
 	unadopted bool
 	// others describes the other tables that use this table's files. It is nil until a part has found unused files.
 	others *claimants
+	// kept has the files that the current part has kept for these tables.
+	kept keptFiles
 	// forEngine is the worker's result for a compaction that the external engine must take over. It is nil if there is no such compaction.
 	forEngine *state.JobResult
 	// fitForEngine is true if the table may be passed to the external engine in case the worker runs out of memory.
@@ -257,7 +259,7 @@ func (r *run) announce(ctx context.Context) (err error) {
 func (r *run) end(result *state.JobResult) {
 	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
 	r.results = append(r.results, result)
-	r.forEngine = nil
+	r.forEngine, r.kept = nil, keptFiles{}
 	r.order.Parts, r.seen = r.withoutResult(r.order.Parts), seenTable{}
 	r.attempt.Progress(func(p *state.TaskProgress) { p.Step, p.Results = "", slices.Clone(r.results) })
 	log := r.attempt.Logger.Info

@@ -54,12 +54,13 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	case worker.OpClaimed:
 		err = r.refreshClaimants(ctx)
 		reply.Files = slices.DeleteFunc(c.Files, func(file string) bool { return err != nil || !r.others.reach(file) })
+		r.kept.add(reply.Files, err == nil && r.others.unknown)
 	case worker.OpExpire:
 		reply.Expired, err = r.expire(ctx)
 	case worker.OpForget:
-		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return nil })
+		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return m.recordKept(&r.kept) })
 	case worker.OpOrphans:
-		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue, &r.order) })
+		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, &r.kept, r.orphansDue, &r.order) })
 	case worker.OpRewritten, worker.OpRounds, worker.OpErased:
 		err = r.doErasure(ctx, c, reply)
 	case worker.OpUsage:
@@ -120,7 +121,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		if err != nil {
 			return err
 		}
-		out.AddedFolders = added.Locations()
+		out.AddedFolders, out.SourceFolders = added.Locations(), m.Record.Source.GetDirectories()
 		if out.Folders, err = m.soleFolders(); err != nil || !withUnused {
 			return err
 		}
@@ -182,7 +183,7 @@ func (r *run) repeatFailedSearch(ctx context.Context) {
 // refreshClaimants finds the files that other tables need now. A dry run does not search for new claims, and uses the result of the last search.
 func (r *run) refreshClaimants(ctx context.Context) error {
 	if r.others == nil {
-		r.others = &claimants{search: r.search, attempt: r.attempt, tableID: r.input.TableId}
+		r.others = newClaimants(r.search, r.attempt, r.input.TableId)
 	}
 	ignored := r.order.Ignore
 	var directories []string

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -154,7 +155,7 @@ func (s *Schedule) holdersByWarehouse() (map[string][]*catalog.Unsearched, error
 	return holders, nil
 }
 
-// resumePurges starts the purges that wait for a hold that has ended.
+// resumePurges starts the purges that wait for a hold that has ended, or for clones that are gone.
 func (s *Schedule) resumePurges(ctx context.Context) error {
 	v, err := s.Ledger.Local()
 	if err != nil {
@@ -178,7 +179,12 @@ func (s *Schedule) resumePurges(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !catalog.WaitsForUnreadableTable(task) {
+		clones, err := s.awaitedClones(v, task)
+		if err != nil {
+			return err
+		}
+		hasLostClones := claims.WaitsForClone(task) && task.RetryMs > s.Ledger.NowIn(v) && task.Failures == 0 && len(clones) == 0
+		if !hasLostClones && !catalog.WaitsForUnreadableTable(task) {
 			continue
 		}
 		if _, isKnown := isHeld[task.Warehouse]; !isKnown {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -70,7 +71,8 @@ func (s *search) readAfter(ctx context.Context, found *usedFiles, since uint64) 
 	t, err := openTable(ctx, s.ledger, s.catalog, found.warehouse, found.Record, since)
 	if err == nil {
 		t.walker.Store = found.limits.apply(t.walker.Store)
-		err = t.walk(ctx, reach.Known{}, found.visitor(t.walker.Folders, fail))
+		claimed := slices.Concat(t.walker.Folders, found.Record.Source.GetDirectories()) // A clone's claims on its source must end with the clone.
+		err = t.walk(ctx, reach.Known{}, found.visitor(claimed, fail))
 	}
 	if err == nil && lacksFiles && !found.holds && found.Left == nil {
 		found.holds, err = s.missingFileHolds(ctx, found, t.meta)

@@ -16,12 +16,14 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
+func findMissingFiles(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
+	return reach.MissingFiles(ctx, store, folders, snapshots)
+}
+
 func (l *lake) planUndo(u catalog.Undo) *catalog.UndoPlan {
 	l.t.Helper()
 	u.Permissions = seesAll{permit.Writer{}}
-	u.MissingFiles = func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
-		return reach.MissingFiles(ctx, store, folders, snapshots)
-	}
+	u.MissingFiles = findMissingFiles
 	plan, err := l.cat.History.PlanUndo(l.t.Context(), "", u, false)
 	l.check(err)
 	return plan

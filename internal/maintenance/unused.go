@@ -101,19 +101,20 @@ func (m *maintained) forgetExpired(throughMs uint64) {
 
 // recordOrphans plans to store the result of a search for orphan files.
 // New orphans replace an earlier record only if that record's files were due for deletion, or if this run ignores more guards.
-func (m *maintained) recordOrphans(digests []byte, wereDue bool, order *worker.Order) error {
+func (m *maintained) recordOrphans(digests []byte, kept *keptFiles, wereDue bool, order *worker.Order) error {
 	earlier, err := m.tx.View.OrphanFiles(m.id)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	key := state.OrphanFilesKey(m.id)
+	key, rec := state.OrphanFilesKey(m.id), &state.OrphanFiles{FoundMs: m.tx.NowMs(), Digests: digests, Ignored: order.Ignore}
+	kept.addTo(rec)
 	switch {
 	case len(digests)%reach.DigestBytes != 0:
 		return skip("the digests of the orphan files are incomplete")
-	case len(digests) == 0:
+	case len(rec.Digests) == 0:
 		m.tx.Write(command.DeleteKey(key))
 	case wereDue || earlier.FoundMs == 0 || order.IgnoresMoreThan(earlier.Ignored):
-		if err := m.tx.Put(key, &state.OrphanFiles{FoundMs: m.tx.NowMs(), Digests: digests, Ignored: order.Ignore}); err != nil {
+		if err := m.tx.Put(key, rec); err != nil {
 			return err
 		}
 	}

@@ -116,7 +116,13 @@ func checkFiles(ctx context.Context, tx *catalog.Tx, table *catalog.StoredTable,
 	if err != nil {
 		return nil, err
 	}
-	c := &fileCheck{Checker: reach.NewChecker(store, folders.Own().Locations(), folders.Locations()), tx: tx, table: table, meta: t}
+	source, borrowed, err := tx.SourceStore(ctx, table.Record)
+	if err != nil {
+		return nil, err
+	}
+	checker := reach.NewChecker(cloneFinder{store, source, borrowed}, folders.Own().Locations(), folders.Locations())
+	checker.Borrowed = borrowed
+	c := &fileCheck{Checker: checker, tx: tx, table: table, meta: t}
 	exists, err := store.Exists(ctx, table.Record.MetadataLocation)
 	if err == nil && !t.UsesEncryption() {
 		c.defects, err = c.Defects(ctx, t.Heads(), limit)

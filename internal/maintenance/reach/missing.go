@@ -39,6 +39,8 @@ func (d Defect) String() string { return d.Location + " " + d.Problem }
 type Checker struct {
 	// Unchecked is a file that was skipped because of its location, or "".
 	Unchecked string
+	// Borrowed are the directories of a clone's source. The Checker looks for data files there, but reads no manifest.
+	Borrowed []string
 
 	store  Finder
 	walker Walker
@@ -83,6 +85,11 @@ func (c *Checker) Defects(ctx context.Context, snapshots []iceberg.Snapshot, lim
 	var found []Defect
 	var suspects []File
 	err := c.walker.Snapshots(ctx, Uncounted(snapshots), func(f File) error {
+		if f.Outside && f.Height == HeightLeaf {
+			if file, err := CanonicalUse(f.Location); err == nil && Inside(c.Borrowed, file) {
+				f.Location, f.Outside = file, false
+			}
+		}
 		if suspect, err := c.isSuspect(ctx, f); err != nil {
 			return err
 		} else if suspect {
@@ -163,7 +170,7 @@ func (c *Checker) problemOf(ctx context.Context, f File) (string, error) {
 
 func (c *Checker) list(ctx context.Context) error {
 	c.listed = map[Digest]int64{}
-	for _, folder := range c.walker.Folders {
+	for _, folder := range slices.Concat(c.walker.Folders, c.Borrowed) {
 		for o, err := range c.store.List(ctx, folder) {
 			if err != nil {
 				return err

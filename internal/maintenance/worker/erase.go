@@ -125,6 +125,8 @@ func (w *worker) verifyErasure(ctx context.Context) {
 	for i := 0; i < len(reply.Rounds) && err == nil; i++ {
 		if err = left.requireNoneOf(reply.Rounds[i]); err == nil {
 			report.Round = reply.Rounds[i]
+		} else {
+			report.Files = left.oldOrphans(reply.Rounds[i])
 		}
 	}
 	if err != nil {
@@ -160,10 +162,9 @@ func (w *worker) metadataCaveat(ctx context.Context, left *leftovers, round *sta
 
 // leftovers are files in a table's directories that none of its snapshots refers to.
 type leftovers struct {
-	// orphan is the oldest file that no snapshot, live or expired, refers to. It is nil if there is none. The field lists contains the manifest
+	// orphans are the files that no snapshot, live or expired, refers to, the oldest first. The field lists contains the manifest
 	// lists of the expired snapshots.
-	orphan *storage.Object
-	lists  []storage.Object
+	orphans, lists []storage.Object
 	// versions holds the oldest noncurrent object version in each directory, if the bucket is versioned.
 	versions []storage.Object
 	// versionsCaveat says why there may be further noncurrent versions, or is "".
@@ -237,10 +238,11 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 	for _, o := range unused {
 		if isList[o.Location] {
 			left.lists = append(left.lists, o)
-		} else if !live.has(o.Location) && (left.orphan == nil || o.Modified.Before(left.orphan.Modified)) {
-			left.orphan = &o
+		} else if !live.has(o.Location) {
+			left.orphans = append(left.orphans, o)
 		}
 	}
+	slices.SortStableFunc(left.orphans, func(a, b storage.Object) int { return a.Modified.Compare(b.Modified) })
 	return left, err
 }
 
@@ -255,6 +257,16 @@ func (l *leftovers) isOld(o storage.Object, round *state.ErasureRound) bool {
 	return !o.Modified.After(state.Time(round.ExpiredMs).Add(l.ahead))
 }
 
+// oldOrphans returns the oldest orphan files that may contain data that the erasure round has removed.
+func (l *leftovers) oldOrphans(round *state.ErasureRound) (locations []string) {
+	for _, o := range l.orphans[:min(len(l.orphans), deleteBatch)] {
+		if l.isOld(o, round) {
+			locations = append(locations, o.Location)
+		}
+	}
+	return locations
+}
+
 // requireNoneOf returns an error if a leftover file may still contain data that was deleted before the given round of
 // erasure.
 func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
@@ -262,8 +274,8 @@ func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
 	if i := slices.IndexFunc(l.versions, isOld); i >= 0 {
 		return fmt.Errorf("the bucket keeps an old version of %s; a lifecycle rule must expire noncurrent versions", l.versions[i].Location)
 	}
-	if l.orphan != nil && isOld(*l.orphan) {
-		return fmt.Errorf("the orphan file %s may have deleted values; wait for orphan removal, or delete it if no job needs it", l.orphan.Location)
+	if old := l.oldOrphans(round); len(old) > 0 {
+		return fmt.Errorf("the orphan file %s may have deleted values; wait for orphan removal, or delete it if no job needs it", old[0])
 	}
 	// Also check the manifest lists by their age. The records of expired files are not enough: if two undos happen between two
 	// runs, a stale snapshot can move to a later record. Stores round times down to seconds.

@@ -23,8 +23,8 @@ import (
 const OrphanAge = 3 * 24 * time.Hour
 
 const (
-	// maxOrphans is the maximum number of orphan files that one run records for later deletion.
-	maxOrphans = 50_000
+	// MaxOrphans is the maximum number of orphan files that one run records for later deletion.
+	MaxOrphans = 50_000
 	// fewOrphans is a threshold for GuardMostFilesUnused. Up to this many orphans never trigger the guard, even if the table uses fewer files.
 	fewOrphans = 100
 )
@@ -261,7 +261,7 @@ func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, k
 		return err
 	}
 	var digests []byte
-	for _, f := range waiting[:min(len(waiting), maxOrphans)] {
+	for _, f := range waiting[:min(len(waiting), MaxOrphans)] {
 		id := reach.DigestOf(f.Location)
 		digests = append(digests, id[:]...)
 	}

@@ -56,7 +56,8 @@ const (
 	OpRewritten Op = "rewritten"
 	OpRounds    Op = "rounds"
 	// OpErased reports the result of verifying erasure. Call.Round is the newest verified round, if any, and
-	// Call.Caveats qualifies that result. Call.Blocker says why the next round could not be verified.
+	// Call.Caveats qualifies that result. Call.Blocker says why the next round could not be verified. If orphan files are the cause, Call.Files
+	// lists some of them.
 	OpErased Op = "erased"
 	// OpPreview delivers Preview.
 	OpPreview Op = "preview"
@@ -156,6 +157,8 @@ type Table struct {
 	Folders []string `json:"Folders"`
 	// AddedFolders are additional directories, in which the worker may only read files.
 	AddedFolders []string `json:"AddedFolders,omitempty"`
+	// SourceFolders are the directories of a clone's source. Their files count for the source, and the worker can't read them.
+	SourceFolders []string `json:"SourceFolders,omitempty"`
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs     int64 `json:"NowMs"`
 	CreatedMs int64 `json:"CreatedMs"`

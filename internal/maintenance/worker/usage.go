@@ -185,7 +185,8 @@ func (y *tally) hold(h holder) func(reach.File) {
 		if _, held := y.holders[id]; held {
 			return
 		}
-		if y.holders[id] = h; f.Outside {
+		y.holders[id] = h
+		if f.Outside && !reach.Inside(y.SourceFolders, f.Location) {
 			y.count(h, f.Size)
 		}
 	}
