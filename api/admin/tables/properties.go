@@ -6,6 +6,7 @@ import (
 	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
 func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.EffectiveProperties], error) {
@@ -22,7 +23,11 @@ func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call, _ rout
 		return nil, err
 	}
 	if table := route.OnTable(c); erasure != nil {
-		erasure.BlockedBy = c.Diagnostic(ctx, table, nil, c.Visibility(ctx, table), erasure.BlockedBy)
+		clones, err := visibleClones(c, erasure.Clones)
+		if err != nil {
+			return nil, err
+		}
+		erasure.BlockedBy = c.Diagnostic(ctx, table, nil, c.Visibility(ctx, table), erasure.BlockedBy+maintenance.NameClones(clones))
 	}
 	retention, err := a.Maintenance.Retention(ctx, c.Read, c.Param("warehouse"), c.Identifier(), nil)
 	if err != nil {
