@@ -15,3 +15,9 @@ type TableToClone struct {
 	UUID       string   `json:"uuid" doc:"The table-uuid that the table must have."`
 	SnapshotID *int64   `json:"snapshot_id,omitempty" doc:"A snapshot that the table still has. Without it, the clone is empty."`
 }
+
+// Clone describes a table that is a clone.
+type Clone struct {
+	UUID   string        `json:"uuid" doc:"The table-uuid of the clone."`
+	Source *TableToClone `json:"source,omitempty" doc:"With the name that it had when it was cloned. Absent unless the caller may read all of the clone."`
+}

@@ -5,6 +5,7 @@ type EffectiveProperties struct {
 	Properties []EffectiveProperty `json:"properties"`
 	Erasure    *Erasure            `json:"erasure,omitempty" doc:"Absent if the table has neither floeberg.erase-within nor had a rewrite."`
 	Retention  *Retention          `json:"retention,omitempty" doc:"Absent if the table has no floeberg.retain-rows."`
+	Clone      *Clone              `json:"clone,omitempty" doc:"Absent if the table is not a clone."`
 	Status     *TableStatus        `json:"status,omitempty" doc:"Only with the parameter status."`
 }
 

@@ -117,6 +117,14 @@ func (r *Record) OtherWarehouse(defaultWarehouse string) string {
 	return of.Warehouse
 }
 
+// ToWarehouse returns the warehouse of the new table of a CloneTable, and "" for other records.
+func (r *Record) ToWarehouse() string {
+	if r.Object == nil || r.To == nil || r.Operation != "CloneTable" {
+		return ""
+	}
+	return r.To.Warehouse
+}
+
 // HasOtherRight reports whether the record is a decision about a change, and the permission that was checked differs from that
 // change. It compares Action with Operation, and Resource with Object.
 func (r *Record) HasOtherRight() bool {

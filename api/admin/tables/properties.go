@@ -34,6 +34,9 @@ func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call, _ rout
 		return nil, err
 	}
 	out := management.EffectiveProperties{Erasure: erasureOf(erasure), Retention: retentionOf(ctx, c, retention)}
+	if out.Clone, err = a.describeClone(ctx, c); err != nil {
+		return nil, err
+	}
 	if withStatus {
 		if out.Status, err = a.tableStatus(ctx, c); err != nil {
 			return nil, err
