@@ -30,7 +30,10 @@ func (r *request) edits(at place) (allowed []edit) {
 	case client.KindNamespace:
 		all = []edit{{"new", "New namespace", authz.ActionCreateNamespace}, {"register", "Register table", authz.ActionRegisterTable}, properties}
 	case client.KindTable:
-		all = append(all, properties, edit{"maintain", "Maintain", authz.ActionMaintainTable})
+		all = append(all, properties)
+		if r.clone == nil {
+			all = append(all, edit{"maintain", "Maintain", authz.ActionMaintainTable})
+		}
 	}
 	if all = append(all, edit{"drop", "Drop", kind.drop}); len(at.name) == 0 {
 		all = all[:1]
@@ -103,7 +106,7 @@ func (r *request) subject(levels int) (s *subject, err error) {
 	}
 	switch r.kind() {
 	case client.KindTable:
-		if s.table, err = r.api.TableWithoutHistory(r.Context(), s.name); err == nil {
+		if s.table, err = r.loadTable(s.place); err == nil {
 			s.uuid, s.labels, s.schemaID, s.properties = s.table.UUID, s.table.Labels, s.table.SchemaID, s.table.Properties
 		}
 	case client.KindView:
@@ -224,7 +227,7 @@ func purgeKeepsData(r *request, s *subject) bool {
 			gc, given = p.Value, true
 		}
 	}
-	return given && !strings.EqualFold(gc, "true")
+	return given && !strings.EqualFold(gc, "true") && r.clone == nil
 }
 
 // linkAbove returns the URL of the namespace that contains a place. If the user may not open that namespace, linkAbove returns the URL of the

@@ -32,7 +32,7 @@ func healthHints(r *request, at place, problems []string, parts ...string) templ
 		}
 		ctx = templ.InitializeContext(ctx)
 		ctx = templ.ClearChildren(ctx)
-		if len(problems) > 0 {
+		if len(problems) > 0 && r.clone == nil {
 			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 1, "<section class=\"card\" aria-labelledby=\"health\"><h2 id=\"health\">Make it faster</h2>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err

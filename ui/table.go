@@ -21,7 +21,7 @@ func (c *console) table(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := r.api.TableWithoutHistory(r.Context(), at.name)
+	t, err := r.loadTable(at)
 	if err != nil {
 		return nil, err
 	}

@@ -42,11 +42,14 @@ func repeatsDenial(a *management.AuditRecord, records []management.AuditRecord) 
 	})
 }
 
-// changeDetails returns the old and the new name for a rename, and the holder for a grant. For other changes it returns "".
+// changeDetails returns the old and the new name for a rename or a clone, and the holder for a grant. For other changes it returns "".
 func changeDetails(a *management.AuditRecord) string {
 	switch {
 	case a.Object == nil || a.To == nil:
 		return ""
+	case a.ToWarehouse() != "":
+		return "from " + client.Name(a.Object.Path()).String() + " in warehouse " + a.Object.Warehouse +
+			" to " + client.Name(a.To.Path()).String() + " in warehouse " + a.ToWarehouse()
 	case changesGrant(a):
 		return a.ToWord() + " " + describeSubject(a.To)
 	}

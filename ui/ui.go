@@ -18,6 +18,7 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/internal/base/manual"
 )
@@ -158,6 +159,8 @@ type request struct {
 	// permissions and warehouses cache responses of the API for the duration of this request.
 	permissions []*permissions
 	warehouses  []string
+	// clone is nil unless loadTable has found that the page's table is a clone.
+	clone *management.Clone
 }
 
 // redirect is an error that sends the browser to another page.
