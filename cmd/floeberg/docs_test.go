@@ -23,7 +23,7 @@ var foreign = map[string]string{
 	"clusterrole": "kubectl", "from-env-file": "kubectl", "from-file": "kubectl", "service-account-issuer": "the API server of Kubernetes",
 	"fail": "curl", "silent": "curl", "header": "curl", "json": "curl",
 	"system": "useradd", "home-dir": "useradd", "shell": "useradd", "user-group": "useradd", "now": "systemctl",
-	"properties-file": "spark-sql", "csv": "psql", "address": "minio",
+	"properties-file": "spark-sql", "csv": "psql", "address": "minio", "target": "dbt", "select": "dbt",
 	"check": "sha256sum", "ignore-missing": "sha256sum",
 	"format": "podman", "build-context": "podman", "volume": "podman", "publish": "podman", "env": "podman",
 	"rm": "docker", "network": "docker", "platform": "docker", "volumes": "docker compose", "volumes-from": "docker", "user": "docker",

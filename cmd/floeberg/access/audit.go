@@ -146,10 +146,14 @@ func auditRow(r *management.AuditRecord, defaultWarehouse string) []string {
 		right = r.Action + " on " + auditSubject(r.Resource)
 	}
 	subject := auditSubject(r.Subject())
+	warehouse := r.OtherWarehouse(defaultWarehouse)
+	if r.ToWarehouse() != "" {
+		subject, warehouse = subject+" in warehouse "+r.Object.Warehouse, r.ToWarehouse()
+	}
 	if r.To != nil {
 		subject += " " + r.ToWord() + " " + auditSubject(r.To)
 	}
-	if warehouse := r.OtherWarehouse(defaultWarehouse); warehouse != "" {
+	if warehouse != "" {
 		subject += " in warehouse " + warehouse
 	}
 	return []string{

@@ -45,6 +45,8 @@ func argumentSources(path string) []Source {
 		return []Source{tables}
 	case "grant", "revoke":
 		return []Source{FixedChoices("read", "write", "own"), tables}
+	case "clone":
+		return []Source{names(client.KindNamespace, client.KindTable)}
 	case "grants":
 		return []Source{tables}
 	case "mask create", "mask list", "mask drop", "filter create", "filter list", "filter drop":
@@ -99,6 +101,9 @@ func AddCompletions(cmd *cobra.Command) {
 			}
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
+	}
+	if cmd.Name() == "clone" {
+		CompleteFlag(cmd, "to", warehouses)
 	}
 	if f := cmd.Flag("output"); f != nil {
 		CompleteFlag(cmd, f.Name, FixedChoices(f.Annotations[formatsAnnotation]...))

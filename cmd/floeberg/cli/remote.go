@@ -54,7 +54,10 @@ func Connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 }
 
 // ofWarehouse lists the command groups that use --warehouse. The other groups accept the flag, but hide it in their help.
-var ofWarehouse = []string{"connect", "namespace", "table", "view", "undo", "events", "search", "usage", "reclaim", "import", "export", "grant", "revoke", "grants", "mask", "filter", "policy", "audit", "bench"}
+var ofWarehouse = []string{
+	"connect", "namespace", "table", "view", "clone", "undo", "events", "search", "usage", "reclaim", "import", "export",
+	"grant", "revoke", "grants", "mask", "filter", "policy", "audit", "bench",
+}
 
 // RemoteCommand returns a group of commands that call a node. Their --output flag accepts table, json and the given formats.
 func RemoteCommand(use, short, long string, formats ...string) (*cobra.Command, Connect) {

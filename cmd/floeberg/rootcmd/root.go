@@ -109,7 +109,7 @@ func New(build Build) *cobra.Command {
 		warehouses.WorkerCommand(), node.ConfigCommand(), node.CertCommand(), node.ProxyCommand())
 	addGroup(root, "Log in", access.LoginCommand(), access.LogoutCommand(), access.TokenCommand(), access.ContextCommand())
 	addGroup(root, "Work with the catalog", tables.ConnectCommand(), tables.SearchCommand(), tables.NamespaceCommand(),
-		tables.TableCommand(), tables.ViewCommand(), tables.UndoCommand(), tables.EventsCommand(),
+		tables.TableCommand(), tables.ViewCommand(), tables.CloneCommand(), tables.UndoCommand(), tables.EventsCommand(),
 		warehouses.WarehouseCommand(), warehouses.UsageCommand(), warehouses.ReclaimCommand(), importer.ImportCommand(), importer.ExportCommand())
 	addGroup(root, "Control access", access.WhoamiCommand(), access.KeyCommand(), access.GrantCommand(),
 		access.RevokeCommand(), access.GrantsCommand(), access.MaskCommand(), access.FilterCommand(),

@@ -23,7 +23,8 @@ func NamespaceCommand() *cobra.Command {
 	cmd.AddCommand(
 		namespaceListCommand(connect), namespaceShowCommand(connect), namespaceCreateCommand(connect),
 		propertiesCommand(connect, client.KindNamespace, "NAMESPACE", "sales"),
-		dropCommand(connect, client.KindNamespace, "drop NAMESPACE", "Drop an empty namespace"), undropCommand(connect, client.KindNamespace, "undrop NAMESPACE"),
+		dropCommand(connect, client.KindNamespace, "drop NAMESPACE", "Drop an empty namespace, or one with all below it"),
+		undropCommand(connect, client.KindNamespace, "undrop NAMESPACE"),
 	)
 	return cmd
 }

@@ -1,4 +1,4 @@
-// Package tables has the commands for the contents of a warehouse: namespace, table, view, search, undo, events,
+// Package tables has the commands for the contents of a warehouse: namespace, table, view, clone, search, undo, events,
 // history and connect.
 package tables
 
@@ -38,6 +38,7 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 	}
 	fields := []cli.Field{
 		{"table", name.String()},
+		{"clone of", cloneText(t.Clone)},
 		{"description", t.Properties["comment"]},
 		{"rows", t.rowsText},
 		{"size", t.sizeText},
@@ -84,6 +85,19 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 		return err
 	}
 	return writeEffectiveProperties(w, t.Effective)
+}
+
+// cloneText names the source of a clone. It returns "" for nil.
+func cloneText(clone *management.Clone) string {
+	switch {
+	case clone == nil:
+		return ""
+	case clone.Source == nil:
+		return hiddenText + "; to read a clone, you need to read its source without any mask or filter"
+	case clone.Source.SnapshotID == nil:
+		return fmt.Sprintf("%s in warehouse %s, which was empty", sourceName(clone.Source), clone.Source.Warehouse)
+	}
+	return fmt.Sprintf("%s in warehouse %s, at snapshot %d", sourceName(clone.Source), clone.Source.Warehouse, *clone.Source.SnapshotID)
 }
 
 func partitionText(spec []client.PartitionField) string {

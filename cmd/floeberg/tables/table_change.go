@@ -82,7 +82,7 @@ func renameCommand(connect cli.Connect, kind client.Kind) *cobra.Command {
 // dropCommand returns the command that drops a namespace, a table or a view.
 func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Args: cli.OneArg("a " + string(kind))}
-	var purge, now, force bool
+	var purge, now, force, recursive bool
 	var id string
 	if kind == client.KindTable {
 		cmd.Flags().BoolVar(&purge, "purge", false, "also delete its files, in the background (see task list), after the warehouse's --purge-delay")
@@ -90,33 +90,44 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 		cmd.Flags().BoolVar(&force, "force", false, "with --now: also if the table waits for its adoption, or another catalog has committed to it")
 		cmd.Flags().StringVar(&id, "id", "", "with --now: purge the dropped table with this id, from list --dropped")
 	}
+	if kind == client.KindNamespace {
+		cmd.Long = recursiveDropHelp
+		cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also drop the tables, views and namespaces below it; needs --warehouse")
+		cmd.Flags().BoolVar(&purge, "purge", false, "with --recursive: also delete the tables' files, after the warehouse's --purge-delay")
+	}
 	confirm := cli.YesFlag(cmd)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		name, err := objectArg(kind, args[0])
 		switch {
 		case err != nil:
 			return err
+		case recursive:
+			return dropRecursively(cmd, r, name, purge, confirm)
+		case purge && kind == client.KindNamespace:
+			return cli.Usagef("--purge needs --recursive")
 		case force && !now:
 			return cli.Usagef("--force needs --purge and --now")
 		case now && !purge, cmd.Flags().Changed("id") && (!now || id == ""):
 			return cli.Usagef("--now needs --purge, and --id needs both and a value")
 		}
+		ctx := cmd.Context()
+		var found management.EffectiveProperties
+		if kind == client.KindTable && id == "" {
+			found, _ = effectiveProperties(ctx, r.Client, name) // A damaged table can still be dropped.
+		}
 		prompt := fmt.Sprintf("Drop the %s %s", kind, name)
 		if id != "" {
 			prompt = fmt.Sprintf("End the dropped table %s with the id %s", name, cli.Printable(id))
 		}
-		if purge {
-			prompt += " and delete its files permanently (data files stay if gc.enabled is false)"
-		}
+		prompt += filesOnDrop(&found, purge)
 		if force {
 			prompt += ", even if another catalog still uses them"
 		}
 		if err := confirm(prompt + "?"); err != nil {
 			return err
 		}
-		ctx := cmd.Context()
 		before, errBefore := r.Dropped(ctx, kind, name)
-		hasDeadline := kind == client.KindTable && !now && errBefore == nil && hasErasureDeadline(ctx, r, name)
+		hasDeadline := !now && errBefore == nil && found.Erasure != nil && found.Erasure.WithinSeconds > 0
 		if now {
 			_, err = client.Send(ctx, r.Client, management.OpPurgeNow, management.PurgeNow{Path: name, ID: id, Force: force})
 		} else {
@@ -156,9 +167,20 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 	return cmd
 }
 
-func hasErasureDeadline(ctx context.Context, r *cli.Remote, name client.Name) bool {
-	found, _ := effectiveProperties(ctx, r.Client, name) // A damaged table can still be dropped.
-	return found.Erasure != nil && found.Erasure.WithinSeconds > 0
+// filesOnDrop returns the part of the question before a drop that is about the table's files. The properties are empty if they are
+// unknown, as for a dropped table.
+func filesOnDrop(table *management.EffectiveProperties, purge bool) string {
+	switch {
+	case table.Clone != nil && purge:
+		return ", which is a clone, and delete its own files permanently (its source does not change)"
+	case table.Clone != nil:
+		return ", which is a clone (its source keeps the cloned files while the clone can be undropped)"
+	case !purge:
+		return ""
+	case table.Properties == nil:
+		return " and delete its files permanently (data files stay if gc.enabled is false, except a clone's own)"
+	}
+	return " and delete its files permanently (data files stay if gc.enabled is false)"
 }
 
 // previewRename describes the effect of a rename on grants, labels, masks and filters. It returns an empty preview if the request

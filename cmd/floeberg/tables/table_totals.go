@@ -62,6 +62,7 @@ type shownTable struct {
 	Effective []management.EffectiveProperty `json:"effective_properties,omitempty"`
 	Erasure   *management.Erasure            `json:"erasure,omitempty"`
 	Retention *management.Retention          `json:"retention,omitempty"`
+	Clone     *management.Clone              `json:"clone,omitempty"`
 }
 
 func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*shownTable, error) {
@@ -76,7 +77,7 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 		shown.totals = currentTotals(completeSummary(ctx, c, name, t.CurrentSnapshot))
 	}
 	effective, err := effectiveProperties(ctx, c, name)
-	shown.Effective, shown.Erasure, shown.Retention = effective.Properties, effective.Erasure, effective.Retention
+	shown.Effective, shown.Erasure, shown.Retention, shown.Clone = effective.Properties, effective.Erasure, effective.Retention, effective.Clone
 	return shown, err
 }
 
