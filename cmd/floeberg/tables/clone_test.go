@@ -228,3 +228,17 @@ func TestConsoleShowsAClone(t *testing.T) {
 	n.ConsolePage(t, "/ui/catalog/table/drop"+query, form, "A task deletes its files")
 	wantInDev(t, n, "a")
 }
+
+func TestCloneHidesASourceThatTheCallerMayNotRead(t *testing.T) {
+	t.Parallel()
+	n := startWithDev(t)
+	n.RunAll(t, "clone a --to dev", "grant write --warehouse dev --to group:data")
+	eve := n.WithNewKey(t, "eve", "data")
+	const query, advice = "?warehouse=dev&in=a&in=t", "you need to read its source"
+	eve.Expect(t, clitest.ExitDone, "table show a.t --warehouse dev", advice)
+	if page := eve.ConsolePage(t, "/ui/catalog/table"+query, nil, advice); strings.Contains(page, "warehouse=default") {
+		t.Error("the page names the source")
+	}
+	eve.ConsolePage(t, "/ui/catalog/table/drop"+query, nil, "It is a clone")
+	eve.Expect(t, clitest.ExitDone, "namespace drop a -r --purge --warehouse dev --yes")
+}
