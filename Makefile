@@ -172,7 +172,7 @@ long-containers: containers
 # dependencies of test/conformance/NAME.
 long-clients: shell-tools spark-tools trino-tools tool-minio tool-haproxy python-pyiceberg python-duckdb python-clickhouse old-pyiceberg-tools spark3-tools
 long-console: shell-tools tool-chromium tool-axe tool-dex tool-keycloak python-pyiceberg
-long-dbt: shell-tools spark-tools tool-minio tool-s3server tool-java25 tool-trino python-dbt
+long-dbt: shell-tools spark-tools trino-tools tool-minio tool-s3server tool-haproxy tool-trino python-dbt python-duckdb
 long-faults: faults-tools tool-haproxy
 long-grants: tool-minio
 long-hive: spark-tools trino-tools tool-minio python-hive metastore-tools

@@ -23,7 +23,7 @@ import (
 // starts it, and TestMain ends it.
 //
 // Each job has its own session, and so its own catalogs with their tokens and S3 clients. Only Iceberg's
-// remote signer keeps its tokens and signatures for the whole JVM, so TestSigning must be the only test that signs.
+// remote signer keeps its tokens and signatures for the whole JVM, so TestSigning must be the only test of CI that signs.
 var sparkServer struct {
 	once    sync.Once
 	address map[string]string
