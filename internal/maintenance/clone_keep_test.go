@@ -128,6 +128,43 @@ func TestIdleSourceOutlivesAClone(t *testing.T) {
 	})
 }
 
+// The search for orphans would not find these files by itself.
+func TestKeptFilesGoFromAnyPlaceOfTheSource(t *testing.T) {
+	t.Parallel()
+	for name, write := range map[string]func(l *lake) string{
+		"older than the table, as after an import": func(l *lake) string {
+			file, written := l.write(l.location+"/data/old.parquet", nil), state.Time(l.log.NowMs()).Add(-100*day)
+			l.check(os.Chtimes(path(file), written, written))
+			return file
+		},
+		"layout of Hive": func(l *lake) string { return l.write(l.location+"/day=1/0.parquet", nil) },
+		"data path": func(l *lake) string {
+			l.set("write.data.path", l.root+"/elsewhere/t")
+			return l.write(l.root+"/elsewhere/t/0.parquet", nil)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLakeWith(t, map[string]string{catalog.PropMaintenance: "expire,orphans"}, func(t *testing.T, l *lake) {
+				lent := write(l)
+				unrelated := l.write(lent+".csv", nil)
+				l.check(os.Chtimes(path(unrelated), time.Unix(1, 0), time.Unix(1, 0)))
+				l.overwrite("", lent)
+				l.cloneToDev()
+				l.overwrite("")
+				l.keepScheduling()
+				l.live(32)
+				l.dataOf(l.loadFrom("dev", ident("t")).Decoded.Heads()...)
+				l.dropClone(true)
+				l.live(8)
+				if l.exists(lent) || !l.exists(unrelated) {
+					t.Errorf("the store has %q", l.files())
+				}
+			})
+		})
+	}
+}
+
 func TestPurgeWaitsForAnOrphanThatACloneKeeps(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

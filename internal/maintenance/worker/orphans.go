@@ -55,6 +55,9 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	if err != nil {
 		return err
 	}
+	if s.unused, err = w.addRecorded(ctx, t, s.unused); err != nil {
+		return err
+	}
 	// Reload the table, because the listing may include files of later commits.
 	if t, err = w.loadOwner(ctx); err != nil {
 		return err
@@ -77,7 +80,7 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	}
 	created := time.UnixMilli(t.CreatedMs).Add(max(0, s.ahead))
 	orphans, older := w.keep(GuardOlderThanTable, orphans, func(o storage.Object) bool {
-		return o.Modified.Before(created) && !known.waives(GuardOlderThanTable, o)
+		return o.Modified.Before(created) && !known.has(o) // A recorded file has passed this guard, or an expired snapshot had it.
 	})
 	orphans, inherited := w.keep(GuardOtherTable, orphans, func(o storage.Object) bool { return earlier.mayNeed(o) && !known.waives(GuardOtherTable, o) })
 	locations := make([]string, len(orphans))

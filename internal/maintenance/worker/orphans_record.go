@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"context"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
@@ -32,4 +33,25 @@ func (r orphanRecord) waives(g Guard, o storage.Object) bool {
 // guardedBy returns the orphans to which the guard g still applies. It omits the orphans that were recorded by a run that ignored g.
 func (r orphanRecord) guardedBy(g Guard, orphans []storage.Object) []storage.Object {
 	return slices.DeleteFunc(slices.Clone(orphans), func(o storage.Object) bool { return r.waives(g, o) })
+}
+
+// addRecorded adds the recorded orphans that the list unused lacks. A file that an expiry has kept for another table can be in any
+// directory of the table, also in one that is not searched.
+func (w *worker) addRecorded(ctx context.Context, t *table, unused []storage.Object) ([]storage.Object, error) {
+	lacking := recordOf(t)
+	for _, o := range unused {
+		delete(lacking.files, reach.DigestOf(o.Location))
+	}
+	for i := 0; i < len(t.Folders) && len(lacking.files) > 0; i++ {
+		for o, err := range w.store.store.List(ctx, t.Folders[i]) {
+			if err != nil {
+				return nil, err
+			}
+			if lacking.has(o) {
+				delete(lacking.files, reach.DigestOf(o.Location))
+				unused = append(unused, o)
+			}
+		}
+	}
+	return unused, nil
 }
