@@ -21,7 +21,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x # go.mod names the first patch release, which lacks the security fixes.
+          go-version: 1.27.x # go.mod names the first patch release, which lacks the security fixes.
           check-latest: true
       - run: make test
 
@@ -39,18 +39,18 @@ jobs:
           fetch-depth: 0 # The released binaries are built from the history.
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x # go.mod names the first patch release, which lacks the security fixes.
+          go-version: 1.27.x # go.mod names the first patch release, which lacks the security fixes.
           check-latest: true
       - uses: mamba-org/setup-micromamba@v2
       - if: matrix.target == 'engines'
         uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - if: matrix.target == 'engines'
         uses: actions/setup-python@v5
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - name: make ${{ matrix.target }}
         env:
           TARGET: ${{ matrix.target }}

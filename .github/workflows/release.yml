@@ -30,7 +30,7 @@ jobs:
           fetch-depth: 0 # The version comes from git describe.
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x # go.mod names the first patch release, which lacks the security fixes.
+          go-version: 1.27.x # go.mod names the first patch release, which lacks the security fixes.
           check-latest: true
       - run: make test
       - run: make dist SOURCE_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME"

@@ -1,8 +1,3 @@
 #!/usr/bin/env bash
-# Installs conda-forge's golangci-lint and prints its path.
-set -euo pipefail
-
-version=2.12.2
-folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/golangci-lint-$version
-[ -x "$folder/bin/golangci-lint" ] || "$(dirname "$0")/conda.sh" "$folder" "golangci-lint=$version"
-echo "$folder/bin/golangci-lint"
+# Builds golangci-lint and prints its path. It can only check code for the Go that has built it, or for an older one.
+exec "$(dirname "$0")/gotool.sh" golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint v2.16.0

@@ -104,7 +104,6 @@ func TestHomes(t *testing.T) {
 		"github.com/Azure":                 {"internal/storage/azure"},
 		"github.com/parquet-go":            {"internal/iceberg/rows", "internal/app/dev/demo"},
 		"github.com/RoaringBitmap":         {"internal/iceberg/rows"},
-		"github.com/go-json-experiment":    {"internal/iceberg"},
 		"github.com/openbao":               {"internal/secret"},
 		"github.com/minio/minio-go":        {"internal/storage/s3"},
 		"golang.org/x/crypto":              {"internal/secret"},
@@ -163,9 +162,8 @@ func TestFormat(t *testing.T) {
 		for _, imported := range p.Imports {
 			codec := belowAny(path, []string{module + "/internal/iceberg/manifest", module + "/internal/iceberg/rows"}) && below(imported, "github.com/klauspost/compress")
 			forRows := belowAny(imported, []string{"github.com/parquet-go", "github.com/RoaringBitmap"}) // TestHomes restricts their importers
-			jsontext := imported == "github.com/go-json-experiment/json/jsontext"
 			readsAhead := path == module+"/internal/iceberg/rows" && imported == module+"/internal/base/pipeline"
-			if !all[imported].Standard && !codec && !forRows && !jsontext && !readsAhead && topPackageOf(imported) != "internal/iceberg" {
+			if !all[imported].Standard && !codec && !forRows && !readsAhead && topPackageOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)
 			}
 		}

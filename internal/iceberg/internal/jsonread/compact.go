@@ -2,11 +2,10 @@ package jsonread
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"unicode/utf8"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )

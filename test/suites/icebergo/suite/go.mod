@@ -1,6 +1,6 @@
 module github.com/floeberg/floeberg/test/suites/icebergo/suite
 
-go 1.26
+go 1.27.0
 
 require (
 	github.com/apache/arrow-go/v18 v18.8.0
