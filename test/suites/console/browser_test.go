@@ -4,6 +4,7 @@ package console_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/css"
 	"github.com/chromedp/cdproto/dom"
 	"github.com/chromedp/cdproto/log"
@@ -65,18 +67,30 @@ func newBrowser(t *testing.T, axe bool) *browser {
 	ctx, closePage := chromedp.NewContext(ctx)
 	t.Cleanup(closePage)
 	b := &browser{t: t, ctx: ctx, axe: axe}
-	chromedp.ListenTarget(ctx, b.listen)
-	// The browser lives as long as the context of its first action, so run this action without a timeout. Disable the inspectors that chromedp
-	// enables, because no step needs them and they slow down each page.
-	if err := chromedp.Run(ctx, log.Enable(), runtime.AddBinding("reportSeen"), css.Disable(), dom.Disable(), network.Disable()); err != nil {
+	// The browser lives as long as the context of its first use, so that has no timeout.
+	if err := chromedp.Listen(ctx, b.listen); err != nil {
 		t.Fatalf("starting %s: %v", path, err)
 	}
-	b.do("remove the limits of time", chromedp.ActionFunc(func(ctx context.Context) error {
-		_, err := page.AddScriptToEvaluateOnNewDocument(noTimeouts).Do(ctx)
-		return err
-	}))
+	b.do("listen to the page", send(log.Enable, cdp.Empty{}), send(runtime.AddBinding, runtime.AddBindingParams{Name: "reportSeen"}))
+	// chromedp enables these inspectors. No step needs them, and they slow down each page.
+	b.do("disable the inspectors", send(css.Disable, cdp.Empty{}), send(dom.Disable, cdp.Empty{}), send(network.Disable, cdp.Empty{}))
+	b.do("remove the limits of time", send(page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: noTimeouts}))
 	return b
 }
+
+// step is an action without a result.
+type step = chromedp.Action[chromedp.Void]
+
+// send returns a step that sends a command of the browser's protocol.
+func send[P, R any](command cdp.Command[P, R], params P) step {
+	return chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
+		_, err := cdp.Call(ctx, target, command, params)
+		return err
+	})
+}
+
+// evaluate returns a step that runs a script in the page.
+func evaluate(script string) step { return chromedp.Evaluate[chromedp.Void](script) }
 
 // noTimeouts lets the requests of a page take any time. On a busy machine, a page that refreshes itself would otherwise
 // fail over to another node in the middle of a test.
@@ -84,7 +98,7 @@ const noTimeouts = `AbortSignal.timeout = () => new AbortController().signal`
 
 // forbiddenWarnings are the sources of warnings that count as errors. Other warnings depend on the speed of the
 // machine and on the version of Chromium.
-var forbiddenWarnings = []log.Source{log.SourceSecurity, log.SourceNetwork, log.SourceJavascript, log.SourceRendering}
+var forbiddenWarnings = []log.EntrySource{log.EntrySourceSecurity, log.EntrySourceNetwork, log.EntrySourceJavascript, log.EntrySourceRendering}
 
 // listen records the errors in the browser's console, and the reports of watch.
 func (b *browser) listen(event any) {
@@ -95,13 +109,13 @@ func (b *browser) listen(event any) {
 	case *runtime.EventBindingCalled:
 		b.seen = append(b.seen, e.Payload)
 	case *runtime.EventExceptionThrown:
-		text = e.ExceptionDetails.Error()
+		text = (&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error()
 	case *runtime.EventConsoleAPICalled:
-		if e.Type == runtime.APITypeError || e.Type == runtime.APITypeWarning {
+		if e.Type == runtime.ConsoleAPICalledTypeError || e.Type == runtime.ConsoleAPICalledTypeWarning {
 			text = fmt.Sprint("console: ", e.Args)
 		}
 	case *log.EventEntryAdded:
-		if e.Entry.Level == log.LevelError || e.Entry.Level == log.LevelWarning && slices.Contains(forbiddenWarnings, e.Entry.Source) {
+		if e.Entry.Level == log.EntryLevelError || e.Entry.Level == log.EntryLevelWarning && slices.Contains(forbiddenWarnings, e.Entry.Source) {
 			text = fmt.Sprintf("%s: %s %s", e.Entry.Source, e.Entry.Text, e.Entry.URL)
 		}
 	}
@@ -135,11 +149,11 @@ next:
 
 // do runs actions that don't depend on the elements of a page. For elements, use await, because chromedp's element queries
 // fail while a page is loading.
-func (b *browser) do(what string, actions ...chromedp.Action) {
+func (b *browser) do(what string, actions ...step) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, await.Timeout)
 	defer cancel()
-	if err := chromedp.Run(ctx, actions...); err != nil {
+	if err := chromedp.Do(ctx, actions...); err != nil {
 		b.t.Fatalf("%s: %v", what, err)
 	}
 }
@@ -163,25 +177,32 @@ func (b *browser) await(what, body string, result any) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, await.Timeout)
 	defer cancel()
-	script := chromedp.Evaluate(fmt.Sprintf(inLoadedPage, body), result, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) })
-	if err := await.Check(ctx, what, func(ctx context.Context) error { return chromedp.Run(ctx, script) }); err != nil {
+	script := chromedp.Evaluate[[]byte](fmt.Sprintf(inLoadedPage, body), chromedp.EvalAwaitPromise)
+	err := await.Check(ctx, what, func(ctx context.Context) error {
+		value, err := chromedp.Run(ctx, script)
+		if err != nil || result == nil {
+			return err
+		}
+		return json.Unmarshal(value, result)
+	})
+	if err != nil {
 		b.t.Fatal(err)
 	}
 }
 
 // leave runs an action that leads to another page, and waits until that page is loaded.
-func (b *browser) leave(what string, action chromedp.Action) {
+func (b *browser) leave(what string, action step) {
 	b.t.Helper()
-	b.do(what, chromedp.Evaluate("document.left = true", nil), action)
+	b.do(what, evaluate("document.left = true"), action)
 	b.await("the page after: "+what, "", nil)
 }
 
 func (b *browser) open(url string) {
 	b.t.Helper()
-	b.leave("open "+url, chromedp.ActionFunc(func(ctx context.Context) error {
-		_, _, refusal, _, err := page.Navigate(url).Do(ctx)
-		if refusal != "" {
-			return errors.New(refusal)
+	b.leave("open "+url, chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
+		navigated, err := cdp.Call(ctx, target, page.Navigate, page.NavigateParams{URL: url})
+		if navigated.ErrorText != "" {
+			return errors.New(navigated.ErrorText)
 		}
 		return err
 	}))
@@ -190,12 +211,13 @@ func (b *browser) open(url string) {
 // back goes to the previous page, which may be an error page of the browser.
 func (b *browser) back() {
 	b.t.Helper()
-	b.leave("go back", chromedp.ActionFunc(func(ctx context.Context) error {
-		current, entries, err := page.GetNavigationHistory().Do(ctx)
+	b.leave("go back", chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
+		history, err := cdp.Call(ctx, target, page.GetNavigationHistory, cdp.Empty{})
 		if err != nil {
 			return err
 		}
-		return page.NavigateToHistoryEntry(entries[current-1].ID).Do(ctx)
+		_, err = cdp.Call(ctx, target, page.NavigateToHistoryEntry, page.NavigateToHistoryEntryParams{EntryID: history.Entries[history.CurrentIndex-1].ID})
+		return err
 	}))
 }
 

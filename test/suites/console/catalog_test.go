@@ -40,7 +40,9 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.follow("Catalog")
 	b.look("catalog-empty")
 	b.follow("Connect an engine")
-	b.do("allow the clipboard", cdpbrowser.SetPermission(&cdpbrowser.PermissionDescriptor{Name: "clipboard-read"}, cdpbrowser.PermissionSettingGranted))
+	b.do("allow the clipboard", send(cdpbrowser.SetPermission, cdpbrowser.SetPermissionParams{
+		Permission: &cdpbrowser.PermissionDescriptor{Name: "clipboard-read"}, Setting: cdpbrowser.PermissionSettingGranted,
+	}))
 	b.choose("spark", "spark.sql.catalog")
 	b.click(`[aria-label="Copy the settings for Spark"]`)
 	b.await("the copied example", `const settings = find('[aria-label="the settings for Spark"]').textContent;

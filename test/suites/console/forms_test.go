@@ -28,7 +28,7 @@ func TestFormsAndHeader(t *testing.T) {
 		find("main button").click();`, nil)
 	b.await("one submit", `find("main button:disabled"); if (submits !== 1) throw submits`, nil)
 	b.await("the form's id", `sessionStorage.sent = find("main form").elements.form.value`, nil)
-	b.leave("return to the page", chromedp.Evaluate(`dispatchEvent(new PageTransitionEvent("pageshow", {persisted: true}))`, nil))
+	b.leave("return to the page", evaluate(`dispatchEvent(new PageTransitionEvent("pageshow", {persisted: true}))`))
 	b.await("a new form", `find("main button:enabled"); if (find("main form").elements.form.value === sessionStorage.sent) throw "the old id"`, nil)
 
 	b.open(c.Nodes[0].URL + "/ui/warehouses/settings?name=default")

@@ -93,7 +93,7 @@ func (b *browser) lookAtAnySize(name string) {
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		b.do("load axe", chromedp.Evaluate(string(axe)+";0", nil))
+		b.do("load axe", evaluate(string(axe)+";0"))
 	}
 	for _, screen := range []struct {
 		name          string
@@ -118,7 +118,8 @@ func (b *browser) lookAtAnySize(name string) {
 			b.t.Errorf("%s cuts names on a %s: %q", name, screen.name, faults)
 		}
 		for _, scheme := range []string{"dark", "light"} {
-			b.do("change the theme", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
+			theme := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}
+			b.do("change the theme", send(emulation.SetEmulatedMedia, theme))
 			if options := axeOptions[screen.name+" "+scheme]; b.axe && options != "" {
 				b.await("the result of axe", fmt.Sprintf(runAxe, options), &faults)
 				if len(faults) > 0 {
@@ -134,8 +135,10 @@ func (b *browser) lookAtAnySize(name string) {
 
 func (b *browser) savePicture(file string) {
 	b.t.Helper()
-	var picture []byte
-	b.do("take a picture", chromedp.FullScreenshot(&picture, 100))
+	picture, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
+	if err != nil {
+		b.t.Fatal(err)
+	}
 	if err := os.WriteFile(file, picture, 0o600); err != nil {
 		b.t.Fatal(err)
 	}

@@ -66,7 +66,7 @@ func TestConsoleForOperators(t *testing.T) {
 	secret := b.textOf("#secret pre")
 	b.look("key")
 	b.click("#secret .copy")
-	b.leave("reload", page.Reload())
+	b.leave("reload", send(page.Reload, page.ReloadParams{}))
 	b.read("No second key etl was created")
 	b.look("key-again")
 	reader := all.With(func(o *client.Options) { o.Token = secret })

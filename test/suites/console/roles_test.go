@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -39,7 +38,7 @@ func TestConsoleForEachRole(t *testing.T) {
 		}
 		b.look(role.name + "-table")
 		if *readmePicture != "" && role.name == "admin" {
-			b.do("resize the page", chromedp.EmulateViewport(1280, 900, chromedp.EmulateScale(1.5)), chromedp.MouseEvent(input.MouseMoved, 0, 0))
+			b.do("resize the page", chromedp.EmulateViewport(1280, 900, chromedp.EmulateScale(1.5)), chromedp.MouseEvent(chromedp.MouseMoved, 0, 0))
 			b.savePicture(*readmePicture)
 		}
 		b.choose("spark", "FROM floeberg.sales.orders")
