@@ -78,12 +78,12 @@ func NewSnapshotID() int64 {
 func (t *Table) Append(branch string, id int64) (requirements, updates []Object) {
 	parent := t.Metadata.Refs[branch].SnapshotID
 	return []Object{
-			{"type": "assert-table-uuid", "uuid": t.Metadata.UUID},
-			AssertRef(branch, parent),
-		}, []Object{
-			{"action": "add-snapshot", "snapshot": t.NewSnapshot(id, parent, t.Metadata.LastSequenceNumber+1)},
-			SetRef(branch, id),
-		}
+		{"type": "assert-table-uuid", "uuid": t.Metadata.UUID},
+		AssertRef(branch, parent),
+	}, []Object{
+		{"action": "add-snapshot", "snapshot": t.NewSnapshot(id, parent, t.Metadata.LastSequenceNumber+1)},
+		SetRef(branch, id),
+	}
 }
 
 // AssertRef returns the commit requirement that a branch points to the snapshot id. If id is 0, the requirement is that the branch does not
