@@ -13,48 +13,61 @@ import (
 )
 
 // LookupSource returns the tables that a reader of a clone must be allowed to read. The first is the source under its latest name, as if it
-// were still in the catalog. If the source was dropped or dbt is replacing it, the table that has that name today follows.
+// were still in the catalog. If the source was dropped or dbt is replacing it, the name under which it was cloned counts too, because a job
+// may have renamed it only to make room. The tables that have these names today follow.
 func LookupSource(today *state.View, source *state.CloneSource) ([]ObjectVersion, error) {
-	s := ObjectVersionOfClaim(source.Table)
-	o, err := locateSource(today, source)
+	s, err := lastVersionOfSource(today, source)
 	if err != nil {
 		return nil, err
 	}
-	if o != nil {
-		s.Names[0] = o.name()
-	} else if s.Names[0], err = nameOfPurgedSource(today, source); err != nil {
-		return nil, err
-	}
-	id, isInCatalog := s.Names[0].Path.Identifier(), o != nil && o.dropped == nil
+	last, o := s.Names[0], s.versions[0]
+	id, isInCatalog := last.Path.Identifier(), o != nil && o.dropped == nil
 	hasDbtName := state.DbtModel(id.Name) != ""
 	if isInCatalog && !hasDbtName {
-		s.versions[0] = o
 		return []ObjectVersion{s}, nil
 	}
-	id.Name = state.LastingName(id.Name)
-	ofName, _, err := today.Labels(s.Warehouse, id.Namespace, id.Name)
-	if err != nil {
-		return nil, ledger.Unreadable(err)
-	}
-	// Omit the labels that are keyed by field id, because those ids belong to another table.
-	labels := state.MergeLabels(s.Names[0].Labels, &state.Labels{Object: ofName.Object, Columns: ofName.Columns})
 	if hasDbtName { // The grants and the labels that open access are on the model's name.
 		s.Names = nil
 	}
-	s.Names = append(s.Names, LabelledName{id.Path(), labels})
-	successor, err := LookupAt(today, s.Warehouse, TableObject, id.Path())
-	if successor == nil {
-		return []ObjectVersion{s}, err
+	lastName := Identifier{id.Namespace, state.LastingName(id.Name)}.Path()
+	clonedName := Identifier{source.Table.Namespace, state.LastingName(source.Table.Name)}.Path()
+	var successors []ObjectVersion
+	for _, path := range slices.CompactFunc([]Path{lastName, clonedName}, slices.Equal) {
+		ofName, _, err := today.Labels(s.Warehouse, path.Identifier().Namespace, path.Identifier().Name)
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		// Omit the labels that are keyed by field id, because those ids belong to another table.
+		current := &state.Labels{Object: ofName.Object, Columns: ofName.Columns}
+		// Check the current labels alone too, so that the removal of a label ends the access that it has opened.
+		s.Names = append(s.Names, LabelledName{path, state.MergeLabels(last.Labels, current)}, LabelledName{path, current})
+		successor, err := LookupAt(today, s.Warehouse, TableObject, path)
+		if err != nil {
+			return nil, err
+		}
+		if successor != nil {
+			successors = append(successors, *successor)
+		}
 	}
-	return []ObjectVersion{s, *successor}, err
+	return append([]ObjectVersion{s}, successors...), nil
 }
 
 func locateSource(v *state.View, source *state.CloneSource) (*object, error) {
 	return locate(v, source.Table.Warehouse, TableObject, source.Id, Identifier{source.Table.Namespace, source.Table.Name}.Path())
 }
 
-// nameOfPurgedSource returns the name in the claim that the source has left at its location, or else its name when it was cloned.
-func nameOfPurgedSource(v *state.View, source *state.CloneSource) (LabelledName, error) {
+// lastVersionOfSource returns a source with its latest name and labels. It has the columns that were cloned and the latest ones, because a
+// mask or filter may name a column that was renamed or added since. A purged source is described by the claim that it has left at its location.
+func lastVersionOfSource(v *state.View, source *state.CloneSource) (ObjectVersion, error) {
+	s := ObjectVersionOfClaim(source.Table)
+	o, err := locateSource(v, source)
+	if err != nil {
+		return s, err
+	}
+	if o != nil {
+		s.Names[0], s.versions[0] = o.name(), o
+		return s, nil
+	}
 	value, found, err := v.Get(claims.Key(source.Directories[0], source.Id))
 	last := source.Table
 	if err == nil && found {
@@ -62,9 +75,13 @@ func nameOfPurgedSource(v *state.View, source *state.CloneSource) (LabelledName,
 		err = state.Decode(value, last)
 	}
 	if err != nil {
-		return LabelledName{}, ledger.Unreadable(err)
+		return s, ledger.Unreadable(err)
 	}
-	return ObjectVersionOfClaim(last).Names[0], nil
+	s = ObjectVersionOfClaim(last)
+	if len(s.columns) > 0 { // Otherwise they are unknown, and each mask or filter applies.
+		s.columns = slices.Concat(s.columns, source.Table.Columns)
+	}
+	return s, nil
 }
 
 // SourceFolders returns the directories in which the readers of a clone may get files, or nil if t is no clone. It fails if one of them has

@@ -290,6 +290,7 @@ func TestCloneFollowsItsSource(t *testing.T) {
 			return "orders"
 		},
 		"renamed and unregistered": func(m *cloned) string {
+			m.Grant(200, "", "read key:ann sales.orders table") // The cloned name counts too once the source has left.
 			m.rename("", "default", "orders", "moved")
 			m.Want(200, "", "POST", tables+"/moved/unregister", nil)
 			create(m, "moved")
