@@ -8,6 +8,7 @@ type AccessList struct {
 	WithPolicies  bool           `json:"with_policies" doc:"The caller has ShowGrants on the name, or ShowPolicies on the warehouse. Otherwise policies don't count."`
 	Everyone      *CommonAccess  `json:"everyone,omitempty" doc:"The access of a principal without groups and grants, if it has any."`
 	Permits       []PolicyRef    `json:"permits,omitempty" doc:"All policies that can let some principal read, also by its tenant, its attributes or the context."`
+	Note          string         `json:"note,omitempty" doc:"A condition of access that the list ignores, such as the source of a clone."`
 	NextPageToken string         `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 

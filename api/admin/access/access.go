@@ -86,7 +86,7 @@ func (a *API) listAccess(ctx context.Context, c *serve.Call, _ route.NoBody) (*r
 	if all := list.Everyone; all != nil {
 		out.Everyone = &management.CommonAccess{Level: string(all.Level), Restricted: all.Restricted, Rules: all.Rules, Policies: policyRefsOf(all.Policies)}
 	}
-	out.Permits, out.NextPageToken = policyRefsOf(list.Permits), list.Next
+	out.Permits, out.NextPageToken, out.Note = policyRefsOf(list.Permits), list.Next, a.cloneNote(ctx, c, on)
 	return route.JSON(list.Index, out)
 }
 

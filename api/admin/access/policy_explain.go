@@ -154,6 +154,9 @@ func (a *API) explainPolicies(
 		e.HideUnrelated()
 	}
 	shown := explanationOf(e)
+	if note := a.cloneNote(ctx, c, q.Resource); note != "" && e.Allowed {
+		shown.Reason += ". " + note
+	}
 	if err := a.explainRestrictions(ctx, c, e, &shown); err != nil {
 		return nil, err
 	}

@@ -1,8 +1,10 @@
 package tables_test
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/helpers/admintest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
@@ -120,5 +122,23 @@ func TestRemovedLabelClosesAClone(t *testing.T) {
 			m.labelSource(client.Object{"labels": client.Object{"share": nil}})
 			m.Want(403, "ann", "GET", clonePath, nil)
 		})
+	}
+}
+
+func TestExplanationAndAccessListMentionTheSource(t *testing.T) {
+	t.Parallel()
+	m := newCloned(t)
+	m.restrict("mask", "orders", "key:ann")
+	for warehouse, isClone := range map[string]bool{"other": true, "default": false} {
+		explanation := m.Want(200, "", "POST", "/management/v1/policies/explain", client.Object{
+			"principal": client.Object{"id": "ann"}, "action": "LoadTable",
+			"resource": client.Object{"type": "Table", "warehouse": warehouse, "namespace": []string{"sales"}, "name": "orders"},
+		})
+		list := m.Want(200, "", "GET", admintest.WarehousesPath+"/"+warehouse+"/access?kind=table&path=sales%1Forders", nil)
+		for _, body := range []string{explanation, list} {
+			if strings.Contains(body, "is a clone") != isClone {
+				t.Errorf("in warehouse %s: %s", warehouse, body)
+			}
+		}
 	}
 }

@@ -37,6 +37,9 @@ func printAccess(cmd *cobra.Command, r *cli.Remote, args []string, kind string) 
 	if err != nil && !client.IsNotFound(err) {
 		return err
 	}
+	if list.Note != "" {
+		fmt.Fprintln(r.Err, cli.Printable(list.Note))
+	}
 	if !list.WithPolicies { // the name is hidden, or the caller lacks the permission
 		fmt.Fprintln(r.Err, "access by built-in groups and policies is not shown")
 		return nil
