@@ -1,6 +1,7 @@
 package tables_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -140,5 +141,41 @@ func TestExplanationAndAccessListMentionTheSource(t *testing.T) {
 				t.Errorf("in warehouse %s: %s", warehouse, body)
 			}
 		}
+	}
+}
+
+func TestNoRouteShowsACloneAfterEitherTableHasLeft(t *testing.T) {
+	t.Parallel()
+	const tables = "/v1/other/namespaces/sales/tables"
+	for name, change := range map[string]func(*cloned){
+		"source purged": sourceEnds["purged"], "source rebuilt": sourceEnds["rebuilt by dbt"],
+		"clone purged": func(m *cloned) { m.Want(204, "ann", "DELETE", clonePath+"?purgeRequested=true", nil) },
+		"clone undropped": func(m *cloned) {
+			m.Want(204, "ann", "DELETE", clonePath, nil)
+			m.Want(204, "ann", "POST", ownsOther+"/undrop", client.Object{"path": []string{"sales", "orders"}, "kind": "table"})
+		},
+		"clone rebuilt": func(m *cloned) {
+			m.Want(200, "ann", "POST", tables, client.Object{"name": "orders__dbt_tmp", "schema": schemaWith("x")})
+			m.rename("ann", "other", "orders", "orders__dbt_backup")
+			m.rename("ann", "other", "orders__dbt_tmp", "orders")
+			m.Want(204, "ann", "DELETE", tables+"/orders__dbt_backup", nil)
+			m.Has(m.Want(403, "ann", "GET", fmt.Sprintf("%s/credentials?table-id=%x", clonePath, m.clone.ID), nil), "is a clone")
+			// The credentials of the new table would count as hidden values.
+			m.PutPolicies("other", `forbid (principal, action == Floeberg::Action::"LoadTable", resource) when { context.access == "read" };`)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newCloned(t)
+			then := m.now()
+			m.restrict("mask", "orders", "key:ann")
+			change(m)
+			if leaks := m.shown("ann", then, nil); len(leaks) > 0 {
+				t.Errorf("hidden values in %q", leaks)
+			}
+			if len(m.shown("admin", then, nil)) == 0 {
+				t.Error("a reader of the source finds no value")
+			}
+		})
 	}
 }
