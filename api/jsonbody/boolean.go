@@ -1,25 +1,25 @@
 package jsonbody
 
-import (
-	"encoding/json"
-	"reflect"
-)
+import "encoding/json/jsontext"
 
 // Boolean is a JSON boolean, or the string "true" or "false". pg_lake sends such strings, and servers that are written in Java accept them.
 type Boolean bool
 
-// UnmarshalJSON implements json.Unmarshaler.
-func (b *Boolean) UnmarshalJSON(raw []byte) error {
-	if raw[0] != '"' {
-		return json.Unmarshal(raw, (*bool)(b))
-	}
-	var text string
-	if err := json.Unmarshal(raw, &text); err != nil {
+// UnmarshalJSONFrom implements json.UnmarshalerFrom.
+func (b *Boolean) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
+	value, err := dec.ReadValue()
+	if err != nil || value.Kind() == 'n' { // null changes nothing
 		return err
 	}
-	if text != "true" && text != "false" {
-		return &json.UnmarshalTypeError{Value: "string", Type: reflect.TypeFor[Boolean]()}
+	text := []byte(value)
+	if value.Kind() == '"' {
+		if text, err = jsontext.AppendUnquote(nil, value); err != nil {
+			return err
+		}
 	}
-	*b = text == "true"
+	if string(text) != "true" && string(text) != "false" {
+		return wrongValue[Boolean](dec, kindNames[value.Kind()])
+	}
+	*b = string(text) == "true"
 	return nil
 }

@@ -1,9 +1,8 @@
 package jsonbody
 
 import (
-	"encoding/json"
+	"encoding/json/jsontext"
 	"math"
-	"reflect"
 	"strconv"
 	"strings"
 )
@@ -12,26 +11,18 @@ import (
 // numbers and write 17.0 or 1.7e1.
 type Integer int64
 
-// UnmarshalJSON implements json.Unmarshaler.
-func (n *Integer) UnmarshalJSON(raw []byte) error {
-	wrong := func(value string) error {
-		return &json.UnmarshalTypeError{Value: value, Type: reflect.TypeFor[Integer]()}
+// UnmarshalJSONFrom implements json.UnmarshalerFrom.
+func (n *Integer) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
+	raw, err := dec.ReadValue()
+	if err != nil || raw.Kind() == 'n' { // null changes nothing
+		return err
 	}
-	switch raw[0] {
-	case 'n': // null changes nothing
-		return nil
-	case '"':
-		return wrong("string")
-	case 't', 'f':
-		return wrong("bool")
-	case '[':
-		return wrong("array")
-	case '{':
-		return wrong("object")
+	if raw.Kind() != '0' {
+		return wrongValue[Integer](dec, kindNames[raw.Kind()])
 	}
 	value, ok := parseInteger(string(raw))
 	if !ok {
-		return wrong("number " + string(raw))
+		return wrongValue[Integer](dec, "number "+string(raw))
 	}
 	*n = Integer(value)
 	return nil

@@ -48,7 +48,7 @@ func TestIntegers(t *testing.T) {
 		`{"n":true}`:                              `field "n" must be an integer, not bool`,
 		`{"n":[1]}`:                               `field "n" must be an integer, not array`,
 		`{"n":{"a":1}}`:                           `field "n" must be an integer, not object`,
-		`{"list":[1,2.5]}`:                        `field "list" must be an integer of at most 64 bits, not 2.5`,
+		`{"list":[1,2.5]}`:                        `field "list.1" must be an integer of at most 64 bits, not 2.5`,
 	} {
 		if err := jsonbody.Decode([]byte(body), &numbers{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %s", body, err, want)

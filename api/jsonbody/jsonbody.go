@@ -5,9 +5,11 @@ package jsonbody
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -57,7 +59,6 @@ func Decode(body []byte, into any) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &wrongType):
-		wrongType.Field = withoutEmbedded(wrongType.Field)
 		if number, is := strings.CutPrefix(wrongType.Value, "number "); is {
 			return Fault(wrongType.Field, "must be an integer of at most 64 bits, not %s", wording.Shorten(number, maxQuotedNumber))
 		}
@@ -72,12 +73,13 @@ func Decode(body []byte, into any) error {
 	return Fault("", "%s", err)
 }
 
-// withoutEmbedded removes the names of embedded Go types from the start of a field's path.
-func withoutEmbedded(path string) string {
-	if first, rest, ok := strings.Cut(path, "."); ok && first != strings.ToLower(first) {
-		return withoutEmbedded(rest)
-	}
-	return path
+// kindNames has the names that encoding/json gives to the kinds of values.
+var kindNames = map[jsontext.Kind]string{'"': "string", '0': "number", 't': "bool", 'f': "bool", '[': "array", '{': "object"}
+
+// wrongValue returns the error for the value that dec has just read. encoding/json adds no path to the errors of a type's own method.
+func wrongValue[T any](dec *jsontext.Decoder, value string) error {
+	path := strings.Join(slices.Collect(dec.StackPointer().Tokens()), ".")
+	return &json.UnmarshalTypeError{Value: value, Type: reflect.TypeFor[T](), Field: path}
 }
 
 // typeName returns the JSON name of the type that a field must have.

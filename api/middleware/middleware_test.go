@@ -132,7 +132,7 @@ func TestBodies(t *testing.T) {
 		{name: "compressed, in members", body: gzipped(t, text[:50], "", text[50:]), length: -1, encoding: "gzip", want: text},
 		{name: "compressed, one more", body: gzipped(t, text+"x"), length: -1, encoding: "gzip", err: middleware.ErrBodyTooLarge},
 		{name: "compressed, a bomb", body: gzipped(t, strings.Repeat(text, 100)), length: -1, encoding: "gzip", err: middleware.ErrBodyTooLarge},
-		{name: "compressed, long and empty", body: gzipped(t, make([]string, limit/20)...), length: -1, encoding: "gzip", err: middleware.ErrBodyTooLarge},
+		{name: "compressed, long and empty", body: gzipped(t, make([]string, limit/20+1)...), length: -1, encoding: "gzip", err: middleware.ErrBodyTooLarge},
 		{name: "compressed, not", body: strings.NewReader("{}"), length: 2, encoding: "gzip", err: middleware.ErrBodyCorrupt},
 		{name: "compressed, with more behind", body: io.MultiReader(gzipped(t, "x"), strings.NewReader("{}")), length: -1, encoding: "gzip", err: middleware.ErrBodyCorrupt},
 		{name: "compressed, cut in the head", body: io.LimitReader(gzipped(t, text), 5), length: -1, encoding: "gzip", err: middleware.ErrBodyCorrupt},

@@ -223,7 +223,7 @@ func TestNamespaceBodies(t *testing.T) {
 		`{}`:                                  `field "namespace" is missing`,
 		`{"namespace":null}`:                  `field "namespace" is missing`,
 		`{"namespace":"a"}`:                   `field "namespace" must be an array, not string`,
-		`{"namespace":[1]}`:                   `field "namespace" must be a string, not number`,
+		`{"namespace":[1]}`:                   `field "namespace.0" must be a string, not number`,
 		`{"namespace":[null]}`:                `field "namespace" must not hold null`,
 		`{"namespace":[]}`:                    "at least one level",
 		`{"namespace":` + deep + `}`:          "levels",

@@ -448,7 +448,7 @@ func TestInvalidPlans(t *testing.T) {
 		{"POST", planPath, `{"snapshot-id":7}`, 400, "BadRequestException", "Cannot find snapshot with ID 7"},
 		{"POST", planPath, `{"start-snapshot-id":7}`, 400, "BadRequestException", "end-snapshot-id"},
 		{"POST", planPath, `{"select":"x"}`, 400, "BadRequestException", `field "select"`},
-		{"POST", planPath, `{"stats-fields":[1]}`, 400, "BadRequestException", `field "stats-fields"`},
+		{"POST", planPath, `{"stats-fields":[1]}`, 400, "BadRequestException", `field "stats-fields.0"`},
 		{"POST", planPath, `{"filter":{"type":"eq","term":"none","value":1}}`, 400, "BadRequestException", "none"},
 		{"POST", planPath, `[]`, 400, "BadRequestException", "not a JSON object"},
 		{"POST", tables + "/none/plan", `{}`, 404, "NoSuchTableException", "none"},

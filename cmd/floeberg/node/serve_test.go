@@ -114,8 +114,8 @@ func TestServeHelpIsGrouped(t *testing.T) {
 			t.Errorf("%s: %d lines for %d settings:\n%s", g.Title, lines, len(g.Settings), group)
 		}
 	}
-	for _, flag := range []string{"--config", "--help"} {
-		if strings.Count(help, flag+" ") != 1 {
+	for _, flag := range []string{"--config ", "--help["} {
+		if strings.Count(help, flag) != 1 {
 			t.Errorf("%s is not shown once", flag)
 		}
 	}
