@@ -91,7 +91,7 @@ func TestAzureSignaturesAreLimitedToTheGrant(t *testing.T) {
 		"identity": {"", delegated, true, true, "racwdl", func(q url.Values) []string {
 			return []string{
 				"racwdl", "", q.Get("se"), resource, "oid", "tid", "2026-01-01T00:00:00Z", "2026-01-01T01:15:00Z", "b", "2021-12-02",
-				"", "", q.Get("scid"), "", "", "", "https", "2026-06-06", "d", "", "", "", "", "", "", "", "", "",
+				"", "", q.Get("scid"), "", "", "", "https", "2026-12-06", "d", "", "", "", "", "", "", "", "", "",
 			}
 		}},
 	} {
