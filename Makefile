@@ -179,11 +179,11 @@ long-hive: spark-tools trino-tools tool-minio python-hive metastore-tools
 long-install: machine-tools
 long-maintenance: spark-tools trino-tools reader-tools tool-minio python-pyiceberg python-duckdb python-clickhouse python-parquet
 long-months: reader-tools tool-minio
-long-outages: machine-tools spark-tools tool-java25 tool-trino python-duckdb
+long-outages: machine-tools spark-tools tool-trino python-duckdb
 long-protocol: tool-s3server tool-haproxy jars-rck python-pyiceberg old-pyiceberg-tools python-schemathesis
 long-random: tool-minio
 long-settings: machine-tools tool-dex
-long-stores: machine-tools spark-tools tool-java25 tool-trino tool-haproxy tool-ceph tool-garage tool-seaweedfs tool-rclone python-duckdb
+long-stores: machine-tools spark-tools tool-trino tool-haproxy tool-ceph tool-garage tool-seaweedfs tool-rclone python-duckdb
 long-streams: spark-tools trino-tools tool-minio tool-haproxy python-duckdb flink-tools kafka-tools
 long-together: spark-tools python-duckdb
 long-trino: shell-tools spark-tools trino-tools tool-s3server tool-trino
@@ -241,18 +241,21 @@ python-%:
 jars-%:
 	@test/tools/maven.sh test/conformance/$*/pom.xml
 
-.PHONY: shell-tools machine-tools trino-tools spark-tools spark3-tools reader-tools old-pyiceberg-tools flink-tools kafka-tools metastore-tools
+.PHONY: shell-tools machine-tools trino-tools java17-tools spark-tools spark3-tools reader-tools old-pyiceberg-tools flink-tools kafka-tools metastore-tools
 shell-tools:
 	@for tool in curl jq openssl; do command -v $$tool || test/tools/apt.sh $$tool; done
 
 machine-tools: shell-tools tool-debian tool-nfpm tool-minio python-pyiceberg
 
-trino-tools: tool-java25 jars-trino
+trino-tools: jars-trino
 
-spark-tools: jars-spark
+java17-tools:
+	@test/tools/java.sh 17
+
+spark-tools: jars-spark java17-tools
 	@test/tools/python.sh test/conformance/spark/requirements.txt test/conformance/pyiceberg/requirements.txt
 
-spark3-tools:
+spark3-tools: java17-tools
 	@test/tools/python.sh test/conformance/spark/spark3.txt
 
 reader-tools:
@@ -264,7 +267,7 @@ old-pyiceberg-tools:
 flink-tools kafka-tools: %-tools: jars-%
 	@test/tools/maven.sh test/conformance/$*/iceberg.xml
 
-metastore-tools: tool-postgres
+metastore-tools: tool-postgres java17-tools
 	@for name in hive3 hive4 postgres; do test/tools/maven.sh test/hiveserver/$$name.xml; done
 
 .PHONY: chaos

@@ -26,7 +26,7 @@ func (d *draft) withBundle(jars ...string) []string {
 // noteJars adds a note that lists the jars that the user must install. It appends Hadoop's client jars, because Iceberg does not
 // start without them.
 func (d *draft) noteJars(text string, jars []string) {
-	d.out.Jars = append(jars, "org.apache.hadoop:hadoop-client-api:3.4.1", "org.apache.hadoop:hadoop-client-runtime:3.4.1")
+	d.out.Jars = append(jars, "org.apache.hadoop:hadoop-client-api:3.5.0", "org.apache.hadoop:hadoop-client-runtime:3.5.0")
 	d.noteLines(text, d.out.Jars...)
 	d.lastNoteIs(StepInstall)
 }

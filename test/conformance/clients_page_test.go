@@ -53,7 +53,7 @@ func TestClientsPage(t *testing.T) {
 		long.Only(t)
 		python := newSparkTools(t).python
 		user.followNotes(t, "spark")
-		user.with("PYSPARK_PYTHON="+python, "SPARK_LOCAL_IP=127.0.0.1", "SPARK_LOCAL_DIRS="+user.folder,
+		user.with(javaHome(oldJava(t)), "PYSPARK_PYTHON="+python, "SPARK_LOCAL_IP=127.0.0.1", "SPARK_LOCAL_DIRS="+user.folder,
 			"SPARK_SUBMIT_OPTS=-Dspark.ui.enabled=false -Dspark.jars.ivy="+t.TempDir()+" "+strings.Join(javaFlags(), " "),
 		).paste(t, "## Spark", python)
 	})

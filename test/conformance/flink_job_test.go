@@ -37,7 +37,6 @@ func startFlink(t *testing.T, c *cluster.Cluster, catalogs ...string) *flink {
 	t.Helper()
 	classes := t.TempDir()
 	classPath := []string{classes, tool(t, "maven.sh", "flink/pom.xml") + "/*", printedJars(t, "Flink", "flink/iceberg.xml") + "/*"}
-	// Call the compiler's main class, because Debian's Java runtime has the compiler module but no javac command.
 	if printed, err := javaCommand(t, classPath, "com.sun.tools.javac.Main", "-proc:none", "-d", classes, "flink/Flink.java").CombinedOutput(); err != nil {
 		t.Fatalf("compiling flink/Flink.java: %v\n%s", err, printed)
 	}

@@ -51,6 +51,7 @@ func hiveJars(t *testing.T, version string) string {
 
 func newHiveSite(t *testing.T, o hiveserver.Options, nodes int) *hiveSite {
 	t.Helper()
+	o.Java = oldJava(t)
 	s := &hiveSite{metastore: hiveserver.Start(t, o), store: minioserver.Start(t, "lake")}
 	s.cluster = cluster.Start(t, cluster.Options{
 		Nodes: nodes, Warehouse: "s3://lake/warehouse",

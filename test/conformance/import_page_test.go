@@ -78,7 +78,7 @@ func (r *reader) wantRows(table string) {
 // TestImportPage follows docs/import.md with a real metastore.
 func TestImportPage(t *testing.T) {
 	t.Parallel()
-	metastore := hiveserver.Start(t, hiveserver.Options{Jars: hiveJars(t, "2"), JavaFlags: javaFlags()})
+	metastore := hiveserver.Start(t, hiveserver.Options{Java: oldJava(t), Jars: hiveJars(t, "2"), JavaFlags: javaFlags()})
 	store := minioserver.Start(t, "lake")
 	c := cluster.Start(t, cluster.Options{
 		Nodes: 1, Warehouse: "s3://lake/warehouse",

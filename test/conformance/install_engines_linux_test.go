@@ -59,6 +59,9 @@ func (s *installation) startWriter(engine, python, settings string) appender {
 	cmd := s.command(`unset SSL_CERT_FILE FLOEBERG_KEY REQUESTS_CA_BUNDLE; exec "$@"`,
 		python, here+"/install/writer.py", engine, settings)
 	cmd.Env = append(cmd.Env, "PYTHONPATH="+here+"/duckdb:"+here+"/steps", "SPARK_CONF_DIR="+s.at("spark"), "SPARK_LOCAL_IP=127.0.0.1")
+	if engine == "spark" {
+		cmd.Env = append(cmd.Env, javaHome(oldJava(s.t)))
+	}
 	return pythonAppender{startCoprocess(s.t, engine, cmd)}
 }
 
@@ -128,7 +131,7 @@ func (s *installation) startOwnTrino() trinoClient {
 func (s *installation) runTrino(snippet engines.Snippet, key string) trinoClient {
 	s.t.Helper()
 	const port = 8080
-	java, home := tool(s.t, "java25.sh"), tool(s.t, "trino.sh")
+	java, home := tool(s.t, "java.sh"), tool(s.t, "trino.sh")
 	s.write("trino/config.properties", trinoServerConfig(port, home))
 	args := javaFlags("-Xmx2g", "-Dconfig=config.properties", "-Djdk.attach.allowAttachSelf=true")
 	for _, note := range snippet.Notes {

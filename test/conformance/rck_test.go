@@ -136,7 +136,7 @@ type kitOutcome struct {
 func (k kit) run(t *testing.T, url string, want kitOutcome) {
 	t.Helper()
 	reports := t.TempDir()
-	java := exec.Command("java", javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+k.temp,
+	java := exec.Command(tool(t, "java.sh"), javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+k.temp,
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
 		// The following system properties configure the kit and its catalog client.
 		"-Drck.local=false",

@@ -34,7 +34,7 @@ func startReference(t *testing.T) *reference {
 	}
 	r := &reference{URL: fmt.Sprintf("http://127.0.0.1:%d", number), Warehouse: "file://" + t.TempDir()}
 	var printed output.Buffer
-	server := exec.Command("java", javaFlags("-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+	server := exec.Command(tool(t, "java.sh"), javaFlags("-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
 		"-cp", jars+"/*", "org.apache.iceberg.rest.RESTCatalogServer")...)
 	server.Env = append(os.Environ(),
 		"CATALOG_REST_PORT="+strconv.Itoa(number),

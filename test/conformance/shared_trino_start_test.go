@@ -172,7 +172,7 @@ func (s *trinoSite) putPolicies(text string) {
 // startTrino runs Trino's distribution with the configuration files in s.folder.
 func (s *trinoSite) startTrino(flags ...string) trinoClient {
 	s.t.Helper()
-	java, home := tool(s.t, "java25.sh"), tool(s.t, "trino.sh")
+	java, home := tool(s.t, "java.sh"), tool(s.t, "trino.sh")
 	// The connector trusts only the CAs in Java's trust store.
 	s.shell("[ -e trusted ] || " + filepath.Join(filepath.Dir(java), "keytool") + " -importcert -noprompt -file https-ca/ca.crt -keystore trusted -storepass changeit")
 	service := process.Serve(s.t, "Trino", func(port int) *exec.Cmd {

@@ -42,7 +42,7 @@ func TestSpark3(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			options := onMinIO(t, 1, "--s3-encryption", "aws:kms", "--s3-kms-key-id", "lake")
 			user := newShell(t, cluster.Start(t, options).Nodes[0].URL)
-			printed := user.with("ICEBERG="+c.iceberg, "PATH="+filepath.Dir(python)+":"+os.Getenv("PATH"),
+			printed := user.with(javaHome(oldJava(t)), "ICEBERG="+c.iceberg, "PATH="+filepath.Dir(python)+":"+os.Getenv("PATH"),
 				"PYSPARK_PYTHON="+python, "SPARK_LOCAL_IP=127.0.0.1", "SPARK_LOCAL_DIRS="+user.folder, "AWS_EC2_METADATA_DISABLED=true",
 				"SPARK_SUBMIT_OPTS=-Dspark.ui.enabled=false -Dspark.sql.shuffle.partitions=2 -Dspark.jars.ivy="+t.TempDir()+" "+strings.Join(javaFlags(), " "),
 			).run(t, spark3Job)

@@ -50,12 +50,16 @@ func TestMain(m *testing.M) {
 // sparkTools has the paths that are needed to run Spark.
 type sparkTools struct {
 	// python is an interpreter that has PySpark and PyIceberg. jars is a directory that contains Iceberg's runtime.
-	python, jars string
+	python, jars, java string
 }
 
 func newSparkTools(t *testing.T) sparkTools {
 	t.Helper()
-	return sparkTools{python: tool(t, "python.sh", "spark/requirements.txt", "pyiceberg/requirements.txt"), jars: tool(t, "maven.sh", "spark/pom.xml")}
+	return sparkTools{
+		python: tool(t, "python.sh", "spark/requirements.txt", "pyiceberg/requirements.txt"),
+		jars:   tool(t, "maven.sh", "spark/pom.xml"),
+		java:   oldJava(t),
+	}
 }
 
 // session starts the shared Spark JVM if necessary. It returns the arguments that spark/session.py needs to open a
@@ -109,15 +113,17 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 		// The JVM starts with its maximum heap, because a full garbage collection could delay the renewal of a token. It also gets
 		// four threads for renewals. By default all sessions share one thread, and a session whose renewal is refused would block
 		// that thread with retries for 3 s.
-		"spark.driver.extraJavaOptions": strings.Join(javaFlags("-Xms2g", "-XX:MetaspaceSize=1g", "-Diceberg.rest.auth.refresh.num-threads=4"), " "),
-		"spark.driver.memory":           "2g",
-		"spark.driver.host":             "127.0.0.1",
-		"spark.driver.bindAddress":      "127.0.0.1",
-		"spark.sql.warehouse.dir":       filepath.Join(folder, "warehouse"),
-		"spark.local.dir":               filepath.Join(folder, "local"),
-		"spark.sql.session.timeZone":    "UTC",
-		"spark.ui.enabled":              "false",
-		"spark.ui.showConsoleProgress":  "false",
+		// Hadoop runs chmod for each local file. With VFORK, Java starts chmod without a helper process.
+		"spark.driver.extraJavaOptions": strings.Join(javaFlags("-Xms2g", "-XX:MetaspaceSize=1g", "-Diceberg.rest.auth.refresh.num-threads=4",
+			"-Djdk.lang.Process.launchMechanism=VFORK"), " "),
+		"spark.driver.memory":          "2g",
+		"spark.driver.host":            "127.0.0.1",
+		"spark.driver.bindAddress":     "127.0.0.1",
+		"spark.sql.warehouse.dir":      filepath.Join(folder, "warehouse"),
+		"spark.local.dir":              filepath.Join(folder, "local"),
+		"spark.sql.session.timeZone":   "UTC",
+		"spark.ui.enabled":             "false",
+		"spark.ui.showConsoleProgress": "false",
 
 		// Provide enough threads for the eight writers of TestAppendsAtOnce to run concurrently, even while other jobs are running.
 		"spark.master":                 "local[16]",
@@ -149,7 +155,7 @@ func (s sparkTools) startServer() (err error) {
 		return err
 	}
 	cmd := exec.Command(s.python, "spark/server.py", file)
-	cmd.Stderr = &server.printed
+	cmd.Env, cmd.Stderr = append(os.Environ(), javaHome(s.java)), &server.printed
 	if server.input, err = cmd.StdinPipe(); err != nil {
 		return err
 	}

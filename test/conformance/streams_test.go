@@ -65,7 +65,7 @@ func javaCommand(t *testing.T, classPath []string, args ...string) *exec.Cmd {
 	t.Helper()
 	flags := javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+t.TempDir(), "-Daws.disableEc2Metadata=true",
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", strings.Join(classPath, ":"))
-	return exec.Command("java", append(flags, args...)...)
+	return exec.Command(tool(t, "java.sh"), append(flags, args...)...)
 }
 
 // printedJars returns the directory with the jars that a Maven POM file lists. It checks that floeberg connect lists the same jars for the

@@ -5,6 +5,7 @@ package conformance_test
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +26,17 @@ func tool(t testing.TB, script string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// oldJava returns the path of Java 17, for Spark and Hive. Their own Hadoop calls Subject.getSubject, which fails on Java 25.
+func oldJava(t testing.TB) string {
+	t.Helper()
+	return tool(t, "java.sh", "17")
+}
+
+// javaHome returns the environment variable that makes Spark use this java.
+func javaHome(java string) string {
+	return "JAVA_HOME=" + filepath.Dir(filepath.Dir(java))
+}
+
 // javaFlags returns JVM flags, followed by the given arguments. The flags suit a JVM that runs for a few minutes at most and shares two
 // processors with other processes.
 func javaFlags(more ...string) []string {
@@ -35,8 +47,6 @@ func javaFlags(more ...string) []string {
 		"-XX:+UseSerialGC",
 		// Skip bytecode verification: the classes come from released jars.
 		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-		// Hadoop runs chmod for each local file. This flag makes Java start chmod without a helper process.
-		"-Djdk.lang.Process.launchMechanism=VFORK",
 	}, more...)
 }
 

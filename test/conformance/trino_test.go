@@ -21,7 +21,7 @@ type trinoTools struct{ java, jars string }
 
 func newTrinoTools(t *testing.T) trinoTools {
 	t.Helper()
-	return trinoTools{java: tool(t, "java25.sh"), jars: tool(t, "maven.sh", "trino/pom.xml")}
+	return trinoTools{java: tool(t, "java.sh"), jars: tool(t, "maven.sh", "trino/pom.xml")}
 }
 
 // start runs Trino and returns its URL. catalogs maps each catalog's name to its properties. Trino refuses to start if

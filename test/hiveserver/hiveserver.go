@@ -30,6 +30,8 @@ type Options struct {
 	// Jars is the directory with the metastore's jars. The files hive3.xml and hive4.xml list the jars for Hive 3 and Hive 4. For Hive 2, use
 	// PySpark's jars.
 	Jars string
+	// Java is the path of java. These versions of Hive can't run on Java 25.
+	Java string
 	// JavaFlags are more flags for the JVM.
 	JavaFlags []string
 	// WithoutLocks creates the metastore's database without the tables for Hive's locks.
@@ -63,11 +65,10 @@ func Start(t testing.TB, o Options) *Server {
 		o.JavaFlags = append(slices.Clone(o.JavaFlags), "-Dpostgres="+o.Postgres.start(t))
 	}
 	java := func(args ...string) *exec.Cmd {
-		cmd := exec.Command("java", slices.Concat(o.JavaFlags, classPath, args)...)
+		cmd := exec.Command(o.Java, slices.Concat(o.JavaFlags, classPath, args)...)
 		cmd.Dir = folder
 		return cmd
 	}
-	// Debian's Java runtime has the compiler's module, but no javac.
 	if printed, err := java("com.sun.tools.javac.Main", "-proc:none", "Metastore.java").CombinedOutput(); err != nil {
 		t.Fatalf("compiling Metastore.java: %v\n%s", err, printed)
 	}

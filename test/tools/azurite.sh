@@ -14,7 +14,7 @@ program=$folder/node_modules/azurite/dist/src/blob/main.js
 if [ ! -f "$program" ]; then
 	for needed in node npm; do
 		if ! command -v "$needed" >/dev/null; then
-			echo "azurite.sh: $needed is missing; install Node.js 18 or later (Debian: apt-get install nodejs npm)" >&2
+			echo "azurite.sh: $needed is missing; install Node.js 26 or later" >&2
 			exit 1
 		fi
 	done
@@ -27,7 +27,7 @@ if [ ! -f "$program" ]; then
 	trap 'exit 1' HUP INT TERM
 	cp "$lock" "$here/../servers/azurite/package.json" "$build/"
 	# The packages work without their install scripts.
-	(cd "$build" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --no-update-notifier >&2)
+	(cd "$build" && npm ci --engine-strict --omit=dev --ignore-scripts --no-audit --no-fund --no-update-notifier >&2)
 	rm -rf "$folder"
 	mv "$build" "$folder"
 fi

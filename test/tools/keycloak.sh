@@ -15,7 +15,7 @@ if [ ! -e "$folder/complete" ]; then
 	tar -xzf "$download"/*.tar.gz -C "$folder" --strip-components 1
 	rm -rf "$download"
 	# Otherwise the first start does this, and changes the directory.
-	JAVA=$("$here/java25.sh") "$folder/bin/kc.sh" build --db dev-mem >&2
+	JAVA=$("$here/java.sh") "$folder/bin/kc.sh" build --db dev-mem >&2
 	touch "$folder/complete"
 fi
 echo "$folder"

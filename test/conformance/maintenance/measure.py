@@ -5,7 +5,7 @@ usage: measure.py PROGRAM PID TABLE COLUMN JARS
 FLOEBERG_ADDR and FLOEBERG_KEY lead to a cluster whose processes all descend from PID, as those of "floeberg dev" do. JARS is
 the folder that test/tools/maven.sh prints for test/conformance/spark/pom.xml; "-" leaves Spark out. After each turn the table
 is rolled back. The table has no sort order for three turns, and is then sorted by COLUMN for two. The last turn measures the
-commits to another table before and during a compaction.
+commits to another table before and during a compaction. Spark needs the JAVA_HOME of Java 17 or 21.
 """
 
 import http.client

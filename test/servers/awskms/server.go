@@ -3,6 +3,7 @@
 package awskms
 
 import (
+	"cmp"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/hex"
@@ -10,8 +11,11 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
@@ -47,10 +51,15 @@ func Start(t testing.TB) *Server {
 // of Python.
 func sum(t testing.TB) string {
 	t.Helper()
-	python := os.Getenv("PYTHON")
-	if python == "" {
-		python = "python3"
+	root, err := cluster.ModuleRoot()
+	if err != nil {
+		t.Fatal(err)
 	}
+	wanted, err := os.ReadFile(filepath.Join(root, ".python-version"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	python := cmp.Or(os.Getenv("PYTHON"), "python"+strings.TrimSpace(string(wanted)))
 	version, err := exec.Command(python, "-V").Output()
 	if err != nil {
 		t.Fatal("there is no " + python + ": " + err.Error())

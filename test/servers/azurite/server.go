@@ -38,7 +38,7 @@ func Start(t testing.TB, containers ...string) *Server {
 	t.Helper()
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Fatal("Azurite needs Node.js: there is no node in PATH (Debian: apt-get install nodejs npm)")
+		t.Fatal("Azurite needs Node.js 26: there is no node in PATH")
 	}
 	binary := process.Tool(t, "azurite.sh", "azurite-"+lockSum(), "node_modules", "azurite", "dist", "src", "blob", "main.js")
 	folder := t.TempDir()

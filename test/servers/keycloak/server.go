@@ -30,7 +30,7 @@ type Server struct {
 // Start runs Keycloak until the test ends. It has only the realm master.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	launcher, java := filepath.Join(tool(t, "keycloak.sh"), "bin", "kc.sh"), tool(t, "java25.sh")
+	launcher, java := filepath.Join(tool(t, "keycloak.sh"), "bin", "kc.sh"), tool(t, "java.sh")
 	s := &Server{}
 	s.Service = process.Serve(t, "Keycloak", func(port int) *exec.Cmd {
 		s.URL = fmt.Sprintf("http://127.0.0.1:%d", port)

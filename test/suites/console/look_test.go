@@ -22,7 +22,7 @@ var (
 )
 
 // axeVersion is also in axe/package.json.
-const axeVersion = "4.10.3"
+const axeVersion = "4.14.2"
 
 // runAxe is a script that returns the accessibility violations that axe-core finds, and the element ids that are not unique.
 const runAxe = `const twice = [...document.querySelectorAll('[id]')].filter((e) => document.getElementById(e.id) !== e).map((e) => 'the id ' + e.id + ' is not unique');
