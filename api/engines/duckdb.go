@@ -47,8 +47,8 @@ func duckdb(d *draft) {
 	if d.way == management.DelegateCredentials {
 		// If a table was changed after the transaction began, DuckDB 1.5 reads an older metadata file. At that point DuckDB has not yet
 		// applied the table's vended credentials, so it sends the read to its default endpoint, AWS. With this setting, DuckDB finds the
-		// older snapshot in the catalog's response instead.
-		d.line("SET GLOBAL iceberg_use_metadata_log = false;")
+		// older snapshot in the catalog's response instead. DuckDB 2 needs no such help, and without the log it would see the later commit.
+		d.line("SET GLOBAL iceberg_use_metadata_log = (version() NOT LIKE 'v1.%%');")
 	}
 	// A notebook may run these lines again. Detach first, because ATTACH OR REPLACE would keep the old API key.
 	d.line("DETACH DATABASE IF EXISTS floeberg;")
