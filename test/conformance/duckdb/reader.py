@@ -18,7 +18,7 @@ with tempfile.TemporaryDirectory() as folder:
     for line in sys.stdin:
         try:
             print(json.dumps([row[0] for row in con.execute(json.loads(line)).fetchall()]), flush=True)
-        except (duckdb.FatalException, duckdb.InternalException):
+        except duckdb.FatalException, duckdb.InternalException:
             raise  # The database can't be used any more.
         except duckdb.Error as e:
             print(json.dumps(str(e)), flush=True)

@@ -35,7 +35,7 @@ _DEFAULTS = {
 }
 
 
-def tables_with_absent_columns(lake: "Lake", pattern: str) -> Iterator[tuple[str, list[str]]]:
+def tables_with_absent_columns(lake: Lake, pattern: str) -> Iterator[tuple[str, list[str]]]:
     """Yields the name and the filters of some tables for each type that matches."""
     for kind, about in KINDS.items():
         if not re.fullmatch(pattern, kind):
@@ -48,7 +48,7 @@ def tables_with_absent_columns(lake: "Lake", pattern: str) -> Iterator[tuple[str
             yield f"{prefix}_{parent}".lower(), [] if parent == "l" else [f"{'s.' if parent else ''}x {operator} {value}" for operator in ("=", "!=")]
 
 
-def partitioned(lake: "Lake", name: str, kind: str) -> None:
+def partitioned(lake: Lake, name: str, kind: str) -> None:
     """Each of three partitions has a file of Spark, and four files without the column, as after an import from Hive."""
     table = lake.catalog.create_table(name, Schema(NestedField(1, "id", IntegerType()), NestedField(2, "x", ICEBERG_TYPES.get(kind, kind))))
     table.update_spec().add_identity("x").commit()
@@ -67,7 +67,7 @@ def partitioned(lake: "Lake", name: str, kind: str) -> None:
             )
 
 
-def with_default(lake: "Lake", name: str, kind: str, parent: str | None) -> None:
+def with_default(lake: Lake, name: str, kind: str, parent: str | None) -> None:
     """Adds the column x with a default: to the row, to a struct, or to the structs in a list."""
     sql = lake.spark.sql
     sql(f"CREATE TABLE floeberg.{name} (id int, s struct<a: int>, l array<struct<a: int>>) TBLPROPERTIES ('format-version' = '3')")

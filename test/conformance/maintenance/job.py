@@ -104,7 +104,7 @@ def needs_compaction(table: Table) -> bool:
     manifests = [m for m in table.current_snapshot().manifests(table.io) if m.content == 0]
     try:
         files = Counter((m.partition_spec_id, repr(e.data_file.partition)) for m in manifests for e in m.fetch_manifest_entry(table.io))
-    except (TypeError, ValueError):  # PyIceberg can't read each type of partition that Spark writes.
+    except TypeError, ValueError:  # PyIceberg can't read each type of partition that Spark writes.
         return data_files(table) >= 5
     return max(files.values(), default=0) >= 5
 

@@ -108,7 +108,7 @@ class PyIceberg:
         planned = table.scan(expression(table.schema(), scan.filter, scan.case_sensitive), case_sensitive=scan.case_sensitive)
         try:
             return {task.file.file_path: _position_deletes(file.file_path for file in task.delete_files) for task in planned.plan_files()}
-        except (OverflowError, TypeError):
+        except OverflowError, TypeError:
             return None
 
 

@@ -49,7 +49,7 @@ class Steps:
     def saw(self, step: str, result: object) -> None:
         self.results.append([step, self._canonical(result)])
 
-    def part(self, part: Callable[["Steps"], None]) -> None:
+    def part(self, part: Callable[[Steps], None]) -> None:
         """Runs a part of the job and records the error if it fails."""
         began = time.monotonic()
         try:

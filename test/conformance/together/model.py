@@ -39,17 +39,17 @@ class Table:
     tags: dict[str, Tag] = field(default_factory=dict)
     has_retention: bool = False
 
-    def with_rows(self, rows: list[Row]) -> "Table":
+    def with_rows(self, rows: list[Row]) -> Table:
         return replace(self, rows=self.rows | {row["id"]: row for row in rows})
 
-    def without_rows(self, ids: list[int]) -> "Table":
+    def without_rows(self, ids: list[int]) -> Table:
         return replace(self, rows={i: row for i, row in self.rows.items() if i not in ids})
 
-    def with_columns(self, sources: dict[str, str]) -> "Table":
+    def with_columns(self, sources: dict[str, str]) -> Table:
         """Returns the table with other columns. Each has the values of its source, or nulls."""
         return replace(self, columns=tuple(sources), rows={i: {new: row.get(old) for new, old in sources.items()} for i, row in self.rows.items()})
 
-    def same_rows(self, other: "Table | None") -> bool:
+    def same_rows(self, other: Table | None) -> bool:
         return other is not None and (self.uuid, self.columns, self.rows) == (other.uuid, other.columns, other.rows)
 
 
