@@ -15,7 +15,7 @@ func kafkaConnect(d *draft) {
 	if cloud := clouds[d.Store]; cloud != "" {
 		jars = append(jars, icebergJar(cloud))
 	}
-	d.noteJars("Put these jars from Maven Central into one directory below the plugin.path of Kafka 4.1. "+
+	d.noteJars("Put these jars from Maven Central into one directory below the plugin.path of Kafka 4.3. "+
 		"Add the dependencies of all but the bundle and Hadoop:", d.withBundle(jars...))
 	d.line(`# This sink copies JSON from a topic into a table. Change the next three lines.
 name=events
