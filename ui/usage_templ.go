@@ -467,7 +467,7 @@ func filteredHint(tables int) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 24, ", because a row filter hides them from you.</p>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 24, ", which a row filter or the source of a clone hides from you.</p>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -924,7 +924,7 @@ func usageRow(at place, e *management.UsageEntry, isTable bool) templ.Component 
 				return templ_7745c5c3_Err
 			}
 		case e.MeasuredAt == nil && e.Filtered == e.Tables:
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 57, "hidden by a row filter")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 57, "hidden from you")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -15,7 +15,7 @@ const (
 // HiddenText describes HiddenFiles or HiddenCounts for people.
 func HiddenText(hidden string) string {
 	if hidden == HiddenCounts {
-		return "a row filter hides the table's values, files, row counts and sizes from you"
+		return "a row filter, or the source of a clone, hides the table's values, files, row counts and sizes from you"
 	}
 	return "a mask hides the table's values and files from you"
 }

@@ -136,7 +136,7 @@ func checkOverlap(v *state.View, p *ledger.Plan, rec *state.Warehouse) error {
 			for _, ours := range rootsOf(rec) {
 				if overlap(theirs, ours) {
 					// The message does not name the other warehouse: the caller may not be allowed to see it.
-					return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: %s overlaps a location of another warehouse", ours)
+					return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: %s overlaps a location of another warehouse: choose another prefix or bucket", ours)
 				}
 			}
 		}

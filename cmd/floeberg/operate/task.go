@@ -38,9 +38,11 @@ func taskListCommand(connect cli.Connect) *cobra.Command {
 			return cli.Usagef("--status: expected waiting, running, done or cancelled, not %q", *status)
 		}
 		items := func(page *management.TaskList) []management.Task { return page.Tasks }
-		return cli.PrintPages(cmd, r, management.OpListTasks.With(query), items, []string{"ID", "KIND", "STATUS", "TABLE", "CREATED", "NODE", "DELETED", "LAST ERROR"}, func(t *management.Task) []string {
+		columns := []string{"ID", "KIND", "STATUS", "TABLE", "WAREHOUSE", "CREATED", "NODE", "DELETED", "LAST ERROR"}
+		return cli.PrintPages(cmd, r, management.OpListTasks.With(query), items, columns, func(t *management.Task) []string {
 			return []string{
-				t.ID, t.Kind, t.Status, cli.TaskSubject(t), cli.TimeText(t.CreatedAt), cli.OrDash(cli.OrEmpty(t.Node)), strconv.FormatUint(t.FilesDeleted, 10), cli.OrDash(cli.OrEmpty(t.LastError)),
+				t.ID, t.Kind, t.Status, cli.TaskSubject(t), cli.OrDash(t.Warehouse), cli.TimeText(t.CreatedAt), cli.OrDash(cli.OrEmpty(t.Node)),
+				strconv.FormatUint(t.FilesDeleted, 10), cli.OrDash(cli.OrEmpty(t.LastError)),
 			}
 		})
 	})

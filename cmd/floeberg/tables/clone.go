@@ -46,7 +46,7 @@ left out. Nothing changes until all sources and names have passed their checks.
 		if err := c.plan(cmd.Context(), r.Client, args); err != nil {
 			return fmt.Errorf("%w; nothing was changed", err)
 		}
-		if names := c.replacedOrdinary(); len(names) > 0 {
+		if names := c.names(func(t *plannedClone) bool { return t.taken && t.takenUUID == "" }); len(names) > 0 {
 			fmt.Fprintln(r.Err, cli.Printable(fmt.Sprintf("--replace drops tables in warehouse %s that are not clones: %s", *to, tableList(names))))
 			if err := confirm("Drop them, and delete their files after the warehouse's purge delay?"); err != nil {
 				return err
@@ -96,7 +96,7 @@ func (c *cloning) send(ctx context.Context, t *plannedClone, dryRun bool) error 
 	case client.MissingKind(err) == client.KindTable:
 		return fmt.Errorf("table %s was dropped, renamed or rebuilt after revision %s: %w", sourceName(&t.source), c.revision, err)
 	}
-	return fmt.Errorf("cloning %s: %w", sourceName(&t.source), err)
+	return fmt.Errorf("cloning %s from warehouse %s to %s: %w", sourceName(&t.source), t.source.Warehouse, c.to, err)
 }
 
 func sourceName(source *management.TableToClone) client.Name {
@@ -116,16 +116,8 @@ type cloneResult struct {
 
 func (c *cloning) result() *cloneResult {
 	none := []client.Name{} // not null in JSON
-	out := &cloneResult{c.to, c.revision, append(none, c.created...), none, none, append(none, c.views...)}
-	for _, t := range c.tables {
-		if t.dropped {
-			out.Dropped = append(out.Dropped, t.name)
-		}
-		if t.cloned {
-			out.Cloned = append(out.Cloned, t.name)
-		}
-	}
-	return out
+	dropped, cloned := c.names(func(t *plannedClone) bool { return t.dropped }), c.names(func(t *plannedClone) bool { return t.cloned })
+	return &cloneResult{c.to, c.revision, append(none, c.created...), dropped, cloned, append(none, c.views...)}
 }
 
 func (r *cloneResult) write(w io.Writer) error {

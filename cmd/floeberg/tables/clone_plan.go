@@ -46,13 +46,13 @@ func (c *cloning) plan(ctx context.Context, present *client.Client, args []strin
 	}
 	switch to, err := c.target.Warehouse(ctx); {
 	case client.IsNotFound(err):
-		return fmt.Errorf("there is no warehouse %s that you may use: ask an admin to create it, or to grant you write on it", c.to)
+		return fmt.Errorf("there is no warehouse %s that you may use: check --to, or ask an admin to create it and to grant you write on it", c.to)
 	case err != nil:
 		return err
 	case strings.Contains(to, "@"):
 		return cli.Usagef("--to: expected a warehouse without a point in time, not %q", c.to)
 	case to == from:
-		return fmt.Errorf("a clone can't be in its source's warehouse %s: choose another one for --to, or create one with floeberg warehouse create", from)
+		return fmt.Errorf("a clone can't be in its source's warehouse %s: --warehouse names the source's, and --to must name another one", from)
 	}
 	var all tree
 	for _, arg := range args {
@@ -82,16 +82,25 @@ func (c *cloning) plan(ctx context.Context, present *client.Client, args []strin
 	}
 	_, err = cli.ReadEach(ctx, c.tables, func(ctx context.Context, t *plannedClone) (struct{}, error) {
 		if t.taken {
-			switch found, err := effectiveProperties(ctx, c.target, t.name); {
+			switch found, err := client.Call(ctx, c.target, management.OpShowEffectiveProperties.Of(t.name)); {
 			case client.IsRateLimited(err):
 				return struct{}{}, err
-			case found.Clone != nil: // After any other error the table counts as no clone, so a damaged one can be replaced.
+			case client.IsNotFound(err): // dropped since it was listed
+				t.taken = false
+			case err == nil && found.Clone != nil: // After any other error the table counts as no clone, so a damaged one can be replaced.
 				t.takenUUID = found.Clone.UUID
 			}
 		}
 		return struct{}{}, c.send(ctx, t, true)
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	// This check comes last, so that a command with swapped warehouses gets no advice to replace production.
+	if taken := c.names(func(t *plannedClone) bool { return t.taken }); len(taken) > 0 && !c.replace {
+		return fmt.Errorf("warehouse %s already has %s: add --replace, or choose other names with --prefix", c.to, tableList(taken))
+	}
+	return nil
 }
 
 // pinRevision returns a client that reads the source's warehouse at its newest revision, and that warehouse's name. It keeps a point in
@@ -139,7 +148,7 @@ func (c *cloning) cloneName(source client.Name) client.Name {
 	return append(client.Name{c.prefix + source[0]}, source[1:]...)
 }
 
-// checkNames finds the missing namespaces and the taken names in the target. It refuses a taken name that may not be replaced.
+// checkNames finds the missing namespaces and the taken names in the target. It refuses the name of a view.
 func (c *cloning) checkNames(ctx context.Context, sourceNamespaces []client.Name) error {
 	namespaces := sortedOnce(sourceNamespaces)
 	listings, err := cli.ReadEach(ctx, namespaces, func(ctx context.Context, namespace client.Name) (*tree, error) {
@@ -164,30 +173,24 @@ func (c *cloning) checkNames(ctx context.Context, sourceNamespaces []client.Name
 		}
 	}
 	tables, views := sortedOnce(existing.tables), sortedOnce(existing.views)
-	var taken []client.Name
 	for _, t := range c.tables {
 		if _, isView := slices.BinarySearchFunc(views, t.name, slices.Compare); isView {
 			return fmt.Errorf("warehouse %s has a view %s: drop it, or choose other names with --prefix", c.to, t.name)
 		}
 		_, t.taken = slices.BinarySearchFunc(tables, t.name, slices.Compare)
-		if t.taken {
-			taken = append(taken, t.name)
-		}
-	}
-	if len(taken) > 0 && !c.replace {
-		return fmt.Errorf("warehouse %s already has %s: add --replace, or choose other names with --prefix", c.to, tableList(taken))
 	}
 	return nil
 }
 
-// replacedOrdinary returns the tables that --replace would drop although they are not clones.
-func (c *cloning) replacedOrdinary() (ordinary []client.Name) {
+// names returns the names of the planned clones that meet a condition.
+func (c *cloning) names(meets func(*plannedClone) bool) []client.Name {
+	names := []client.Name{} // not null in JSON
 	for _, t := range c.tables {
-		if t.taken && t.takenUUID == "" {
-			ordinary = append(ordinary, t.name)
+		if meets(t) {
+			names = append(names, t.name)
 		}
 	}
-	return ordinary
+	return names
 }
 
 // sortedOnce sorts names in place, so that parents come first, and removes duplicates.

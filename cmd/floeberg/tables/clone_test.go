@@ -117,23 +117,21 @@ func TestCloneRefusesBeforeAnyChange(t *testing.T) {
 	n.CreateTable(t, "a", "u")
 	n.RunAll(t, "clone a.t --to dev", "namespace create b", "grant read --warehouse default --to group:data", "grant write --warehouse dev --to group:data",
 		"mask create a.u --column id --for group:data --yes")
-	before := n.NewestPointInTime(t)
+	old := showInDev(t, n, "a.t").UUID
 	for line, want := range map[string]string{
 		"clone b a --to dev":                              "already has a.t: add --replace",
 		"clone b a.none --to dev":                         "no namespace or table a.none",
 		"clone a --to default --replace --yes":            "source's warehouse",
 		"clone a --to none":                               "no warehouse none",
 		"clone a --warehouse dev --to default --prefix x": "a clone itself",
+		"clone a --warehouse dev --to default":            "a clone itself", // not the advice to replace production
 	} {
 		n.Expect(t, clitest.ExitFailed, line, want, "nothing was changed")
 	}
 	for _, line := range []string{"clone a", "clone --to dev", "clone a --to dev@0s", "clone a --to dev --prefix x.", "clone a..b --to dev"} {
 		n.Expect(t, clitest.ExitUsage, line)
 	}
-	if after := n.NewestPointInTime(t); after != before {
-		t.Errorf("the revision was %s, and is %s", before, after)
-	}
-	old := showInDev(t, n, "a.t").UUID
+	n.Expect(t, clitest.ExitFailed, "namespace show xa")
 	n.WithNewKey(t, "ann", "data").Expect(t, clitest.ExitFailed, "clone b a --to dev --replace", "a.u", "a mask or filter")
 	wantInDev(t, n, "a a/t")
 	if showInDev(t, n, "a.t").UUID != old {
@@ -195,6 +193,29 @@ func TestCloneThatFailsHalfwaySaysHowToGoOn(t *testing.T) {
 	}).Expect(t, clitest.ExitFailed, "clone a --to dev", "may have expired", "a.empty", "1 of 2 tables", "--replace")
 	n.Expect(t, clitest.ExitDone, "clone a --to dev --replace")
 	wantInDev(t, n, "a a/empty a/t")
+}
+
+// Production has a table of the same name, so the admin must see whose purge it is.
+func TestTaskListNamesTheWarehouseOfAClone(t *testing.T) {
+	t.Parallel()
+	n := startWithDev(t)
+	n.RunAll(t, "clone a --to dev", "table drop a.t --purge --now --warehouse dev --yes")
+	n.Expect(t, clitest.ExitDone, "task list", "WAREHOUSE", " dev ")
+}
+
+func TestReplaceOfACloneThatIsDroppedMeanwhile(t *testing.T) {
+	t.Parallel()
+	n := startWithDev(t)
+	n.RunAll(t, "clone a --to dev")
+	var once sync.Once
+	url := n.StartProxy(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		if strings.Contains(r.URL.Path, "/dev/") && strings.Contains(r.URL.Path, "/tables/t") {
+			once.Do(func() { n.RunAll(t, "table drop a.t --purge --warehouse dev --yes") })
+		}
+		return false
+	})
+	(&clitest.Node{Key: n.Key, URL: url}).Expect(t, clitest.ExitDone, "clone a --to dev --replace")
+	wantInDev(t, n, "a a/t")
 }
 
 // TestClonesPage runs the commands in docs/clones.md, except those that need S3, Trino or dbt.

@@ -200,7 +200,7 @@ func statsCells(f *management.UsageFigures) []string {
 	case f.Tables == 0 && f.Files == 0:
 		return []string{"-", "-", "-", "-", "-", "no tables"}
 	case f.MeasuredAt == nil && f.Filtered == f.Tables:
-		return []string{"-", "-", "-", "-", "-", "hidden by a row filter"}
+		return []string{"-", "-", "-", "-", "-", "hidden from you"}
 	case f.MeasuredAt == nil:
 		return []string{"-", "-", "-", "-", "-", "never"}
 	}
@@ -249,7 +249,7 @@ func usageNotes(at usageScope, u *management.Usage) (notes []string) {
 		}
 	}
 	if u.Total.Filtered > 0 {
-		notes = append(notes, fmt.Sprintf("The sizes lack %d of %s, because a row filter hides them from you.", u.Total.Filtered,
+		notes = append(notes, fmt.Sprintf("The sizes lack %d of %s, which a row filter or the source of a clone hides from you.", u.Total.Filtered,
 			wording.Counted(u.Total.Tables, "table")))
 	}
 	switch {

@@ -27,7 +27,7 @@ func TestStorageChangesAndPeople(t *testing.T) {
 	b.open(c.Nodes[0].URL + "/ui/")
 
 	b.signIn(reader)
-	b.lookAtChangesAndStorage("reader", "added rows to sales.orders", "a row filter hides them")
+	b.lookAtChangesAndStorage("reader", "added rows to sales.orders", "which a row filter or the source of a clone hides")
 	if page := b.textOf("main"); strings.Contains(page, "MB") {
 		t.Errorf("a row filter does not hide a size:\n%s", page)
 	}
