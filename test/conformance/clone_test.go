@@ -3,12 +3,14 @@
 package conformance_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
@@ -60,7 +62,7 @@ func cloneWithEngines(t *testing.T) {
 	t.Run("purged_sources", s.outlastSources)
 }
 
-// outlastSources purges production. The clones must keep their rows, so their delete files must stay too.
+// outlastSources purges production. The clones must keep their rows, so their delete files must stay too, until the clones are purged.
 func (s *cloneSite) outlastSources(t *testing.T) {
 	spark := sparkSQL(startSparkWith(t, properties(t, s.connect(t, "Spark", "dev"))))
 	s.admin(t, "maintenance update --delete-delay 1s")
@@ -69,12 +71,22 @@ func (s *cloneSite) outlastSources(t *testing.T) {
 		s.admin(t, "table maintain raw."+source.name+" --only compact")
 		s.admin(t, "table drop raw."+source.name+" --purge --now --yes")
 	}
-	await.True(t, "the purges to delete production's manifests", func() bool {
-		return !slices.ContainsFunc(s.bucket.list(t, "warehouse/raw/"), func(object string) bool { return strings.Contains(object, ".avro") })
+	await.True(t, "the purge of each source", func() bool {
+		var done []management.Task
+		if err := json.Unmarshal([]byte(s.admin(t, "task list --status done --output json")), &done); err != nil {
+			t.Fatal(err)
+		}
+		return !slices.ContainsFunc(cloneSources, func(source cloneSource) bool {
+			return !slices.ContainsFunc(done, func(task management.Task) bool {
+				return task.Kind == "purge" && task.Warehouse == "default" && task.Name == source.name
+			})
+		})
 	})
 	for _, source := range cloneSources {
 		expectRows(t, source.name, spark.must(t, readStep.sql, "floeberg.last_raw."+source.name), productionRows().texts())
 	}
+	s.developer(t, "namespace drop last_raw --recursive --purge --yes --warehouse dev")
+	await.True(t, "the sources' files to go after their clones", func() bool { return len(s.bucket.list(t, "warehouse/raw/")) == 0 })
 }
 
 // cloneStep is a statement in which ~ stands for the table, and its effect on the model.
