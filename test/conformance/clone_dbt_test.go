@@ -39,7 +39,7 @@ func cloneWithDbt(t *testing.T) {
 		floeberg grant write --warehouse dev --to group:analysts`)
 	key := string(regexp.MustCompile(`fb_\S{16,}`).Find(s.shell("floeberg key create ann --group analysts")))
 	recipe := manual.Blocks(t, "clones.md", "## Test dbt models through a shared Trino")
-	s.addDevCatalog(recipe[0].Text, store)
+	s.followDevRecipe(recipe[0].Text, store)
 	c := s.startTrino(javaFlags()...)
 
 	page := dbtManual(t)
@@ -108,8 +108,8 @@ func cloneWithDbt(t *testing.T) {
 	c.want("ann", "SELECT * FROM lake.sales.signups", production)
 }
 
-// addDevCatalog writes Trino's files again, with a catalog for the warehouse "dev".
-func (s *trinoSite) addDevCatalog(command, store string) {
+// followDevRecipe writes Trino's files again, with a catalog for the warehouse "dev".
+func (s *trinoSite) followDevRecipe(command, store string) {
 	s.t.Helper()
 	var steps []setup.Step
 	command = strings.Replace(strings.TrimSpace(command), "https://catalog.example.com", "$FLOEBERG_ADDR", 1)
