@@ -106,7 +106,8 @@ func (r *request) subject(levels int) (s *subject, err error) {
 	}
 	switch r.kind() {
 	case client.KindTable:
-		if s.table, err = r.loadTable(s.place); err == nil {
+		s.table, err = r.loadTable(s.place)
+		if err == nil {
 			s.uuid, s.labels, s.schemaID, s.properties = s.table.UUID, s.table.Labels, s.table.SchemaID, s.table.Properties
 		}
 	case client.KindView:

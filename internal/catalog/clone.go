@@ -116,7 +116,8 @@ func (cl *cloning) attempt(ctx context.Context, p *plan) (*Table, error) {
 		if _, err := p.check(ctx, d); err != nil {
 			return nil, err
 		}
-		if manifests.target, err = p.core.files.Store(ctx, p.wh.Name); err != nil {
+		manifests.target, err = p.core.files.Store(ctx, p.wh.Name)
+		if err != nil {
 			return nil, err
 		}
 		cl.manifests = manifests

@@ -155,7 +155,8 @@ func (m *manifestCopy) checkEntries(l *manifest.Listed, body []byte) error {
 		if err != nil {
 			return m.refuseFile(l.Path, err)
 		}
-		if entries++; entry.Removed {
+		entries++
+		if entry.Removed {
 			continue
 		}
 		if _, err := m.confine(entry.Path); err != nil {

@@ -54,7 +54,8 @@ func (p *plan) requireCloneSource(ctx context.Context, req CloneTable) (*cloneSo
 	if err != nil {
 		return nil, err
 	}
-	if source.store, err = p.core.files.Store(ctx, from.wh.Name); err != nil {
+	source.store, err = p.core.files.Store(ctx, from.wh.Name)
+	if err != nil {
 		return nil, err
 	}
 	if err := p.requireSameStore(ctx, source); err != nil {

@@ -148,7 +148,8 @@ func (g *purging) readState() error {
 	if g.paused = hold != nil && g.work.Implied && g.attempt.Task.Scheduled; err != nil {
 		return err
 	}
-	if g.keptOrphans, err = readKept(v, g.work.TableId); err != nil {
+	g.keptOrphans, err = readKept(v, g.work.TableId)
+	if err != nil {
 		return err
 	}
 	g.expired, err = v.ExpiredFiles(g.work.TableId)

@@ -277,7 +277,8 @@ func (s *cloneSite) runDuckDB(t *testing.T) {
 					expect("after an insert")
 					for _, sql := range []string{"DELETE FROM ~ WHERE id IN (3, 102)", "UPDATE ~ SET name = 'refused' WHERE id = 4"} {
 						_, err := write(strings.ReplaceAll(sql, "~", table))
-						if t.Logf("%s: %.400v", sql, err); err == nil {
+						t.Logf("%s: %.400v", sql, err)
+						if err == nil {
 							t.Errorf("%s has succeeded", sql)
 						}
 						expect("after " + sql)

@@ -34,7 +34,8 @@ func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call, _ rout
 		return nil, err
 	}
 	out := management.EffectiveProperties{Erasure: erasureOf(erasure), Retention: retentionOf(ctx, c, retention)}
-	if out.Clone, err = a.describeClone(ctx, c); err != nil {
+	out.Clone, err = a.describeClone(ctx, c)
+	if err != nil {
 		return nil, err
 	}
 	if withStatus {

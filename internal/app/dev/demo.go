@@ -16,10 +16,13 @@ func (c *cluster) awaitDemo(ctx context.Context, signals <-chan os.Signal) (stop
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c.out.printf("Writing the demo's tables …")
-	done := make(chan error, 1)
-	go func() { done <- c.loadDemo(ctx) }()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		err = c.loadDemo(ctx)
+	}()
 	select {
-	case err := <-done:
+	case <-done:
 		return false, err
 	case <-signals:
 		cancel()

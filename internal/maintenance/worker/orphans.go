@@ -55,7 +55,8 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	if err != nil {
 		return err
 	}
-	if s.unused, err = w.addRecorded(ctx, t, s.unused); err != nil {
+	s.unused, err = w.addRecorded(ctx, t, s.unused)
+	if err != nil {
 		return err
 	}
 	// Reload the table, because the listing may include files of later commits.

@@ -115,7 +115,8 @@ func (b *browser) listen(event any) {
 			text = fmt.Sprint("console: ", e.Args)
 		}
 	case *log.EventEntryAdded:
-		if e.Entry.Level == log.EntryLevelError || e.Entry.Level == log.EntryLevelWarning && slices.Contains(forbiddenWarnings, e.Entry.Source) {
+		isForbiddenWarning := e.Entry.Level == log.EntryLevelWarning && slices.Contains(forbiddenWarnings, e.Entry.Source)
+		if e.Entry.Level == log.EntryLevelError || isForbiddenWarning {
 			text = fmt.Sprintf("%s: %s %s", e.Entry.Source, e.Entry.Text, e.Entry.URL)
 		}
 	}
