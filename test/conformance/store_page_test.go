@@ -19,7 +19,7 @@ import (
 
 const storePage = "second-site.md"
 
-// twoStores simulates a user who follows docs/second-site.md. The cluster has the warehouses default and team in MinIO,
+// twoStores simulates a user who follows docs/second-site.md or docs/move-tables.md. The cluster has the warehouses default and team in MinIO,
 // and SeaweedFS is empty.
 type twoStores struct {
 	*reader
@@ -82,9 +82,9 @@ def want(name, rows, catalog=lake.catalog):
 `+statements)
 }
 
-func (s *twoStores) blocks(heading string, want int) []manual.Block {
+func (s *twoStores) blocks(page, heading string, want int) []manual.Block {
 	s.t.Helper()
-	blocks := manual.Blocks(s.t, storePage, heading)
+	blocks := manual.Blocks(s.t, page, heading)
 	if len(blocks) != want {
 		s.t.Fatalf("%q has %d blocks, but the test follows %d", heading, len(blocks), want)
 	}
@@ -105,7 +105,7 @@ func (s *twoStores) follow(blocks ...manual.Block) {
 
 func (s *twoStores) switchCatalog() {
 	s.t.Helper()
-	blocks := s.blocks("## Switch the catalog", 2)
+	blocks := s.blocks(storePage, "## Switch the catalog", 2)
 	blocks[0].Text = strings.Replace(blocks[0].Text, "NEW-ID", s.next.AccessKey, 1)
 	s.paste(0, `echo "$1" > new-secret.txt`, s.next.SecretKey)
 	s.follow(blocks...)
@@ -132,7 +132,7 @@ func (s *twoStores) awaitReport(metric string, value int, text string) {
 func TestMoveToAnotherStore(t *testing.T) {
 	t.Parallel()
 	s := newTwoStores(t)
-	steps := s.blocks("## Move to another store", 5)
+	steps := s.blocks("move-tables.md", "## Move to another store", 5)
 	s.follow(steps[0])
 	s.python(`append("orders", 3)`)
 	s.follow(steps[1])
@@ -158,7 +158,7 @@ func TestFallBackToACopyOfTheBucket(t *testing.T) {
 	t.Parallel()
 	s := newTwoStores(t)
 	s.python(`append("compacted", 1); append("compacted", 2); append("compacted", 3); append("compacted", 4); append("compacted", 5)`)
-	s.follow(s.blocks("## Copy the bucket every night", 1)...)
+	s.follow(s.blocks(storePage, "## Copy the bucket every night", 1)...)
 	s.python(`append("orders", 3); append("orders", 4); append("young", 1); append("theirs", 8, team.catalog)`)
 	if printed := s.paste(0, `floeberg table update sales.idle --property owner=me
 		floeberg table update sales.compacted --property history.expire.max-snapshot-age-ms=0 --property history.expire.min-snapshots-to-keep=1
@@ -168,7 +168,7 @@ func TestFallBackToACopyOfTheBucket(t *testing.T) {
 	s.old.Stop()
 	s.awaitReport("floeberg_warehouse_stores_failing", 2, "can't use the store of warehouse default")
 
-	steps := s.blocks("## Fall back to last night's copy", 4)
+	steps := s.blocks(storePage, "## Fall back to last night's copy", 4)
 	s.follow(steps[0])
 	s.switchCatalog()
 	s.awaitReport("floeberg_warehouse_stores_failing", 0, "can't use the store")

@@ -26,9 +26,6 @@ import (
 
 const ssoHeading, retentionHeading = "## Set up SSO with OIDC", "## Keep 400 days of rows"
 
-// moveHeading is a section of docs/storage.md that no test runs, because it needs Spark and MinIO's client.
-const moveHeading = "## Move tables to another bucket"
-
 // pastedPage is a page of the manual, with the inputs that its reader would supply.
 type pastedPage struct {
 	name string
@@ -173,7 +170,7 @@ func TestFoldersPage(t *testing.T) {
 	}
 	post("/tables/orders", fmt.Sprintf(`{"requirements": [], "updates": [{"action": "set-location", "location": %q}]}`, warehouse+"/sales/orders-v2"))
 	pastedPage{
-		name: "storage.md", exceptHeading: moveHeading,
+		name:   "storage.md",
 		except: []string{"floeberg warehouse ", "mc admin "},
 		words:  []string{"s3://lake/wh", warehouse},
 	}.paste(t, nodes.Nodes[0].URL)
@@ -202,7 +199,7 @@ func TestStoragePage(t *testing.T) {
 		Args:      []string{"--warehouse-locations", "s3://lake", "--secret-key", "file://" + secretKey(t)},
 	}).URL
 	pastedPage{
-		name: "storage.md", exceptHeading: moveHeading,
+		name:   "storage.md",
 		except: []string{"table folders", "mc admin "},
 		setup:  fmt.Sprintf(`echo '{"access_key_id": %q, "secret_access_key": %q}' | tee key.json > new-key.json`, store.AccessKey, store.SecretKey),
 		words:  []string{"https://minio.example.com", store.Endpoint, "https://s3.example.com/", store.Endpoint, "us-east-1", store.Region},
