@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestReadme follows the README, starting at "make run". It runs the script that `floeberg dev` prints, reads the demo's tables, and stops
+// TestReadme follows the README, starting at "make run". It runs the script that `floeberg dev` names, reads the demo's tables, and stops
 // `floeberg dev` with Ctrl-C.
 func TestReadme(t *testing.T) {
 	t.Parallel()
@@ -49,19 +49,19 @@ func TestReadme(t *testing.T) {
 			t.Log(out.String())
 		}
 	})
-	code := regexp.MustCompile(`(?ms)^import pyarrow.*?^print\(.*?$`)
+	script := regexp.MustCompile(`(?m)^PyIceberg:  python (\S+)$`)
 	pids := regexp.MustCompile(`kill -9 (\d+)`)
-	var snippet string
-	await.True(t, "floeberg dev to print a snippet", func() bool {
-		snippet = code.FindString(out.String())
-		return snippet != ""
-	})
+	await.True(t, "floeberg dev to start", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
+	snippet := script.FindStringSubmatch(out.String())
+	if snippet == nil {
+		t.Fatal("floeberg dev names no script")
+	}
 	followReadme(t, steps[1:], python, binary, &out)
 	// Run the script twice, because users also run it more than once.
 	for _, want := range []int{3, 6} {
-		printed, err := exec.CommandContext(t.Context(), python, "-c", snippet).CombinedOutput()
+		printed, err := exec.CommandContext(t.Context(), python, snippet[1]).CombinedOutput()
 		if err != nil {
-			t.Fatalf("the snippet: %v\n%s\n%s", err, snippet, printed)
+			t.Fatalf("the snippet: %v\n%s", err, printed)
 		}
 		if got := bytes.Count(printed, []byte("'id'")); got != want {
 			t.Errorf("the snippet printed %d rows, want %d:\n%s", got, want, printed)

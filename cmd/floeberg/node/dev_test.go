@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// tryDevCluster opens the console and runs the commands that dev has printed.
+// tryDevCluster opens the console and runs commands like those of the README.
 func tryDevCluster(t *testing.T, shown string) {
 	t.Helper()
 	exported := regexp.MustCompile(`export FLOEBERG_ADDR=(\S+) FLOEBERG_KEY=(\S+)`).FindStringSubmatch(shown)
@@ -27,13 +27,10 @@ func tryDevCluster(t *testing.T, shown string) {
 		code, stdout, stderr := clitest.Command(t, append(args, "--addr", exported[1], "--key", exported[2])...)
 		return code, stdout + stderr
 	}
-	commands := regexp.MustCompile(`(?m)^  /\S+ ((?:cluster|warehouse|backup) .*)$`).FindAllStringSubmatch(shown, -1)
-	if len(commands) != 4 {
-		t.Fatalf("the commands to try are %q", commands)
-	}
-	for _, line := range commands {
-		if code, printed := call(strings.Fields(line[1])...); code != clitest.ExitDone {
-			t.Errorf("%s: exit code %d: %s", line[1], code, printed)
+	second := []string{"warehouse", "create", "second", "--root", t.TempDir()}
+	for _, args := range [][]string{{"cluster", "status"}, second, {"backup", "create"}, {"backup", "verify"}} {
+		if code, printed := call(args...); code != clitest.ExitDone {
+			t.Errorf("%s: exit code %d: %s", args, code, printed)
 		}
 	}
 	if code, printed := call("namespace", "create", "a", "--warehouse", "second"); code != clitest.ExitDone {

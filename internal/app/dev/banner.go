@@ -41,7 +41,7 @@ func (c *cluster) banner() error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nThe catalog is at %s, also while a node is down. To use it, paste into another terminal:\n", url)
 	fmt.Fprintf(&b, "\nexport FLOEBERG_ADDR=%s FLOEBERG_KEY=%s\n", url, c.folder.key)
-	fmt.Fprintf(&b, "\n%d nodes serve one catalog. Each accepts all requests:\n\n", len(c.nodes))
+	fmt.Fprintf(&b, "\nTo test a failure, kill a node. It restarts after %s.\n", c.opts.RestartAfter)
 	for _, n := range c.nodes {
 		fmt.Fprintf(&b, "  %s  %s   kill -9 %d   log: %s\n", n.id, n.url, n.process().pid, n.logFile)
 	}
@@ -50,13 +50,10 @@ func (c *cluster) banner() error {
 	fmt.Fprintf(&b, "Admin key:  %s\n", c.folder.key)
 	fmt.Fprintf(&b, "Warehouse:  %s\n", settings["warehouse"])
 	fmt.Fprintf(&b, "Backups:    %s\n", cmp.Or(settings["backup-store"], "none"))
+	fmt.Fprintf(&b, "PyIceberg:  python %s\n", usertext.ShellWord(path))
 	if c.opts.Demo {
 		c.describeDemo(&b)
 	}
-	b.WriteString("\nTo test a failure, kill a node with its command above and keep using the others. The node\n")
-	fmt.Fprintf(&b, "restarts after a few seconds. In a Python environment with pyiceberg[pyarrow], run\n%s:\n\n", path)
-	b.WriteString(code)
-	c.writeCommands(&b, settings)
 	if c.folder.temporary {
 		fmt.Fprintf(&b, "\nCtrl-C stops the nodes and deletes the tables and backups in %s.\n", c.folder.dir)
 		fmt.Fprintf(&b, "To keep them, run %s dev --dir DIR instead.\n\n", usertext.ShellWord(c.opts.Binary))
@@ -65,15 +62,4 @@ func (c *cluster) banner() error {
 	}
 	_, err := fmt.Fprint(c.opts.Out, b.String())
 	return err
-}
-
-// writeCommands prints commands to try.
-func (c *cluster) writeCommands(b *strings.Builder, settings map[string]string) {
-	binary := usertext.ShellWord(c.opts.Binary)
-	b.WriteString("\nMore to try in the other terminal:\n\n")
-	fmt.Fprintf(b, "  %s cluster status\n", binary)
-	fmt.Fprintf(b, "  %s warehouse create second --root %s\n", binary, usertext.ShellWord(filepath.Join(c.folder.dir, "second")))
-	if settings["backup-store"] != "" {
-		fmt.Fprintf(b, "  %[1]s backup create\n  %[1]s backup verify\n", binary)
-	}
 }

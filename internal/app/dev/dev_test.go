@@ -175,10 +175,13 @@ func TestTemporaryCluster(t *testing.T) {
 		t.Fatalf("three nodes should be shown:\n%s", s.String())
 	}
 	shown := s.String()
-	for _, want := range []string{"from pyiceberg.catalog import load_catalog", `"token": "fb_`, "http://127.0.0.1:", dir} {
+	for _, want := range []string{filepath.Join(dir, "snippet.py"), "Admin key:  fb_", "http://127.0.0.1:"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("%q is not shown", want)
 		}
+	}
+	if lines := strings.Count(shown, "\n"); lines > 20 {
+		t.Errorf("the start prints %d lines:\n%s", lines, shown)
 	}
 	for _, file := range []string{"admin.key", "snippet.py", "node1.log"} {
 		info, err := os.Stat(filepath.Join(dir, file))
@@ -414,7 +417,7 @@ func TestChosenSettings(t *testing.T) {
 	if log, err := os.ReadFile(filepath.Join(dir, "node1.log")); err != nil || !bytes.Contains(log, []byte("--warehouse-locations=s3://lake")) || bytes.Contains(log, []byte("backups")) {
 		t.Errorf("the node got %s, %v", log, err)
 	}
-	if shown := s.String(); strings.Contains(shown, "backup create") {
-		t.Errorf("it offers commands that would fail:\n%s", shown)
+	if shown := s.String(); !strings.Contains(shown, "Backups:    none") {
+		t.Errorf("it doesn't say that there are no backups:\n%s", shown)
 	}
 }
