@@ -44,7 +44,8 @@ func (p *Progress) Items(what string, done, total int) {
 // Bytes reports progress on a number of bytes; total is 0 if unknown.
 func (p *Progress) Bytes(phase string, done, total int64) {
 	if phase == "" {
-		phase = "waiting"
+		p.Status("waiting")
+		return
 	}
 	text := phase
 	if done > 0 {
@@ -54,6 +55,11 @@ func (p *Progress) Bytes(phase string, done, total int64) {
 		text += " of " + SizeText(total)
 	}
 	p.Show(phase, text, done, total)
+}
+
+// Status reports a state that has no progress of its own, such as "waiting". If w is not a terminal, Status prints it only after quietTime.
+func (p *Progress) Status(text string) {
+	p.Show(p.phase, text, 0, 0)
 }
 
 // Show updates the bar, or prints a line if w is not a terminal. total is 0 if it is unknown.

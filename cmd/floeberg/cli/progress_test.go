@@ -10,6 +10,7 @@ import (
 )
 
 // If the output is not a terminal, it gets one line for each phase and each tenth of the work, however often progress is reported.
+// A short wait gets no line.
 func TestProgressInLines(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
@@ -23,7 +24,7 @@ func TestProgressInLines(t *testing.T) {
 		p.Bytes("checking", done*20_000, 2_000_000)
 	}
 	p.End()
-	want := []string{"waiting", "writing", "checking of 2.0 MB"}
+	want := []string{"writing", "checking of 2.0 MB"}
 	for _, done := range []string{"200.0 kB", "400.0 kB", "600.0 kB", "800.0 kB", "1.0 MB", "1.2 MB", "1.4 MB", "1.6 MB", "1.8 MB", "2.0 MB"} {
 		want = append(want, "checking "+done+" of 2.0 MB")
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -29,7 +30,7 @@ func TestBackupCommands(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &made); err != nil || code != clitest.ExitDone || made.ID == "" {
 		t.Fatalf("exit code %d, %v: %q %q", code, err, stdout, stderr)
 	}
-	if !strings.Contains(stderr, "waiting\n") && !strings.Contains(stderr, "writing") && stderr != "" {
+	if !regexp.MustCompile(`^((waiting|writing|checking).*\n)*$`).MatchString(stderr) {
 		t.Errorf("progress: %q", stderr)
 	}
 	from := []string{"--from", url}

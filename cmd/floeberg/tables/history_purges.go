@@ -23,7 +23,7 @@ func ListHeldPurges(ctx context.Context, r *cli.Remote) error {
 		return err
 	}
 	if len(rows) == 0 {
-		fmt.Fprintln(r.Err, "this releases no purge that you may see; floeberg cluster status shows other holds")
+		fmt.Fprintln(r.Err, "The activation starts no purge of a table that you can list.")
 		return nil
 	}
 	fmt.Fprintln(r.Err, "The activation deletes the files of these tables. First undrop those that are in use again, also in the cluster of the backup.")

@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -112,13 +111,17 @@ func AwaitRun(ctx context.Context, r *cli.Remote, show management.Operation[mana
 	shown := cli.NewProgress(r.Err)
 	defer shown.End()
 	for begun, heard := time.Now(), time.Now(); task.FinishedAt == nil; {
-		step := cmp.Or(task.Step, task.Status)
+		step := task.Step
 		if task.LastError != nil && task.Node == nil {
 			step = "waiting for a retry after: " + *task.LastError
 		} else if task.Node == nil && time.Since(begun) > workerTimeout {
 			step = "waiting for a free worker; nodes have none with --worker-memory-mb 0 or in a small container"
 		}
-		shown.Show(step, cli.Printable(step), 0, 0)
+		if step == "" {
+			shown.Status(cli.Printable(task.Status))
+		} else {
+			shown.Show(step, cli.Printable(step), 0, 0)
+		}
 		select {
 		case <-time.After(cli.PollInterval):
 		case <-ctx.Done():
