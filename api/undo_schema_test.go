@@ -240,6 +240,18 @@ func TestPreviewCountsRowsAndNamesStreams(t *testing.T) {
 	}
 }
 
+func TestPreviewNamesNoStreamsOfABatchTable(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.create("n.t", "")
+	l.write("n.t")
+	at := l.now()
+	l.write("n.t")
+	if warnings := l.preview("admin", "n.t", at, "").Steps[0].Warnings; len(warnings) > 0 {
+		t.Errorf("the undo has the warnings %q", warnings)
+	}
+}
+
 func TestUndoKeepsTheProtectionOfSharedFiles(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

@@ -129,7 +129,7 @@ func (b *reverter) warnOfStreams() {
 			if job := summary[flinkJobKey]; job != "" {
 				jobs[job] = true
 			}
-			others = others || cmp.Or(summary["spark.sql.streaming.epochId"], summary["kafka.connect.commit-id"]) != ""
+			others = others || isMicroBatch(summary)
 			parent, hasParent := parentOf(it.raw)
 			it, ok = b.later[parent]
 			ok = ok && hasParent
@@ -142,9 +142,25 @@ func (b *reverter) warnOfStreams() {
 		b.warn("The table's streaming writer, Flink job %s, can't resume from a later savepoint or checkpoint. "+
 			"Start it without one, and set its source to the first row that the table should get", someOf(slices.Sorted(maps.Keys(jobs))))
 	}
-	if was := b.base.currentSnapshotID; was != noSnapshot && was != b.currentSnapshotID {
+	if was := b.base.currentSnapshotID; was != noSnapshot && was != b.currentSnapshotID && b.hasStreamingWriter() {
 		b.Warnings = append(b.Warnings, ReadersWarning)
 	}
+}
+
+// hasStreamingWriter reports whether a stream has written one of the table's snapshots. Readers leave no trace in the metadata, so this
+// is the only sign that the table has streams.
+func (b *reverter) hasStreamingWriter() bool {
+	for it := range b.base.lists[Snapshots].all() {
+		if summary := summaryOf(it.raw); summary[flinkJobKey] != "" || isMicroBatch(summary) {
+			return true
+		}
+	}
+	return false
+}
+
+// isMicroBatch reports whether a snapshot's summary is that of Spark's structured streaming or of Kafka Connect.
+func isMicroBatch(summary map[string]string) bool {
+	return cmp.Or(summary["spark.sql.streaming.epochId"], summary["kafka.connect.commit-id"]) != ""
 }
 
 // emptyMark identifies the snapshots that emptyMain creates. It is part of the path of their manifest lists.
