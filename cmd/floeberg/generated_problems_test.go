@@ -24,7 +24,7 @@ A node is shown as ´degraded´ while it has a critical problem or has left the 
 
 ## Codes
 
-Each code links to its runbook. ´make generate´ writes this page.
+Each code links to its runbook.
 
 | code | severity | meaning | own alert |
 | --- | --- | --- | --- |
