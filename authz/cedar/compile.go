@@ -105,6 +105,9 @@ func Compile(text, scope string) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkComments(text); err != nil {
+		return nil, err
+	}
 	var wrong PolicyErrors
 	for p, own := range s.texts(text) {
 		for _, e := range p.check(scope) {
