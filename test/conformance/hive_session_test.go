@@ -29,8 +29,10 @@ func TestHiveSessionCatalog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	server := exec.Command(spark.python, "spark/server.py", file)
+	server.Env = append(os.Environ(), javaHome(spark.java))
 	var address map[string]string
-	if err := startCoprocess(t, "Spark", exec.Command(spark.python, "spark/server.py", file)).responses.Decode(&address); err != nil {
+	if err := startCoprocess(t, "Spark", server).responses.Decode(&address); err != nil {
 		t.Fatal(err)
 	}
 	s.startClientsWith(t, "3", map[string]any{"server": address, "conf": s.oldCatalog("spark_catalog", "SparkSessionCatalog")})

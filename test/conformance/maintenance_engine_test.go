@@ -65,7 +65,7 @@ func (s sparkTools) startConnect(t *testing.T, conf map[string]string) string {
 	}
 	var printed output.Buffer
 	cmd := exec.Command(s.python, "spark/server.py", file)
-	cmd.Stderr = &printed
+	cmd.Env, cmd.Stderr = append(os.Environ(), javaHome(s.java)), &printed
 	input, errIn := cmd.StdinPipe()
 	out, errOut := cmd.StdoutPipe()
 	if err := errors.Join(errIn, errOut, process.Start(cmd)); err != nil {
