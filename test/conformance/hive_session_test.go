@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -29,10 +28,8 @@ func TestHiveSessionCatalog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := exec.Command(spark.python, "spark/server.py", file)
-	server.Env = append(os.Environ(), javaHome(spark.java))
 	var address map[string]string
-	if err := startCoprocess(t, "Spark", server).responses.Decode(&address); err != nil {
+	if err := startCoprocess(t, "Spark", spark.serverCommand(file)).responses.Decode(&address); err != nil {
 		t.Fatal(err)
 	}
 	s.startClientsWith(t, "3", map[string]any{"server": address, "conf": s.oldCatalog("spark_catalog", "SparkSessionCatalog")})

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -64,8 +63,8 @@ func (s sparkTools) startConnect(t *testing.T, conf map[string]string) string {
 		t.Fatal(err)
 	}
 	var printed output.Buffer
-	cmd := exec.Command(s.python, "spark/server.py", file)
-	cmd.Env, cmd.Stderr = append(os.Environ(), javaHome(s.java)), &printed
+	cmd := s.serverCommand(file)
+	cmd.Stderr = &printed
 	input, errIn := cmd.StdinPipe()
 	out, errOut := cmd.StdoutPipe()
 	if err := errors.Join(errIn, errOut, process.Start(cmd)); err != nil {

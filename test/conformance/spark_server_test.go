@@ -140,6 +140,13 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 	}
 }
 
+// serverCommand returns the command for spark/server.py with a configuration file, on the Java that Spark needs.
+func (s sparkTools) serverCommand(file string) *exec.Cmd {
+	cmd := exec.Command(s.python, "spark/server.py", file)
+	cmd.Env = append(os.Environ(), javaHome(s.java))
+	return cmd
+}
+
 // startServer runs spark/server.py and waits for its address.
 func (s sparkTools) startServer() (err error) {
 	server := &sparkServer
@@ -154,8 +161,8 @@ func (s sparkTools) startServer() (err error) {
 	if err := os.WriteFile(file, raw, 0o600); err != nil {
 		return err
 	}
-	cmd := exec.Command(s.python, "spark/server.py", file)
-	cmd.Env, cmd.Stderr = append(os.Environ(), javaHome(s.java)), &server.printed
+	cmd := s.serverCommand(file)
+	cmd.Stderr = &server.printed
 	if server.input, err = cmd.StdinPipe(); err != nil {
 		return err
 	}
