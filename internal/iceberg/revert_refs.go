@@ -158,7 +158,7 @@ func (b *reverter) hasStreamingWriter() bool {
 	return false
 }
 
-// isMicroBatch reports whether a snapshot's summary is that of Spark's structured streaming or of Kafka Connect.
+// isMicroBatch reports whether Spark's structured streaming or Kafka Connect wrote the snapshot with this summary.
 func isMicroBatch(summary map[string]string) bool {
 	return cmp.Or(summary["spark.sql.streaming.epochId"], summary["kafka.connect.commit-id"]) != ""
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// cloneNote returns a warning if the resource is a clone that the caller may see, and otherwise "". It does not say who may read the source,
-// because the caller may not be allowed to see the source's grants and masks.
+// cloneNote returns a warning if the resource is a clone that the caller may see, and otherwise "". The warning omits the source's readers,
+// because the source's grants and masks can be hidden from the caller.
 func (a *API) cloneNote(ctx context.Context, c *serve.Call, on authz.Resource) string {
 	if on.Kind != authz.KindTable || !c.Sees(ctx, authz.ActionLoadTable, on) {
 		return ""
