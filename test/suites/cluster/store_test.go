@@ -76,23 +76,28 @@ func TestLoadsNeedNoStore(t *testing.T) {
 	for _, n := range c.Nodes {
 		await.True(t, n.ID+" to check the store", func() bool { return scrape(t, n).Sum(storeCalls, `operation="delete"`) > 0 })
 	}
-	calls := func() (sum float64) {
-		for _, n := range c.Nodes {
-			metrics := scrape(t, n)
-			pings := metrics.Sum(storeCalls, `operation="exists"`)
-			if pings > 1+time.Since(begun).Seconds()/10 {
-				t.Errorf("%s has looked for %v files, more than the append's manifest list and its pings every 10 s explain", n.ID, pings)
-			}
-			sum += metrics.Sum(storeCalls) - pings
-		}
-		return sum
+	// A ping counts as the operation "exists".
+	calls := func(n *cluster.Node) (exists, others float64) {
+		metrics := scrape(t, n)
+		exists = metrics.Sum(storeCalls, `operation="exists"`)
+		return exists, metrics.Sum(storeCalls) - exists
+	}
+	existsBefore, othersBefore := make([]float64, len(c.Nodes)), make([]float64, len(c.Nodes))
+	for i, n := range c.Nodes {
+		existsBefore[i], othersBefore[i] = calls(n)
 	}
 	const loads = 200
-	before := calls()
 	for range loads {
 		must.Load(t, at, ns, name)
 	}
-	if after := calls(); after != before {
-		t.Errorf("%d loads made %v calls to the object store", loads, after-before)
+	for i, n := range c.Nodes {
+		exists, others := calls(n)
+		if others != othersBefore[i] {
+			t.Errorf("during %d loads, %s made %v calls to the object store", loads, n.ID, others-othersBefore[i])
+		}
+		// A node pings every 10 s, and after a slow write. The ping for the last write above can end during the loads.
+		if pings := 1 + time.Since(begun).Seconds()/10; exists-existsBefore[i] > pings {
+			t.Errorf("during %d loads, %s looked for %v files, more than its pings explain", loads, n.ID, exists-existsBefore[i])
+		}
 	}
 }
