@@ -129,7 +129,8 @@ func writeOffers(w io.Writer, name client.Name, offers []undoOffer) error {
 		return err
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, "The last changes of %s, the newest first. Each command shows a preview, and goes back to before the change above it.\n", cli.Printable(name.String()))
+	fmt.Fprintf(&out, "The last changes of %s, the newest first.\n", cli.Printable(name.String()))
+	out.WriteString("Each command shows a preview, and then undoes the change above it and all later ones.\n")
 	for _, offer := range offers {
 		out.WriteString("\n")
 		for i := range offer.shown {
