@@ -99,8 +99,11 @@ func TestInstallJobsWithKeptConnections(t *testing.T) {
 	}
 }
 
-// plainPyIceberg is the code of a user who has not run floeberg connect. Its argument is the key.
-const plainPyIceberg = `from pyiceberg.catalog import load_catalog
+// plainPyIceberg is the code of a user who has not run floeberg connect. Its argument is the key. It names the system's CAs for the store,
+// because some builds of Python, such as conda's, have their own list.
+const plainPyIceberg = `import os
+os.environ["SSL_CERT_FILE"] = "/etc/ssl/certs/ca-certificates.crt"
+from pyiceberg.catalog import load_catalog
 catalog = load_catalog("c", uri="https://` + catalogName + `", token="%s", ssl={"cabundle": "ca.crt"})`
 
 // changeTheHolder reloads HAProxy on the machine with the virtual IP, and then reboots that machine.
