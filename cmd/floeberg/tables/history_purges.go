@@ -23,7 +23,7 @@ func ListHeldPurges(ctx context.Context, r *cli.Remote) error {
 		return err
 	}
 	if len(rows) == 0 {
-		fmt.Fprintln(r.Err, "The activation starts no purge. This check covers only the tables that you may list.")
+		fmt.Fprintln(r.Err, "Found no purge that the activation would start. This check covers only the tables that you may list.")
 		return nil
 	}
 	fmt.Fprintln(r.Err, "The activation deletes the files of these tables. First undrop those that are in use again, also in the cluster of the backup.")
