@@ -86,7 +86,23 @@ func (s *cloneSite) outlastSources(t *testing.T) {
 		expectRows(t, source.name, spark.must(t, readStep.sql, "floeberg.last_raw."+source.name), productionRows().texts())
 	}
 	s.developer(t, "namespace drop last_raw --recursive --purge --yes --warehouse dev")
+	s.purgeDroppedTables(t, "dev")
+	s.purgeDroppedTables(t, "signed")
 	await.True(t, "the sources' files to go after their clones", func() bool { return len(s.bucket.list(t, "warehouse/raw/")) == 0 })
+}
+
+// purgeDroppedTables purges what engines have dropped without a purge. Such a clone keeps its source's files while it can be undropped.
+func (s *cloneSite) purgeDroppedTables(t *testing.T, warehouse string) {
+	t.Helper()
+	var dropped []management.Dropped
+	if err := json.Unmarshal([]byte(s.admin(t, "table list --dropped --output json --warehouse "+warehouse)), &dropped); err != nil {
+		t.Fatal(err)
+	}
+	for _, table := range dropped {
+		if table.Purge == "none" {
+			t.Log(s.admin(t, "table drop "+strings.Join(table.Path, ".")+" --id "+table.ID+" --purge --now --yes --warehouse "+warehouse))
+		}
+	}
 }
 
 // cloneStep is a statement in which ~ stands for the table, and its effect on the model.
