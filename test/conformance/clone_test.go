@@ -92,6 +92,7 @@ func (s *cloneSite) outlastSources(t *testing.T) {
 }
 
 // purgeDroppedTables purges what engines have dropped without a purge. Such a clone keeps its source's files while it can be undropped.
+// It needs --force, because a plain drop by a key with "trino" in its name counts as an unregister.
 func (s *cloneSite) purgeDroppedTables(t *testing.T, warehouse string) {
 	t.Helper()
 	var dropped []management.Dropped
@@ -100,7 +101,7 @@ func (s *cloneSite) purgeDroppedTables(t *testing.T, warehouse string) {
 	}
 	for _, table := range dropped {
 		if table.Purge == "none" {
-			t.Log(s.admin(t, "table drop "+strings.Join(table.Path, ".")+" --id "+table.ID+" --purge --now --yes --warehouse "+warehouse))
+			t.Log(s.admin(t, "table drop "+strings.Join(table.Path, ".")+" --id "+table.ID+" --purge --now --force --yes --warehouse "+warehouse))
 		}
 	}
 }
