@@ -6,8 +6,10 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -174,14 +176,23 @@ func BenchmarkHistorySize(b *testing.B) {
 	b.ReportMetric(timed(b, c, client.Get("/management/v1/warehouses/default/namespaces/"+ns+"/tables/0/history")).Seconds()*1000, "table-history-ms")
 }
 
+// appendAndExpire deletes the expired snapshot's manifest list, as an engine does. Otherwise the directory, which the node lists before it
+// deletes a metadata file, would grow with each commit.
 func appendAndExpire(b *testing.B, c *client.Client, ns, name string, table *client.Table) (*client.Table, error) {
 	requirements, updates := table.Append("main", client.NewSnapshotID())
-	if snapshots := table.Metadata.Snapshots; len(snapshots) >= 10 {
+	snapshots := table.Metadata.Snapshots
+	expires := len(snapshots) >= 10
+	if expires {
 		updates = slices.Concat(updates, []client.Object{{"action": "remove-snapshots", "snapshot-ids": []int64{snapshots[0].ID}}})
 	}
 	res, err := c.Commit(b.Context(), ns, name, requirements, updates)
 	if err != nil {
 		return nil, err
+	}
+	if expires {
+		if err := os.Remove(strings.TrimPrefix(snapshots[0].ManifestList, "file://")); err != nil {
+			return nil, err
+		}
 	}
 	return res.Table()
 }
