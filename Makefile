@@ -283,7 +283,7 @@ losses: faults-tools build ## Run the whole table of losses, of which integratio
 	$(PROCESS_TEST) -tags integration,faults,long -timeout 1h ./test/suites/losses ./test/suites/cluster ./test/suites/faults -run '^TestLosses$$' -all-losses
 
 .PHONY: scale
-scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
+scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables, at SCALE_RATE (200) commits a second
 	SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -tags integration,long_cluster -timeout 6h ./test/suites/scale
 
 # AGED has more arguments, such as "-dir /var/tmp/aged" to keep the catalogs for the next run, or "-tables 2000 -only /ui/".

@@ -27,9 +27,10 @@ const (
 	// roundsEnv names the environment variable that sets the number of rounds. Each round measures the latency of commits before, during and
 	// after a snapshot, and compares the results.
 	roundsEnv = "SCALE_ROUNDS"
-	// commitsPerSecond is the rate at which the background load commits. The load commits to separate tables.
-	commitsPerSecond = 200
-	writers          = 40
+	// rateEnv sets the commits per second of the background load. The load commits to separate tables.
+	rateEnv   = "SCALE_RATE"
+	usualRate = 200
+	writers   = 40
 )
 
 func tables(t *testing.T) int {
@@ -120,8 +121,9 @@ func newLoad(t *testing.T, c *client.Client) *load {
 		must(t, c, client.CreateTableRequest(c, "busy", name))
 		l.group.Go(func() { l.write(ctx, name) })
 	}
+	interval := time.Second / time.Duration(number(t, rateEnv, usualRate))
 	l.group.Go(func() {
-		tick := time.NewTicker(time.Second / commitsPerSecond)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			select {
