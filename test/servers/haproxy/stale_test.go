@@ -108,8 +108,46 @@ func TestStaleReads(t *testing.T) {
 	const outage = "backend nodes has no server available"
 	outages := p.Logged(outage)
 	check(t, c.Nodes[1].Kill9())
+	await.True(t, "the survivor to lose its quorum", func() bool { return c.Nodes[0].Ready(t.Context()) != nil })
 	await.True(t, "HAProxy to see the next outage", func() bool { return p.Logged(outage) > outages })
 	wantRefused(load)
+}
+
+// Each of HAProxy's two checks lets changes reach a node. From then on, a stale read could miss the client's own commit.
+func TestStaleReadsEndWithTheFirstPassedCheck(t *testing.T) {
+	t.Parallel()
+	for name, quick := range map[string]bool{"quick": true, "patient": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var returned atomic.Bool
+			node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				isQuick := r.Header.Get("Floeberg-Node") != ""
+				passes := r.URL.Query().Has("for") || returned.Load() && isQuick == quick
+				if r.URL.Path == "/ready" && !passes {
+					w.WriteHeader(http.StatusServiceUnavailable)
+				}
+				fmt.Fprint(w, r.Header.Get("Floeberg-Consistency"))
+			}))
+			defer node.Close()
+			address := node.Listener.Addr().String()
+			p := haproxy.Start(t, [3]string{address, address, address})
+			wantConsistency := func(want string) {
+				t.Helper()
+				status, _, got := send(t, once, p, http.MethodGet, "/v1/config", nil, false)
+				if status != http.StatusOK || string(got) != want {
+					t.Fatalf("a read got %d with the consistency %q, want %q", status, got, want)
+				}
+			}
+			check(t, enableStaleReads(t, p))
+			wantConsistency("stale")
+			returned.Store(true)
+			await.True(t, "a change to reach the node", func() bool {
+				status, _, _ := send(t, once, p, http.MethodPost, "/v1/namespaces", []byte("{}"), false)
+				return status == http.StatusOK
+			})
+			wantConsistency("")
+		})
+	}
 }
 
 // HAProxy must stop serving stale reads if the node fails the health check for stale reads. A real node fails this check after a restored
