@@ -133,10 +133,13 @@ func TestStaleReadsEndWithTheFirstPassedCheck(t *testing.T) {
 			p := haproxy.Start(t, [3]string{address, address, address})
 			wantConsistency := func(want string) {
 				t.Helper()
-				status, _, got := send(t, once, p, http.MethodGet, "/v1/config", nil, false)
-				if status != http.StatusOK || string(got) != want {
-					t.Fatalf("a read got %d with the consistency %q, want %q", status, got, want)
-				}
+				await.True(t, "a read to reach the node", func() bool {
+					status, _, got := send(t, once, p, http.MethodGet, "/v1/config", nil, false)
+					if status == http.StatusOK && string(got) != want {
+						t.Fatalf("a read has the consistency %q, want %q", got, want)
+					}
+					return status == http.StatusOK
+				})
 			}
 			check(t, enableStaleReads(t, p))
 			wantConsistency("stale")
