@@ -122,7 +122,8 @@ func TestStaleReadsEndWithTheFirstPassedCheck(t *testing.T) {
 			var returned atomic.Bool
 			node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				isQuick := r.Header.Get("Floeberg-Node") != ""
-				passes := r.URL.Query().Has("for") || returned.Load() && isQuick == quick
+				ready := returned.Load() && isQuick == quick
+				passes := r.URL.Query().Has("for") || ready
 				if r.URL.Path == "/ready" && !passes {
 					w.WriteHeader(http.StatusServiceUnavailable)
 				}
