@@ -20,7 +20,7 @@ func ProxyCommand() *cobra.Command {
 		Use: "proxy", Short: "Configure HAProxy and keepalived on this machine", Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(proxyUpdateCommand(), staleReadsCommand(), resetClientsCommand())
+	cmd.AddCommand(proxyUpdateCommand(), staleReadsCommand(), resetClientsCommand(), handOverCommand())
 	return cmd
 }
 

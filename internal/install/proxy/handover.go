@@ -1,0 +1,62 @@
+package proxy
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"os"
+	"regexp"
+	"syscall"
+	"time"
+)
+
+const (
+	// trinoPort is the port of the section "trino" in haproxy.cfg.
+	trinoPort = 8184
+	// drainTime is enough for a TLS handshake and a request. With VRRP 3, the next holder has the virtual IP before a client repeats
+	// its connection attempt after one second.
+	drainTime = 500 * time.Millisecond
+	// releaseTimeout limits the wait for a keepalived that hangs.
+	releaseTimeout = 3 * time.Second
+)
+
+// virtualAddress matches the virtual IP in keepalived.conf. After a manual installation, no other file has it.
+var virtualAddress = regexp.MustCompile(`(?m)^\s*virtual_ipaddress\s*\{\s*([\d.]+)`)
+
+// HandOver stops the keepalived with a process ID, so that the move of the virtual IP cuts no TLS handshake. New connections wait
+// for the next holder. On a machine without the virtual IP, HandOver does nothing, and returns false.
+func (m Machine) HandOver(ctx context.Context, keepalivedPID int) (bool, error) {
+	virtualIP, err := m.readVirtualIP()
+	if err != nil || !hasAddress(virtualIP.String()) {
+		return false, err
+	}
+	for _, port := range []uint16{httpsPort, trinoPort} {
+		listener, err := dropNewConnections(ctx, netip.AddrPortFrom(virtualIP, port))
+		if err != nil {
+			return false, fmt.Errorf("can't delay new connections (%w): run systemctl stop keepalived as root", err)
+		}
+		defer listener.Close()
+	}
+	time.Sleep(drainTime)
+	if err := syscall.Kill(keepalivedPID, syscall.SIGTERM); err != nil {
+		return false, fmt.Errorf("stopping process %d: %w", keepalivedPID, err)
+	}
+	for began := time.Now(); hasAddress(virtualIP.String()); time.Sleep(10 * time.Millisecond) {
+		if time.Since(began) > releaseTimeout {
+			return false, fmt.Errorf("this machine still holds %s: see journalctl -u keepalived", virtualIP)
+		}
+	}
+	return true, nil
+}
+
+func (m Machine) readVirtualIP() (netip.Addr, error) {
+	text, err := os.ReadFile(m.path(KeepalivedFile))
+	if err != nil {
+		return netip.Addr{}, err
+	}
+	found := virtualAddress.FindSubmatch(text)
+	if found == nil {
+		return netip.Addr{}, fmt.Errorf("%s names no virtual IP: put it first in virtual_ipaddress", KeepalivedFile)
+	}
+	return netip.ParseAddr(string(found[1]))
+}

@@ -1,0 +1,102 @@
+//go:build long_outages
+
+package conformance_test
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/network"
+)
+
+// TestInstallHandsOverWithoutResets moves the virtual IP in each planned way. Its clients open a connection for each request and repeat
+// nothing, as Spark's signer and a shared Trino do. They are so far away that some are always within a handshake.
+func TestInstallHandsOverWithoutResets(t *testing.T) {
+	s := newInstallation(t)
+	s.install()
+	for host := range s.machines {
+		s.network.Between(workstation, host, network.Link{Delay: 10 * time.Millisecond})
+	}
+	for _, command := range []string{"systemctl restart keepalived", "systemctl restart haproxy"} {
+		holder := s.awaitHolder(nobody)
+		s.expectResponsesDuring(command, func() {
+			s.machines[holder].Run(command)
+			s.awaitHolder(nobody)
+		})
+		s.awaitNodes()
+	}
+	holder := s.awaitHolder(nobody)
+	s.expectResponsesDuring("reboot", s.machines[holder].BeginReboot)
+}
+
+// expectResponsesDuring sends requests to both ports of the virtual IP before, during and after an act. None may fail.
+func (s *installation) expectResponsesDuring(name string, act func()) {
+	s.t.Helper()
+	cas := x509.NewCertPool()
+	cas.AppendCertsFromPEM([]byte(s.read(s.at("home/ca.crt"))))
+	sending, stop := context.WithCancel(s.t.Context())
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	defer stop()
+	responses := make([]atomic.Int64, 8)
+	slowest := make([]time.Duration, len(responses))
+	for i := range responses {
+		address := net.JoinHostPort(virtualIP, []string{"443", "8184"}[i%2])
+		c := &http.Client{Timeout: await.Timeout, Transport: &http.Transport{
+			DisableKeepAlives: true,
+			TLSClientConfig:   &tls.Config{RootCAs: cas, MinVersion: tls.VersionTLS12},
+			DialContext: func(ctx context.Context, kind, _ string) (net.Conn, error) {
+				return s.network.Host(workstation).Dial(ctx, kind, address)
+			},
+		}}
+		clients.Go(func() {
+			for sending.Err() == nil {
+				began := time.Now()
+				if err := getHealth(s.t.Context(), c); err != nil {
+					s.t.Errorf("%s: a request to %s failed: %v", name, address, err)
+				}
+				slowest[i] = max(slowest[i], time.Since(began).Round(time.Millisecond))
+				responses[i].Add(1)
+			}
+		})
+	}
+	awaitResponses := func() {
+		for i := range responses {
+			goal := responses[i].Load() + 3
+			await.True(s.t, "each client to get responses", func() bool { return responses[i].Load() >= goal })
+		}
+	}
+	awaitResponses()
+	act()
+	awaitResponses()
+	stop()
+	clients.Wait()
+	s.t.Logf("%s: the slowest request of each client took %v", name, slowest)
+}
+
+func getHealth(ctx context.Context, c *http.Client) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+catalogName+"/health", nil)
+	if err != nil {
+		return err
+	}
+	response, err := c.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("status %s", response.Status)
+	}
+	_, err = io.Copy(io.Discard, response.Body)
+	return err
+}
