@@ -3,7 +3,6 @@ package node
 import (
 	"fmt"
 	"io"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -13,19 +12,15 @@ import (
 
 func handOverCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "hand-over KEEPALIVED_PID",
-		Short: "Give up the virtual IP without cutting a request",
+		Use:   "hand-over",
+		Short: "Let requests finish, and give up the virtual IP",
 		Long: `If this machine holds the virtual IP, let new connections wait for the next holder, and stop
 keepalived half a second later. systemd runs this command whenever it stops keepalived, so use
 systemctl stop keepalived instead.`,
-		Args: cli.OneArg("the process ID of keepalived"),
+		Args: cli.NoArgs,
 	}
-	cli.RunLocally(cmd, func(cmd *cobra.Command, p *cli.Printer, args []string) error {
-		pid, err := strconv.ParseInt(args[0], 10, 32)
-		if err != nil || pid <= 1 {
-			return fmt.Errorf("expected the process ID of keepalived, not %q: run systemctl stop keepalived", args[0])
-		}
-		handedOver, err := proxy.Machine{}.HandOver(cmd.Context(), int(pid))
+	cli.RunLocally(cmd, func(cmd *cobra.Command, p *cli.Printer, _ []string) error {
+		handedOver, err := proxy.Machine{}.HandOver(cmd.Context())
 		if err != nil {
 			return err
 		}

@@ -2,10 +2,12 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
 	"regexp"
+	"strconv"
 	"syscall"
 	"time"
 )
@@ -23,17 +25,21 @@ const (
 // virtualAddress matches the virtual IP in keepalived.conf. After a manual installation, no other file has it.
 var virtualAddress = regexp.MustCompile(`(?m)^\s*virtual_ipaddress\s*\{\s*([\d.]+)`)
 
-// HandOver stops the keepalived with a process ID, so that the move of the virtual IP cuts no TLS handshake. New connections wait
+// HandOver stops keepalived, as the ExecStop command of its unit, so that the move of the virtual IP cuts no TLS handshake. New connections wait
 // for the next holder. On a machine without the virtual IP, HandOver does nothing, and returns false.
-func (m Machine) HandOver(ctx context.Context, keepalivedPID int) (bool, error) {
+func (m Machine) HandOver(ctx context.Context) (bool, error) {
 	virtualIP, err := m.readVirtualIP()
 	if err != nil || !hasAddress(virtualIP.String()) {
 		return false, err
 	}
+	keepalivedPID, err := strconv.Atoi(os.Getenv("MAINPID"))
+	if err != nil {
+		return false, errors.New("systemd has named no running keepalived: run systemctl stop keepalived")
+	}
 	for _, port := range []uint16{httpsPort, trinoPort} {
 		listener, err := dropNewConnections(ctx, netip.AddrPortFrom(virtualIP, port))
 		if err != nil {
-			return false, fmt.Errorf("can't delay new connections (%w): run systemctl stop keepalived as root", err)
+			return false, fmt.Errorf("delaying new connections: %w", err)
 		}
 		defer listener.Close()
 	}
