@@ -55,7 +55,8 @@ type Options struct {
 const (
 	defaultTimeout = 45 * time.Second
 	// dialTimeout limits the time to connect to one node. A dead machine never responds, not even with a refusal.
-	dialTimeout = 3 * time.Second
+	// While the virtual IP moves, the kernel's attempt after three seconds may be the first that gets through.
+	dialTimeout = 3500 * time.Millisecond
 	// maxRounds limits how many times each node is tried. The rounds together outlast an election.
 	maxRounds = 5
 	// Limits for the pause between two rounds, which the server's Retry-After sets.

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/network"
 )
 
-// TestInstallHandsOverWithoutResets moves the virtual IP in each planned way. Its clients open a connection for each request and repeat
+// TestInstallHandsOverWithoutResets lets systemd stop keepalived in each way. Its clients open a connection for each request and repeat
 // nothing, as Spark's signer and a shared Trino do. They are so far away that some are always within a handshake.
 func TestInstallHandsOverWithoutResets(t *testing.T) {
 	s := newInstallation(t)
@@ -37,6 +38,35 @@ func TestInstallHandsOverWithoutResets(t *testing.T) {
 	}
 	holder := s.awaitHolder(nobody)
 	s.expectResponsesDuring("reboot", s.machines[holder].BeginReboot)
+}
+
+// TestInstallCommandsOutlastASlowHandover has the slowest handover: VRRP 2, low priorities, and a client that repeats its connection
+// attempt after one and three seconds, as Linux does before 6.5.
+func TestInstallCommandsOutlastASlowHandover(t *testing.T) {
+	s := newInstallation(t)
+	s.install()
+	s.paste("f=/proc/sys/net/ipv4/tcp_syn_linear_timeouts; [ ! -e $f ] || echo 0 >$f")
+	for host, m := range s.machines {
+		m.Run(fmt.Sprintf(`sed -i '/^ *version 3/d; /advert_int/d; s/^ *priority .*/priority %d/' /etc/keepalived/keepalived.conf
+systemctl stop keepalived`, 10+20*host))
+	}
+	for _, m := range s.machines {
+		m.Run("systemctl start keepalived")
+	}
+	holder := s.machines[s.awaitHolder(nobody)]
+	s.awaitNodes()
+
+	s.paste("touch commands-run")
+	var commands sync.WaitGroup
+	defer commands.Wait()
+	defer func() { s.check(os.Remove(s.at("home/commands-run"))) }()
+	commands.Go(func() {
+		if printed, err := s.try("while [ -e commands-run ]; do floeberg namespace list >commands-began; done"); err != nil {
+			t.Errorf("a command failed: %v\n%s", err, printed)
+		}
+	})
+	await.Success(t, "the first command", func() error { _, err := os.Stat(s.at("home/commands-began")); return err })
+	holder.Run("systemctl stop keepalived")
 }
 
 // expectResponsesDuring sends requests to both ports of the virtual IP before, during and after an act. None may fail.
