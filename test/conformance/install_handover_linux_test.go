@@ -21,7 +21,7 @@ import (
 )
 
 // TestInstallHandsOverWithoutResets lets systemd stop keepalived in each way. Its clients open a connection for each request and repeat
-// nothing, as Spark's signer and a shared Trino do. They are so far away that some are always within a handshake.
+// nothing, as Spark's signer and a shared Trino do. Most are so far away that some are always within a handshake.
 func TestInstallHandsOverWithoutResets(t *testing.T) {
 	s := newInstallation(t)
 	s.install()
@@ -70,6 +70,7 @@ systemctl stop keepalived`, 10+20*host))
 }
 
 // expectResponsesDuring sends requests to both ports of the virtual IP before, during and after an act. None may fail.
+// They come from the workstation, and from the holder itself.
 func (s *installation) expectResponsesDuring(name string, act func()) {
 	s.t.Helper()
 	cas := x509.NewCertPool()
@@ -80,20 +81,25 @@ func (s *installation) expectResponsesDuring(name string, act func()) {
 	defer stop()
 	responses := make([]atomic.Int64, 8)
 	slowest := make([]time.Duration, len(responses))
+	holder := s.awaitHolder(nobody)
 	for i := range responses {
+		from := workstation
+		if i < 2 {
+			from = holder
+		}
 		address := net.JoinHostPort(virtualIP, []string{"443", "8184"}[i%2])
 		c := &http.Client{Timeout: await.Timeout, Transport: &http.Transport{
 			DisableKeepAlives: true,
 			TLSClientConfig:   &tls.Config{RootCAs: cas, MinVersion: tls.VersionTLS12},
 			DialContext: func(ctx context.Context, kind, _ string) (net.Conn, error) {
-				return s.network.Host(workstation).Dial(ctx, kind, address)
+				return s.network.Host(from).Dial(ctx, kind, address)
 			},
 		}}
 		clients.Go(func() {
 			for sending.Err() == nil {
 				began := time.Now()
 				if err := getHealth(s.t.Context(), c); err != nil {
-					s.t.Errorf("%s: a request to %s failed: %v", name, address, err)
+					s.t.Errorf("%s: a request from host %d to %s failed: %v", name, from, address, err)
 				}
 				slowest[i] = max(slowest[i], time.Since(began).Round(time.Millisecond))
 				responses[i].Add(1)

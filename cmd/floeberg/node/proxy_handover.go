@@ -16,7 +16,8 @@ func handOverCommand() *cobra.Command {
 		Short: "Let requests finish, and give up the virtual IP",
 		Long: `If this machine holds the virtual IP, let new connections wait for the next holder, and stop
 keepalived half a second later. systemd runs this command whenever it stops keepalived, so use
-systemctl stop keepalived instead.`,
+systemctl stop keepalived instead. It sets the sysctl net.ipv4.ip_dynaddr, so that clients on this
+machine also reach the next holder.`,
 		Args: cli.NoArgs,
 	}
 	cli.RunLocally(cmd, func(cmd *cobra.Command, p *cli.Printer, _ []string) error {

@@ -28,14 +28,17 @@ var virtualAddress = regexp.MustCompile(`(?m)^\s*virtual_ipaddress\s*\{\s*([\d.]
 // HandOver stops keepalived, as the ExecStop command of its unit, so that the move of the virtual IP cuts no TLS handshake. New connections wait
 // for the next holder. On a machine without the virtual IP, HandOver does nothing, and returns false.
 func (m Machine) HandOver(ctx context.Context) (bool, error) {
+	keepalivedPID, err := strconv.Atoi(os.Getenv("MAINPID"))
+	if err != nil {
+		return false, errors.New("only systemd runs this command, while keepalived runs: use systemctl stop keepalived")
+	}
 	virtualIP, err := m.readVirtualIP()
 	if err != nil || !hasAddress(virtualIP.String()) {
 		return false, err
 	}
-	keepalivedPID, err := strconv.Atoi(os.Getenv("MAINPID"))
-	if err != nil {
-		return false, errors.New("systemd has named no running keepalived: run systemctl stop keepalived")
-	}
+	// A client on this machine has the virtual IP as its own address. With this, its next connection attempt takes another one.
+	// A container may forbid that. The handover then still helps all other clients.
+	errOwnClients := os.WriteFile(m.path("/proc/sys/net/ipv4/ip_dynaddr"), []byte("1"), 0o644)
 	for _, port := range []uint16{httpsPort, trinoPort} {
 		listener, err := dropNewConnections(ctx, netip.AddrPortFrom(virtualIP, port))
 		if err != nil {
@@ -52,7 +55,7 @@ func (m Machine) HandOver(ctx context.Context) (bool, error) {
 			return false, fmt.Errorf("this machine still holds %s: see journalctl -u keepalived", virtualIP)
 		}
 	}
-	return true, nil
+	return true, errOwnClients
 }
 
 func (m Machine) readVirtualIP() (netip.Addr, error) {

@@ -26,6 +26,8 @@ mount -t overlay -o "lowerdir=$base,upperdir=upper,workdir=work,volatile" overla
 echo "$name" >root/etc/hostname
 md5sum <root/etc/hostname | cut -c -32 >root/etc/machine-id
 : >root/etc/resolv.conf
+# As on a real machine, root may change the network's sysctls. They belong to the host's own namespace.
+export SYSTEMD_NSPAWN_API_VFS_WRITABLE=network
 exec systemd-nspawn --quiet --directory root --machine "$name" --boot --keep-unit --register=no --console=pipe --resolv-conf=off \
 	--timezone=off --link-journal=no --capability=CAP_NET_ADMIN systemd.mask=timers.target systemd.mask=console-getty.service`
 
