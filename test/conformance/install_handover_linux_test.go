@@ -4,8 +4,6 @@ package conformance_test
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -73,8 +71,7 @@ systemctl stop keepalived`, 10+20*host))
 // They come from the workstation, and from the holder itself.
 func (s *installation) expectResponsesDuring(name string, act func()) {
 	s.t.Helper()
-	cas := x509.NewCertPool()
-	cas.AppendCertsFromPEM([]byte(s.read(s.at("home/ca.crt"))))
+	cas := s.read(s.at("home/ca.crt"))
 	sending, stop := context.WithCancel(s.t.Context())
 	var clients sync.WaitGroup
 	defer clients.Wait()
@@ -88,13 +85,9 @@ func (s *installation) expectResponsesDuring(name string, act func()) {
 			from = holder
 		}
 		address := net.JoinHostPort(virtualIP, []string{"443", "8184"}[i%2])
-		c := &http.Client{Timeout: await.Timeout, Transport: &http.Transport{
-			DisableKeepAlives: true,
-			TLSClientConfig:   &tls.Config{RootCAs: cas, MinVersion: tls.VersionTLS12},
-			DialContext: func(ctx context.Context, kind, _ string) (net.Conn, error) {
-				return s.network.Host(from).Dial(ctx, kind, address)
-			},
-		}}
+		transport := &http.Transport{DisableKeepAlives: true}
+		s.route(transport, cas, from, address)
+		c := &http.Client{Timeout: await.Timeout, Transport: transport}
 		clients.Go(func() {
 			for sending.Err() == nil {
 				began := time.Now()

@@ -277,13 +277,18 @@ func (s *installation) client() *client.Client {
 
 // clientWith returns a client that trusts only the CAs in a PEM text.
 func (s *installation) clientWith(transport *http.Transport, cas string) *client.Client {
+	s.route(transport, cas, workstation, virtualIP+":443")
+	return client.New(client.Options{
+		URLs: []string{"https://" + catalogName}, Token: s.key, HTTP: &http.Client{Transport: transport},
+	})
+}
+
+// route makes a transport connect from a host to an address, and trust only the CAs in a PEM text.
+func (s *installation) route(transport *http.Transport, cas string, from int, address string) {
 	trusted := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	trusted.RootCAs.AppendCertsFromPEM([]byte(cas))
 	transport.TLSClientConfig = trusted
 	transport.DialContext = func(ctx context.Context, kind, _ string) (net.Conn, error) {
-		return s.network.Host(workstation).Dial(ctx, kind, virtualIP+":443")
+		return s.network.Host(from).Dial(ctx, kind, address)
 	}
-	return client.New(client.Options{
-		URLs: []string{"https://" + catalogName}, Token: s.key, HTTP: &http.Client{Transport: transport},
-	})
 }

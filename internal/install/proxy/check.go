@@ -77,7 +77,7 @@ func (m Machine) checkPorts(ctx context.Context) error {
 	if _, err := os.Stat(pairFile); err == nil && m.isActive(ctx, haproxy.name) {
 		return nil
 	}
-	for _, address := range []*net.TCPAddr{{Port: httpsPort}, {Port: 8184}, {Port: peerPort}, {IP: net.IPv4(127, 0, 0, 1), Port: 8180}} {
+	for _, address := range []*net.TCPAddr{{Port: httpsPort}, {Port: trinoPort}, {Port: peerPort}, {IP: net.IPv4(127, 0, 0, 1), Port: 8180}} {
 		listener, err := net.ListenTCP("tcp", address)
 		if err == nil {
 			listener.Close()

@@ -13,8 +13,6 @@ import (
 )
 
 const (
-	// trinoPort is the port of the section "trino" in haproxy.cfg.
-	trinoPort = 8184
 	// drainTime is enough for a TLS handshake and a request. With VRRP 3, the next holder has the virtual IP before a client repeats
 	// its connection attempt after one second.
 	drainTime = 500 * time.Millisecond

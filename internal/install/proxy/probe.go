@@ -26,6 +26,8 @@ const (
 	connectTimeout = 200 * time.Millisecond
 	// httpsPort is the port for clients.
 	httpsPort = 443
+	// trinoPort is the port of the section "trino" in haproxy.cfg.
+	trinoPort = 8184
 	// peerPort is the port of the section "peers" in haproxy.cfg.
 	peerPort = 8185
 	// monitorURL is the health check that keepalived calls.
