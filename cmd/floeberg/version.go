@@ -9,7 +9,7 @@ import (
 )
 
 // release is the version under which this source will be released. It matches the first section of CHANGELOG.md.
-const release = "0.9"
+const release = "0.10"
 
 // version holds the source's commit, the commit's time and the version name. The linker sets it if the binary is built with make. In a
 // source archive, git replaces the placeholders.

@@ -29,8 +29,9 @@ var (
 	FifthRelease   = newRelease("0.5", "aedcf0fd", 6)
 	SixthRelease   = newRelease("0.6", "ab2034ea", 7)
 	SeventhRelease = newRelease("0.7", "ae98b5d8", 8)
-	LastRelease    = newRelease("0.8", "5ce88313", 8)
-	Releases       = []Release{FirstRelease, SecondRelease, ThirdRelease, FourthRelease, FifthRelease, SixthRelease, SeventhRelease, LastRelease}
+	EighthRelease  = newRelease("0.8", "5ce88313", 8)
+	LastRelease    = newRelease("0.9", "05ac57a5", 9)
+	Releases       = []Release{FirstRelease, SecondRelease, ThirdRelease, FourthRelease, FifthRelease, SixthRelease, SeventhRelease, EighthRelease, LastRelease}
 )
 
 func newRelease(number, commit string, version uint32) Release {
