@@ -18,14 +18,12 @@ const (
 	PatchesVersion uint32 = 5
 	// SetTimeVersion is the first version in which a restore keeps the calendar.
 	SetTimeVersion = PatchesVersion
-	// CloneVersion is the first version in which a table can be a clone. An older node would ignore the permissions of its source.
-	CloneVersion uint32 = 9
 
 	// OldestWritten is the oldest version at which this binary changes data: the version of the release before. On older data a node serves
 	// reads and refuses changes, until the version is raised.
-	OldestWritten uint32 = 8
+	OldestWritten uint32 = 9
 	// NewestVersion is the newest version that this binary supports. fsm/DESIGN.md lists the changes of each version.
-	NewestVersion = CloneVersion + versionsAhead
+	NewestVersion = OldestWritten + versionsAhead
 
 	// maxVersion is the largest version that fits in the first byte of an entry.
 	maxVersion uint32 = 255

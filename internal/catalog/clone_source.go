@@ -30,10 +30,6 @@ func cannotClone(source Identifier, format string, args ...any) error {
 // requireCloneSource refuses a source that can't be cloned into the plan's warehouse. It adds the preconditions that the source keeps its
 // name and the snapshot.
 func (p *plan) requireCloneSource(ctx context.Context, req CloneTable) (*cloneSource, error) {
-	if p.View.CommandVersion < command.CloneVersion {
-		return nil, cannotClone(req.Source, "the cluster's upgrade is not finished. "+
-			"Upgrade all nodes, and with --upgrade manual also run: floeberg cluster upgrade finish")
-	}
 	if err := CheckIdentifier(req.Source); err != nil {
 		return nil, err
 	}

@@ -34,12 +34,7 @@ type cloneSite struct {
 
 func newCloneSite(t *testing.T) cloneSite {
 	t.Helper()
-	return newCloneSiteAt(t, command.NewestVersion)
-}
-
-func newCloneSiteAt(t *testing.T, version uint32) cloneSite {
-	t.Helper()
-	s := cloneSite{site: newSiteAt(t, version), id: ident("ns", "t")}
+	s := cloneSite{site: newSite(t), id: ident("ns", "t")}
 	s.c = s.node(s.withDev())
 	mustNamespace(t, s.c, "ns")
 	mustTable(t, s.c, "ns", "t")
@@ -248,7 +243,7 @@ func TestCloneAndItsDryRunRefuse(t *testing.T) {
 	}
 }
 
-func TestCloneRefusesOwnWarehouseCloneAndUnfinishedUpgrade(t *testing.T) {
+func TestCloneRefusesOwnWarehouseAndClone(t *testing.T) {
 	t.Parallel()
 	s := newCloneSite(t)
 	req := s.cloneRequest(s.c, s.id)
@@ -259,10 +254,6 @@ func TestCloneRefusesOwnWarehouseCloneAndUnfinishedUpgrade(t *testing.T) {
 	req.SourceWarehouse, req.SourceUUID = "dev", ""
 	_, err = s.c.CloneTable(t.Context(), ledger.Change{}, "", req)
 	wantRefusalWith(t, err, "a clone itself")
-
-	s = newCloneSiteAt(t, command.CloneVersion-1)
-	_, err = s.c.CloneTable(t.Context(), ledger.Change{}, "dev", s.cloneRequest(s.c, s.id))
-	wantRefusalWith(t, err, "floeberg cluster upgrade finish")
 }
 
 // nullStore accepts every write, so that a test can name any bucket.

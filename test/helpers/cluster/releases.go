@@ -38,6 +38,17 @@ func newRelease(number, commit string, version uint32) Release {
 	return Release{number, commit, version, sync.OnceValues(func() (string, error) { return buildCommit(commit) })}
 }
 
+// DelaysPurges reports whether the release gives a new warehouse a purge delay. A test that waits for its purges needs Options.PurgeAtOnce.
+func (r Release) DelaysPurges() bool { return r.Version > EighthRelease.Version }
+
+// Maintenance returns the maintenance that the release gives a new warehouse.
+func (r Release) Maintenance() string {
+	if r.Number == "0.9" {
+		return "all"
+	}
+	return "off"
+}
+
 // flagsFor returns a node's arguments with the names that a binary knows. Before release 0.5, the flags --backup-* were --snapshot-*.
 func flagsFor(binary string, args []string) []string {
 	i := slices.IndexFunc(Releases, func(r Release) bool { return strings.Contains(filepath.Base(binary), r.Commit) })

@@ -101,3 +101,15 @@ func TableOf(t testing.TB, res *client.Response) *client.Table {
 	}
 	return table
 }
+
+// HaveMaintenance checks the maintenance setting of a warehouse.
+func HaveMaintenance(t testing.TB, c *client.Client, warehouse, want string) {
+	t.Helper()
+	var got struct{ Maintenance string }
+	if err := Do(t, c, http.StatusOK, client.Get("/management/v1/warehouses/"+warehouse)).Decode(&got); err != nil {
+		t.Fatal(err)
+	}
+	if got.Maintenance != want {
+		t.Errorf("warehouse %s has the maintenance %q, want %q", warehouse, got.Maintenance, want)
+	}
+}

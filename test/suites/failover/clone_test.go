@@ -4,7 +4,6 @@ package failover
 
 import (
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -13,7 +12,7 @@ import (
 	check "github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// prepareClone creates a table, and the warehouse dev at root. It returns the request that clones the table.
+// prepareClone creates a table, and the warehouse dev at root, without maintenance. It returns the request that clones the table.
 func prepareClone(t testing.TB, c *cluster.Cluster, root string) client.Request {
 	t.Helper()
 	all := c.Client()
@@ -21,7 +20,7 @@ func prepareClone(t testing.TB, c *cluster.Cluster, root string) client.Request 
 	name, _ := check.Table(t, all, ns)
 	source := check.Append(t, all, ns, name).Metadata
 	for _, r := range []client.Request{
-		{Method: http.MethodPost, Path: "/management/v1/warehouses", Body: client.Object{"name": "dev", "root": root}},
+		{Method: http.MethodPost, Path: "/management/v1/warehouses", Body: client.Object{"name": "dev", "root": root, "maintenance": "off"}},
 		{Method: http.MethodPost, Path: "/v1/dev/namespaces", Body: client.Object{"namespace": []string{ns}}},
 	} {
 		check.Do(t, all, http.StatusOK, r)
@@ -30,12 +29,4 @@ func prepareClone(t testing.TB, c *cluster.Cluster, root string) client.Request 
 		Name:   name,
 		Source: management.TableToClone{Warehouse: "default", Namespace: []string{ns}, Name: name, UUID: source.UUID, SnapshotID: source.CurrentSnapshotID},
 	}}
-}
-
-// wantCloneRefused checks that an upgraded node refuses a clone, and names the next step.
-func wantCloneRefused(t testing.TB, node *client.Client, clone client.Request) {
-	t.Helper()
-	if said := check.Do(t, node, http.StatusBadRequest, clone).Error().Message; !strings.Contains(said, "Upgrade all nodes") {
-		t.Errorf("the refusal of a clone is %q", said)
-	}
 }

@@ -20,11 +20,16 @@ import (
 )
 
 // TestRollingUpgrade upgrades from the last release to the binary under test, and from that binary to the next release.
+// The warehouses of the last release keep their maintenance.
 func TestRollingUpgrade(t *testing.T) {
 	parallel(t)
 	t.Run("from the last release", func(t *testing.T) {
 		t.Parallel()
-		upgrade(t, cluster.LastRelease.MustBinary(t), "", command.NewestVersion)
+		c, _ := upgrade(t, cluster.LastRelease.MustBinary(t), "", command.NewestVersion)
+		for i := range c.Nodes {
+			check.HaveMaintenance(t, c.At(i), "default", cluster.LastRelease.Maintenance())
+			check.HaveMaintenance(t, c.At(i), "dev", "off")
+		}
 	})
 	t.Run("to the next release", func(t *testing.T) {
 		t.Parallel()
@@ -37,7 +42,8 @@ func BenchmarkLimitRollingUpgrade(b *testing.B) { trial.LimitGaps(b, upgradeToNe
 func upgradeToNext(t testing.TB) load.Gaps {
 	next, err := cluster.NextBinary()
 	must(t, err)
-	return upgrade(t, "", next, command.NewestVersion+1)
+	_, gaps := upgrade(t, "", next, command.NewestVersion+1)
+	return gaps
 }
 
 // upgrade installs a newer binary on one node after the other, under load, and kills the leader in between. A path of "" means the binary
@@ -45,7 +51,7 @@ func upgradeToNext(t testing.TB) load.Gaps {
 //
 // Until all nodes run the newer binary, a node can be downgraded, and the test downgrades one. After that, the cluster switches to the command
 // version given in raised. The change feed must then work, and the older binary must refuse to start unless it supports that version.
-func upgrade(t testing.TB, older, newer string, raised uint32) load.Gaps {
+func upgrade(t testing.TB, older, newer string, raised uint32) (*cluster.Cluster, load.Gaps) {
 	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
 	dev := "file://" + t.TempDir()
@@ -67,6 +73,7 @@ func upgrade(t testing.TB, older, newer string, raised uint32) load.Gaps {
 	last := c.MustLeader(t)
 	order := []int{(last + 1) % 3, (last + 2) % 3, last}
 	install(order[0], newer)
+	check.Do(t, c.At(order[0]), http.StatusNoContent, clone)
 	install(order[0], older)
 	for _, i := range order[:2] {
 		install(i, newer)
@@ -76,13 +83,9 @@ func upgrade(t testing.TB, older, newer string, raised uint32) load.Gaps {
 			must(t, n.Uses(t.Context(), old))
 		}
 		awaitNoFalseAlarm(t, c, i)
-		if old < command.CloneVersion {
-			wantCloneRefused(t, c.At(i), clone)
-		}
 	}
 	install(last, newer)
 	c.AwaitVersion(t, raised)
-	check.Do(t, c.At(c.Follower(t)), http.StatusNoContent, clone)
 	verifyFeed := tr.Follow()
 	// Force another election while the log has entries of the new version.
 	install(c.MustLeader(t), newer)
@@ -92,7 +95,7 @@ func upgrade(t testing.TB, older, newer string, raised uint32) load.Gaps {
 	tr.Verify(trial.NoFailure)
 	verifyFeed()
 	if old == raised {
-		return tr.Gaps()
+		return c, tr.Gaps()
 	}
 
 	back := c.Nodes[c.Follower(t)]
@@ -109,7 +112,7 @@ func upgrade(t testing.TB, older, newer string, raised uint32) load.Gaps {
 	back.Binary = newer
 	must(t, back.Start())
 	must(t, c.AwaitReady(trial.Context(t)))
-	return tr.Gaps()
+	return c, tr.Gaps()
 }
 
 // awaitNoFalseAlarm waits until a node's status reports no problem above the severity "info". It ignores the problems that
