@@ -134,7 +134,7 @@ type RenamedColumn struct {
 	From  string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	To    string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	// The record does not apply to a table or view that has the column "from" now. It is set for the rename of a view's column, which
-	// may have been a replacement. Nodes before release 0.9 ignore it, and so restrict more.
+	// may have been a replacement.
 	UnlessFromExists bool `protobuf:"varint,3,opt,name=unless_from_exists,json=unlessFromExists,proto3" json:"unless_from_exists,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

@@ -35,7 +35,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		if order.Parts = slices.Clone(order.Parts); r.takesOnePart() {
 			order.Parts, order.Measure = order.Parts[:1], order.Measure && len(order.Parts) == 1
 		}
-		order.MovesBranches, order.ConvertsDeletes, reply.Order = true, true, &order
+		reply.Order = &order
 	case worker.OpStep:
 		r.fitForEngine = r.fitForEngine || c.FitForEngine
 		r.attempt.Progress(func(p *state.TaskProgress) { p.Step = tasks.Shorten(c.Step, maxMessageBytes) })

@@ -262,24 +262,6 @@ func TestMeasuredTableReachesOnlyItsOwnDirectories(t *testing.T) {
 	})
 }
 
-// A node that does not know OpLane refuses it, and a worker that does not know it never sends it.
-func TestMeasurementWithoutLanes(t *testing.T) {
-	t.Parallel()
-	inSite(t, func(_ *testing.T, s *site) {
-		s.start(&node{name: "a", work: func(ctx context.Context, node worker.Node) error {
-			return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
-				if c.Op == worker.OpLane {
-					return &worker.Reply{Refused: "unknown operation"}, nil
-				}
-				return node(ctx, c)
-			})
-		}})
-		l := &lake{site: s}
-		l.addTables(3)
-		l.wantAllMeasured(3)
-	})
-}
-
 func TestOnlyTheTableThatKillsItsWorkerHasAProblem(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

@@ -105,10 +105,7 @@ func (i *Import) create(ctx context.Context, it *Item, e *entry) error {
 	if it.Kind != client.KindTable {
 		return i.Target.Register(ctx, it.Kind, it.Name, e.file, false)
 	}
-	req := management.RegisterTable{MetadataLocation: e.file, AddFolders: i.foldersToAdd(it)}
-	if !it.Fenced { // After a fence, takeOver opens the table.
-		req.Fenced = new(false)
-	}
+	req := management.RegisterTable{MetadataLocation: e.file, AddFolders: i.foldersToAdd(it), Fenced: &it.Fenced}
 	return i.Target.ImportTableWith(ctx, it.Name, req, it.here)
 }
 

@@ -72,10 +72,6 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 		if err := restorePoint(&body, *toTime, *toIndex); err != nil {
 			return cli.AsUsage(err)
 		}
-		hasTarget := *toIndex != "" || !toTime.IsZero()
-		if len(args) == 0 && !hasTarget {
-			body.ToEnd = true // The default of a 0.8 node is only the newest backup.
-		}
 		if err := confirm("Restore " + restoreText(&body) + " into this cluster?"); err != nil {
 			return err
 		}
@@ -91,6 +87,7 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 			return err
 		}
 		err = r.Print(done, func(w io.Writer) error { return errors.Join(WriteRestore(w, done), WriteLeftToDo(w, done.LeftToDo)) })
+		hasTarget := *toIndex != "" || !toTime.IsZero()
 		if len(args) == 1 && !hasTarget {
 			warnOfLaterChanges(r.Err, done)
 		}
@@ -182,7 +179,7 @@ func restoreText(body *management.RestoreRequest) string {
 		text = "the state at " + cli.TimeText(*body.ToTime)
 	case body.ToIndex > 0:
 		text = fmt.Sprintf("the state after log entry %d", body.ToIndex)
-	case body.ToEnd:
+	case body.ToEnd, body.Snapshot == "":
 		text = "everything that is archived"
 	}
 	if body.ClusterID != "" {

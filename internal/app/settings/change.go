@@ -91,7 +91,7 @@ func (s *Settings) propose(ctx context.Context, ch ledger.Change, d draft) (*man
 	if err != nil {
 		return nil, err
 	}
-	q := request{Check: &proposal{Sealed: sealed, Names: slices.Concat(d.named, next.Changed), Author: ch.Principal, ReadsBreakages: true}}
+	q := request{Check: &proposal{Sealed: sealed, Names: slices.Concat(d.named, next.Changed), Author: ch.Principal}}
 	var breakages []breakage
 	var refusals messages
 	var warnings messages

@@ -29,8 +29,6 @@ type proposal struct {
 	Names []string `json:"names"`
 	// Author is the ID of the principal that makes the change.
 	Author string `json:"author"`
-	// ReadsBreakages is always true. Without it, a node of the last release repeats the breakages as warnings.
-	ReadsBreakages bool `json:"reads_breakages"`
 }
 
 type response struct {

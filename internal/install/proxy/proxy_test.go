@@ -128,7 +128,7 @@ func TestVRRPVersion(t *testing.T) {
 	h.want(h.update(), "<nil>")
 	h.want(h.read(proxy.KeepalivedFile), "reset-clients 192.0.2.77")
 	if text := h.read(proxy.KeepalivedFile); strings.Contains(text, "version") || strings.Contains(text, "advert") {
-		t.Errorf("machines of release 0.8 would not hear this default:\n%s", text)
+		t.Errorf("machines that were installed with VRRP 2 would not hear this default:\n%s", text)
 	}
 	settings, err := h.cfg.Effective()
 	h.check(err)

@@ -93,7 +93,7 @@ func TestClosedPort(t *testing.T) {
 	for closed, want := range map[string]string{
 		"":                            "[]",
 		"1>2 3>2":                     "[proxy-port-closed: n2: HAProxy's list of clients is out of reach for n1, n3: open TCP port 8185 between the machines]",
-		"1>2 2>2 3>2":                 "[]", // that HAProxy does not listen, as in release 0.8
+		"1>2 2>2 3>2":                 "[]", // that HAProxy does not listen, as with an edited haproxy.cfg
 		"1>1 2>1 3>1 1>2 2>2 3>2 1>3": "[proxy-port-closed: n3: ",
 	} {
 		h := newHost(t)

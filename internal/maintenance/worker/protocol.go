@@ -119,9 +119,6 @@ type Order struct {
 	// the property is not set, both are false.
 	AllowFilterChanges bool `json:"AllowFilterChanges"`
 	KeepFilters        bool `json:"KeepFilters,omitempty"`
-	// MovesBranches and ConvertsDeletes are always true. Without them, a worker of the last release does less work.
-	MovesBranches   bool `json:"MovesBranches"`
-	ConvertsDeletes bool `json:"ConvertsDeletes,omitempty"`
 	// Measure asks the worker to measure the table's storage after it has run Parts. Forecast adds a prediction of the files that a maintenance
 	// run would delete and write. Forecast has an effect only together with Measure and DryRun.
 	Measure  bool `json:"Measure,omitempty"`
