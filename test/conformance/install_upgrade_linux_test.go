@@ -46,7 +46,8 @@ func TestInstallUpgrade(t *testing.T) {
 	for _, host := range append(followers, leader) {
 		jobs.during("upgrade: "+s.role(host), noFailure, func() { s.upgradeMachine(host, newPackage) })
 	}
-	jobs.during("switch to VRRP 3", noFailure, s.switchToVRRP3)
+	jobs.during("return to VRRP 2", noFailure, func() { s.switchVRRP(toVRRP2) })
+	jobs.during("switch to VRRP 3", noFailure, func() { s.switchVRRP(toVRRP3) })
 	stop()
 	commits.Wait()
 
@@ -106,8 +107,18 @@ func (s *installation) awaitReady(host int) {
 	})
 }
 
-// switchToVRRP3 takes the steps of docs/nodes.md. The virtual IP must stay where it is.
-func (s *installation) switchToVRRP3() {
+// These scripts change the version of VRRP on one machine, and check keepalived's configuration.
+const (
+	toVRRP2 = `sed -i '/^vrrp-version/d' /etc/floeberg/floeberg.toml
+floeberg proxy update
+if grep '^ *version' /etc/keepalived/keepalived.conf; then exit 1; fi`
+	toVRRP3 = `sed -i '/^\[proxy\]/a vrrp-version = 3' /etc/floeberg/floeberg.toml
+floeberg proxy update
+grep '^ *version 3' /etc/keepalived/keepalived.conf`
+)
+
+// switchVRRP takes the steps of docs/nodes.md, with a script for each machine. The virtual IP must stay where it is.
+func (s *installation) switchVRRP(script string) {
 	s.t.Helper()
 	holder := s.awaitHolder(nobody)
 	others := slices.DeleteFunc(s.hosts(), func(host int) bool { return host == holder })
@@ -115,13 +126,7 @@ func (s *installation) switchToVRRP3() {
 		s.machines[host].Run("systemctl stop floeberg-proxy.path keepalived")
 	}
 	for _, host := range append([]int{holder}, others...) {
-		m := s.machines[host]
-		m.Run(`if grep '^ *version' /etc/keepalived/keepalived.conf; then exit 1; fi
-sed -i '/^\[proxy\]/a vrrp-version = 3' /etc/floeberg/floeberg.toml
-floeberg proxy update
-grep '^ *version 3' /etc/keepalived/keepalived.conf
-systemctl is-active floeberg-proxy.path
-systemctl restart floeberg`)
+		s.machines[host].Run(script + "\nsystemctl is-active floeberg-proxy.path\nsystemctl restart floeberg")
 		s.awaitReady(host)
 	}
 	s.awaitNodes()

@@ -4,6 +4,7 @@ package cluster_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,11 +58,12 @@ func TestAddressesOfFileAccessDuringAnUpgrade(t *testing.T) {
 		}
 	}
 
-	reads := requestsFrom(upgraded, http.MethodGet)
+	reads := slices.Concat(requestsFrom(upgraded, http.MethodGet), requestsFrom(older, http.MethodGet))
 	must.Do(t, older, http.StatusNoContent, client.Request{Method: http.MethodPost, Path: "/v1/default/tables/rename", Body: client.Object{
 		"source": client.Object{"namespace": []string{ns}, "name": name}, "destination": client.Object{"namespace": []string{ns}, "name": "renamed"},
 	}})
 	for _, request := range reads {
 		must.Do(t, upgraded, http.StatusOK, request)
+		must.Do(t, older, http.StatusOK, request)
 	}
 }

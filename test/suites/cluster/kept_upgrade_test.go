@@ -4,6 +4,7 @@ package cluster_test
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"os"
 	"slices"
@@ -20,7 +21,7 @@ import (
 )
 
 // TestUpgradeDeletesNoKeptFile upgrades a warehouse of each release that has no maintenance and no purge delay. It has old snapshots, an old
-// orphan file, a dropped table and, from 0.7 on, a held purge.
+// orphan file, a dropped table and, from 0.7 on, a held purge. The setting warehouse-maintenance must not reach this warehouse.
 func TestUpgradeDeletesNoKeptFile(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -31,6 +32,11 @@ func TestUpgradeDeletesNoKeptFile(t *testing.T) {
 			s := start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Warehouse: root})
 			c, n := s.Client(), s.Nodes[0]
 			s.AwaitVersion(t, release.Version)
+			wantDelay, wantProperties := int64(7*24*60*60), map[string]string{}
+			if release.DelaysPurges() {
+				outputOfRelease(t, n, "warehouse update default --maintenance off --purge-delay 0s")
+				wantDelay, wantProperties = 0, map[string]string{"write.metadata.compression-codec": "gzip"}
+			}
 			ns := must.Namespace(t, c)
 			keepFiles(t, c, ns)
 			hasHold := release.Version >= cluster.SeventhRelease.Version
@@ -39,13 +45,12 @@ func TestUpgradeDeletesNoKeptFile(t *testing.T) {
 			}
 			kept := slices.DeleteFunc(filesBelow(t, root), func(file string) bool { return !strings.Contains(file, ns) })
 
-			s.UpgradeAll(t)
+			s.UpgradeAll(t, "--warehouse-maintenance", "all")
 			s.AwaitVersion(t, command.NewestVersion)
 			outputOf(t, n, "maintenance update --interval 1s --delete-delay 0s")
 			var warehouse management.Warehouse
 			asJSON(t, &warehouse, n.URL, "warehouse", "show", "default")
-			const week = 7 * 24 * 60 * 60
-			if warehouse.Maintenance != "off" || warehouse.PurgeDelaySeconds != week || len(warehouse.Properties) > 0 {
+			if warehouse.Maintenance != "off" || warehouse.PurgeDelaySeconds != wantDelay || !maps.Equal(warehouse.Properties, wantProperties) {
 				t.Errorf("the warehouse is %+v", warehouse)
 			}
 
@@ -81,7 +86,7 @@ func keepFiles(t *testing.T, c *client.Client, ns string) {
 	must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, "dropped")})
 }
 
-// holdPurge leaves a purge that a table with a name mapping holds. In 0.7 that table lacks an old manifest list, and in 0.8 the list is damaged.
+// holdPurge leaves a purge that a table with a name mapping holds. In 0.7 that table lacks an old manifest list, and from 0.8 on the list is damaged.
 func holdPurge(t *testing.T, c *client.Client, ns string, release cluster.Release) {
 	t.Helper()
 	for _, name := range []string{"mapped", "purged"} {

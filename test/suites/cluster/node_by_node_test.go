@@ -5,7 +5,6 @@ package cluster_test
 import (
 	"testing"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/load"
@@ -17,7 +16,7 @@ import (
 func TestNodeByNodeFromAnOlderRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
-	for _, release := range []cluster.Release{cluster.SixthRelease, cluster.SeventhRelease} {
+	for _, release := range []cluster.Release{cluster.SixthRelease, cluster.EighthRelease} {
 		t.Run(release.Number, func(t *testing.T) {
 			t.Parallel()
 			upgradeNodeByNode(t, release)
@@ -46,9 +45,7 @@ func upgradeNodeByNode(t *testing.T, release cluster.Release) {
 			floeberg(t, s.Nodes[i].URL, "cluster", "transfer", leader)
 			return s.Nodes[s.MustLeader(t)].ID == leader
 		})
-		if release.Version < command.OldestWritten {
-			wantChangesRefused(t, s, i, m.ns, "kept")
-		}
+		wantChangesRefused(t, s, i, m.ns, "kept")
 		m.check()
 	}
 	upgrade(s.Nodes[2])

@@ -25,6 +25,8 @@ type oldCatalog struct {
 	t       *testing.T
 	cluster *cluster.Cluster
 	ns      string
+	// maintenance is the setting that the release has given the warehouse.
+	maintenance string
 	// readerKey is an API key that the release has created.
 	readerKey string
 	// rows has the rows of each table that exists. metadata has the metadata of those that have not changed since the release stored them.
@@ -46,7 +48,7 @@ func newOldCatalog(t *testing.T, s *cluster.Cluster, release cluster.Release) *o
 	s.AwaitVersion(t, release.Version)
 	c := s.Client()
 	m := &oldCatalog{
-		t: t, cluster: s, ns: must.Namespace(t, c),
+		t: t, cluster: s, ns: must.Namespace(t, c), maintenance: release.Maintenance(),
 		rows: map[string][]rowstest.Row{}, metadata: map[string]any{}, dropped: map[string][]rowstest.Row{}, locations: map[string]string{},
 	}
 	var key struct{ Key string }
@@ -104,6 +106,7 @@ func (m *oldCatalog) check() {
 	for i := range m.cluster.Nodes {
 		reader := m.cluster.At(i).With(func(o *client.Options) { o.Token = m.readerKey })
 		m.wantRows(reader, m.rows)
+		must.HaveMaintenance(m.t, m.cluster.At(i), "default", m.maintenance)
 		for name, want := range m.metadata {
 			if diff := cmp.Diff(want, m.metadataOf(reader, name)); diff != "" {
 				m.t.Errorf("the metadata of %s (-release +now):\n%s", name, diff)

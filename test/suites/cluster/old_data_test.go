@@ -58,7 +58,7 @@ type oldCluster struct {
 
 func startOldCluster(t *testing.T, release cluster.Release) *oldCluster {
 	o := &oldCluster{release: release, options: cluster.Options{
-		Binary: release.MustBinary(t), Warehouse: "file://" + t.TempDir(),
+		Binary: release.MustBinary(t), Warehouse: "file://" + t.TempDir(), PurgeAtOnce: release.DelaysPurges(),
 		Args: []string{"--backup-store", "file://" + t.TempDir(), "--log-archive-interval", "1s"},
 	}}
 	o.oldCatalog = newOldCatalog(t, start(t, o.options), release)

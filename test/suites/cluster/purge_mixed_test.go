@@ -26,7 +26,7 @@ func (l *purgeLake) dropHeld(c *client.Client, name string) {
 func TestPurgesInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	l := newPurgeLake(t)
-	s := start(t, cluster.Options{Binary: cluster.LastRelease.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3})
+	s := start(t, cluster.Options{Binary: cluster.LastRelease.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3, PurgeAtOnce: true})
 	upgrade := func(n *cluster.Node) {
 		if n.Running() {
 			l.must(n.Term(await.Timeout))
@@ -45,7 +45,6 @@ func TestPurgesInAMixedCluster(t *testing.T) {
 	l.create(s.Client(), "stays")
 
 	upgrade(s.Nodes[0])
-	outputOf(t, s.Nodes[0], "warehouse update default --purge-delay 0s")
 	l.dropHeld(s.At(0), "of_this_program")
 	stop(s.Nodes[0])
 	l.wantPurged(s.But(0))

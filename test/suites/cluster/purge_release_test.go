@@ -19,9 +19,10 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 			t.Run(release.Number+"/"+way, func(t *testing.T) {
 				t.Parallel()
 				l := newPurgeLake(t)
-				options := cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3, Args: []string{
-					"--backup-store", "file://" + t.TempDir(),
-				}}
+				options := cluster.Options{
+					Nodes: 1, Binary: release.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3, PurgeAtOnce: release.DelaysPurges(),
+					Args: []string{"--backup-store", "file://" + t.TempDir()},
+				}
 				old := start(t, options)
 				c, n := old.Client(), old.Nodes[0]
 				l.create(c, "stays")

@@ -61,6 +61,7 @@ func restoreAcross(t *testing.T, release cluster.Release) {
 	if current := must.Load(t, c, ns, name).Metadata.Current(); got.Backup != first.ID || current != 7 {
 		t.Errorf("%+v, snapshot %d", got, current)
 	}
+	must.HaveMaintenance(t, c, "default", release.Maintenance())
 	awaitFolders(t, c, ns, name, 2) // up to version 2, the snapshot has only the table's last location
 	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("a", "b")}))
 	var second listed

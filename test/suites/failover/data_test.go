@@ -20,7 +20,7 @@ import (
 )
 
 // TestDataOfEachRelease kills a node of each release, and opens the node's data directory with the binary under test. All records must still
-// be there, both before and after the command version is raised.
+// be there, both before and after the command version is raised. The warehouse keeps its maintenance, also if the node's setting differs.
 func TestDataOfEachRelease(t *testing.T) {
 	parallel(t)
 	for _, release := range cluster.Releases {
@@ -32,7 +32,9 @@ func TestDataOfEachRelease(t *testing.T) {
 }
 
 func openData(t *testing.T, release cluster.Release) {
-	c := cluster.Start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Args: []string{"--backup-store", "file://" + t.TempDir()}})
+	c := cluster.Start(t, cluster.Options{
+		Nodes: 1, Binary: release.MustBinary(t), PurgeAtOnce: release.DelaysPurges(), Args: []string{"--backup-store", "file://" + t.TempDir()},
+	})
 	c.AwaitVersion(t, release.Version)
 	all := c.Client()
 	ns := check.Namespace(t, all)
@@ -58,13 +60,15 @@ func openData(t *testing.T, release cluster.Release) {
 		awaitWarning(t, c, `waits for "floeberg cluster upgrade finish"`)
 	}
 	checkAll()
+	check.HaveMaintenance(t, all, "default", release.Maintenance())
 	must(t, c.Nodes[0].Uses(t.Context(), release.Version))
 
 	run(t, c, "cluster", "upgrade", "finish")
 	c.AwaitVersion(t, command.NewestVersion)
 	must(t, c.Nodes[0].Term(await.Timeout))
-	startWith(t, c, 0, "")
+	startWith(t, c, 0, "", "--warehouse-maintenance", "expire")
 	checkAll()
+	check.HaveMaintenance(t, all, "default", release.Maintenance())
 	undrop()
 	checkKeyRecords(t, c, release)
 	check.Append(t, all, ns, "wide")

@@ -48,7 +48,7 @@ func TestManualUpgrade(t *testing.T) {
 func goBackAndFinish(t *testing.T, older, newer string, raised uint32) {
 	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
-	c := cluster.Start(t, cluster.Options{Binary: older, Args: []string{
+	c := cluster.Start(t, cluster.Options{Binary: older, PurgeAtOnce: true, Args: []string{
 		"--backup-store", "file://" + t.TempDir(), "--log-archive-interval", "1s",
 		"--raft-snapshot-threshold", "50", "--raft-snapshot-interval", "1s",
 	}})
@@ -79,7 +79,6 @@ func goBackAndFinish(t *testing.T, older, newer string, raised uint32) {
 	}
 
 	installOnAll(newer, manual...)
-	run(t, c, "warehouse", "update", "default", "--purge-delay", "0s")
 	if old < raised {
 		awaitWarning(t, c, `waits for "floeberg cluster upgrade finish", because --upgrade is manual on n1, n2, n3`)
 	}

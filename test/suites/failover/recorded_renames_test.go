@@ -32,6 +32,7 @@ func TestRecordsOfDroppedObjectsSurviveTheUpgrade(t *testing.T) {
 	must(t, json.Unmarshal([]byte(run(t, c, "backup", "create", "--output", "json")), &backup))
 
 	c.UpgradeAll(t)
+	c.AwaitVersion(t, command.NewestVersion)
 	old.checkRecords(c)
 	must(t, c.Nodes[0].Kill9())
 

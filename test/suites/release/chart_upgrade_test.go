@@ -119,8 +119,8 @@ func TestChartUpgradeFromTheLastRelease(t *testing.T) {
 			uid, image, _ = strings.Cut(k.kubectl("get", "statefulset", name, "--output=jsonpath={.metadata.uid} {..image}"), " ")
 			return uid, image
 		}
-		before, _ := upgrade(old, needed[1]+",image=old,workers.count=1")
-		after, image := upgrade(root, needed[2]+",image=new")
+		before, _ := upgrade(old, needed[1]+","+needed[2]+",image=old,workers.count=1")
+		after, image := upgrade(root, "image=new")
 		if after != before || image != "new" {
 			t.Errorf("%s: the StatefulSet %s became %s, with the image %s", name, before, after, image)
 		}
