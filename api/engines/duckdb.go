@@ -44,12 +44,9 @@ func duckdb(d *draft) {
 			d.duckdbStore()
 		}
 	}
-	if d.way == management.DelegateCredentials {
-		// If a table was changed after the transaction began, DuckDB 1.5 reads an older metadata file. At that point DuckDB has not yet
-		// applied the table's vended credentials, so it sends the read to its default endpoint, AWS. With this setting, DuckDB finds the
-		// older snapshot in the catalog's response instead. DuckDB 2 needs no such help, and without the log it would see the later commit.
-		d.line("SET GLOBAL iceberg_use_metadata_log = (version() NOT LIKE 'v1.%%');")
-	}
+	// If a table's last update is later than the start of the transaction, DuckDB reads an older file of the metadata log. With a clock that
+	// is behind, DuckDB 2 then misses its own commits. DuckDB 1.5 sends that read to AWS, without the vended credentials.
+	d.line("SET GLOBAL iceberg_use_metadata_log = false;")
 	// A notebook may run these lines again. Detach first, because ATTACH OR REPLACE would keep the old API key.
 	d.line("DETACH DATABASE IF EXISTS floeberg;")
 	// By default, DuckDB 1.5 deletes the files of a commit after any error, even if the commit was made. Only some of its credentials prevent that.

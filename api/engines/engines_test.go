@@ -105,7 +105,9 @@ func TestAccessFitsTheEngine(t *testing.T) {
 	want(t, printed(t, "pyiceberg", withoutSTS), "FsspecFileIO", "PYICEBERG_MAX_WORKERS", "s3fs")
 	want(t, printed(t, "trino", shared), "error: ", "vended credentials")
 	want(t, printed(t, "duckdb", shared), "!error", "REMOVE_FILES_ON_DELETE false", "SET GLOBAL TimeZone = 'UTC'")
-	want(t, printed(t, "duckdb", shared), "iceberg_use_metadata_log = (version() NOT LIKE 'v1.%');")
+	for _, settings := range []string{printed(t, "duckdb"), printed(t, "duckdb", shared), printed(t, "duckdb", own), printed(t, "duckdb", store("file"))} {
+		want(t, settings, "SET GLOBAL iceberg_use_metadata_log = false;")
+	}
 	want(t, printed(t, "duckdb"), "SET GLOBAL enable_external_file_cache = false")
 	want(t, printed(t, "duckdb", own), "ENDPOINT 'store.test:9000', USE_SSL false, URL_STYLE 'path'")
 	want(t, printed(t, "duckdb", own), ", EXTRA_HTTP_HEADERS MAP {'X-Iceberg-Access-Delegation': 'none'});")
