@@ -77,7 +77,7 @@ func effectsOfOn(e *management.EffectiveProperties) []string {
 	} else {
 		effects = append(effects,
 			"Snapshots expire "+snapshotRetention(e)+" after a newer one replaced them, and time travel to them ends. Their files are deleted after a delay.",
-			"Files in the table's data and metadata directories that it does not use are deleted after a delay, once they are three days old.")
+			"Unused files in its data and metadata directories that are named like a writer's are deleted after a delay, once they are three days old.")
 	}
 	return append(effects,
 		"Leave maintenance off if a writer or reader finds the table's files by their paths, such as Airbyte.",
@@ -102,8 +102,7 @@ func effectsOfOff(e *management.EffectiveProperties) (effects []string) {
 	}
 	effects = append(effects,
 		"Small files are no longer merged, so queries can get slower.",
-		"Snapshots no longer expire, and unused files are no longer deleted, so the storage grows.",
-		"Writers may then delete the table's files with their vended credentials, unless another setting forbids that.")
+		"Snapshots no longer expire, and unused files are no longer deleted, so the storage grows.")
 	if e.Retention != nil {
 		effects = append(effects, "Row retention does not stop. It still removes the table's old partitions every day.")
 	}

@@ -34,15 +34,19 @@ type fileAccess struct {
 	deletes bool
 }
 
-// protection returns the reason why a client that may write a table's files may not delete them, or catalog.Unprotected.
+// deletionBan returns the reason why a client that may write a table's files may not delete them, or "".
 //
 // Some clients delete the files of a commit after any error, although the commit may have succeeded. Iceberg's Java library deletes
 // committed files only on request. It also needs the permission: Trino fails if it can't delete the spill files of a sort.
-func (a *api) protection(ctx context.Context, c *serve.Call, table authz.Resource, t *catalog.Table) (catalog.Protection, error) {
-	if c.UsesJava() {
-		return catalog.Unprotected, nil
+func (a *api) deletionBan(ctx context.Context, c *serve.Call, t *catalog.Table) (string, error) {
+	if !c.UsesJava() {
+		return "only clients with Iceberg's Java library may; let the maintenance part orphans delete unused files, or use the store's own keys", nil
 	}
-	return a.Catalog.Protection(ctx, catalog.Identifier{Namespace: table.Namespace, Name: table.Name}, t)
+	forks, err := a.Catalog.WouldFork(ctx, t)
+	if err != nil || !forks {
+		return "", err
+	}
+	return "the table was imported, and its old catalog still uses the files; if it no longer does, run floeberg table maintain --adopt", nil
 }
 
 // chooseAccess decides how the client gets access to the files of a table, and with which permissions.
@@ -70,8 +74,8 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 	if err != nil || !vendsWrite {
 		return f, err
 	}
-	protection, err := a.protection(ctx, c, table, t)
-	f.deletes = err == nil && protection == catalog.Unprotected
+	ban, err := a.deletionBan(ctx, c, t)
+	f.deletes = err == nil && ban == ""
 	return f, err
 }
 
@@ -151,7 +155,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	if !issued.Expires.IsZero() {
 		properties := idProperties(t)
 		if t.Revision == 0 {
-			properties = stagedProperties(t, folders)
+			properties = stagedProperties(folders)
 		}
 		scheme, _, _ := strings.Cut(f.offer.Store.Root, ":")
 		out.Config[refreshSettings[scheme]] = tablePath(t, table) + "/credentials" + queryOf(properties)
@@ -263,7 +267,7 @@ func (a *api) tableForCredentials(ctx context.Context, c *serve.Call, loaded loa
 	t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{})
 	location, _ := storepath.Canonical(staged[0])
 	if ledger.KindOf(err) == ledger.KindNoSuchTable || err == nil && t.Location != location {
-		return a.stagedTable(ctx, c, c.Read, staged, nil)
+		return a.stagedTable(ctx, c, c.Read, staged)
 	}
 	return t, err
 }

@@ -36,8 +36,8 @@ type Catalog interface {
 	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, may catalog.Permissions) (folders.Folders, error)
 	// SourceFolders returns the directories in which the readers of a clone may get files. It returns nil for other tables.
 	SourceFolders(ctx context.Context, t *catalog.Table, may catalog.Permissions) ([]string, error)
-	// Protection returns the reason why clients may not delete the files of a table, or catalog.Unprotected.
-	Protection(ctx context.Context, id catalog.Identifier, t *catalog.Table) (catalog.Protection, error)
+	// WouldFork reports whether a table is an import that takes no commit yet.
+	WouldFork(ctx context.Context, t *catalog.Table) (bool, error)
 	// FindTable is LoadTable without a request to the object store.
 	FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	// StagedTable returns a table that is staged but not yet committed. The first element of paths is the table's location. The other elements

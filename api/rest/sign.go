@@ -40,7 +40,7 @@ func (a *api) allowSigning(ctx context.Context, c *serve.Call, out *wire.Access,
 		if err != nil {
 			return err
 		}
-		out.Signing.Properties = stagedProperties(t, folders.Own())
+		out.Signing.Properties = stagedProperties(folders.Own())
 	}
 	endpoint := tablePath(t, table) + "/sign" + queryOf(out.Signing.Properties)
 	maps.Copy(out.Config, map[string]string{
@@ -119,7 +119,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 		Read: read, ID: loaded.id, Unless: func(t *catalog.Table) bool { return !everywhere && t.Source == nil },
 	})
 	if staged := stagedPaths(c, req.Properties); staged != nil && loaded.id == nil && ledger.KindOf(err) == ledger.KindNoSuchTable {
-		t, err = a.stagedTable(ctx, c, read, staged, req.Properties)
+		t, err = a.stagedTable(ctx, c, read, staged)
 	}
 	if err := loaded.recheck(t, err); err != nil {
 		return nil, err
@@ -136,12 +136,12 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 		return nil, err
 	}
 	if req.Deletes() {
-		protection, err := a.protection(ctx, c, onTable(c), t)
+		ban, err := a.deletionBan(ctx, c, t)
 		if err != nil {
 			return nil, err
 		}
-		if protection != catalog.Unprotected {
-			return nil, access.DeletionRefused(string(protection))
+		if ban != "" {
+			return nil, access.DeletionRefused(ban)
 		}
 	}
 	locations := []string{t.Location}

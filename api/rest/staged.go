@@ -14,7 +14,6 @@ import (
 
 // The catalog stores nothing about a staged table. The client therefore sends the table's directories with each request for remote signing
 // or for new credentials. The catalog checks each of these requests as if the client were staging a new table with those directories.
-// The table's own catalog.ProtectingProperties travel in the same way, under their own names.
 const (
 	// stagedLocation names the query parameter and the signing property that carry the table's location.
 	stagedLocation = "location"
@@ -22,18 +21,13 @@ const (
 	stagedFolders = "folders"
 )
 
-// stagedProperties encodes a staged table's directories and its protection as properties. The client sends these properties back when it
+// stagedProperties encodes a staged table's directories as properties. The client sends these properties back when it
 // requests a signature or new credentials.
-func stagedProperties(t *catalog.Table, own folders.Folders) map[string]string {
+func stagedProperties(own folders.Folders) map[string]string {
 	// Keep the location's original spelling, because clients choose a credential by comparing its prefix with their paths.
 	out := map[string]string{stagedLocation: own[0].Spelling}
 	if len(own) > 1 {
 		out[stagedFolders] = strings.Join(own[1:].Locations(), "\n")
-	}
-	for _, name := range catalog.ProtectingProperties {
-		if value, isSet := t.StagedProperties[name]; isSet {
-			out[name] = value
-		}
 	}
 	return out
 }
@@ -50,20 +44,9 @@ func stagedPaths(c *serve.Call, properties map[string]string) []string {
 }
 
 // stagedTable returns the request's table as a staged table with the given directories. It fails unless the caller may create that table now.
-// The properties are those of a signing request, or nil.
-func (a *api) stagedTable(ctx context.Context, c *serve.Call, read ledger.Read, paths []string, properties map[string]string) (*catalog.Table, error) {
+func (a *api) stagedTable(ctx context.Context, c *serve.Call, read ledger.Read, paths []string) (*catalog.Table, error) {
 	if err := c.Require(ctx, authz.OpCreate.On(onTable(c))); err != nil {
 		return nil, err
 	}
-	t, err := a.Catalog.StagedTable(ctx, read, c.Warehouse, c.Identifier(), paths, c.Permissions())
-	if err != nil {
-		return nil, err
-	}
-	t.StagedProperties = map[string]string{}
-	for _, name := range catalog.ProtectingProperties {
-		if value := cmp.Or(properties[name], c.Query.Get(name)); value != "" {
-			t.StagedProperties[name] = value
-		}
-	}
-	return t, nil
+	return a.Catalog.StagedTable(ctx, read, c.Warehouse, c.Identifier(), paths, c.Permissions())
 }

@@ -44,10 +44,11 @@ type (
 
 // generation returns this version of the table or view as a Table, without its metadata document and labels.
 func (e *entry[R]) generation(wh *WarehouseInfo, index uint64) *Table {
+	table, _ := any(e.record).(*state.Table) // nil for a view
 	return &Table{
 		MetadataLocation: e.record.GetMetadataLocation(), ID: e.record.GetId(), Revision: e.revision,
 		Warehouse: wh.Name, WarehouseRevision: wh.Revision, ServerPlanning: wh.ServerPlanning, Location: e.record.GetLocation(), Index: index,
-		RecordedFolders: e.folders(), Source: sourceOf(e.record),
+		RecordedFolders: e.folders(), Source: sourceOf(e.record), unfenced: table.GetUnfenced(),
 	}
 }
 

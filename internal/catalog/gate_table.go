@@ -119,6 +119,24 @@ func wouldFork(v *state.View, rec *state.Table) (bool, error) {
 	return deletion.NeedsAdoption(v, rec, true)
 }
 
+// WouldFork reports whether t is an import that takes no commit yet. It doesn't ask the leader, because the caller has just read t with the
+// consistency that it needs.
+func (c *Catalog) WouldFork(ctx context.Context, t *Table) (bool, error) {
+	if !t.unfenced {
+		return false, nil
+	}
+	err := c.ledger.WaitApplied(ctx, t.Index)
+	if err != nil {
+		return false, err
+	}
+	v, _, err := c.view(ctx, local, t.Warehouse)
+	if err != nil {
+		return false, err
+	}
+	defer v.Close()
+	return wouldFork(v, &state.Table{Id: t.ID, Unfenced: true})
+}
+
 // checkInheritedProperties refuses invalid values of the inheritable properties that a draft sets.
 func (p *plan) checkInheritedProperties(_ context.Context, d *draft) error {
 	return d.properties.Check(p.View, inherit.SetIn(d.base, d.table))

@@ -53,7 +53,7 @@ func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier
 }
 
 // StagedTable returns a Table for a staged table. The first element of paths is the table's location, and the others are the paths
-// from its properties. The result is only valid as an argument of Folders and Protection. If the later commit would refuse the name or the location,
+// from its properties. The result is only valid as an argument of Folders and WouldFork. If the later commit would refuse the name or the location,
 // then StagedTable or Folders refuses it too.
 func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, id Identifier, paths []string, may Permissions) (*Table, error) {
 	v, wh, err := c.view(ctx, read, warehouse)
@@ -258,10 +258,6 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 	}
 	if response.MetadataLocation == "" {
 		t.Metadata = [][]byte{response.StagedMetadata}
-		t.StagedProperties, err = iceberg.PropertiesIn(response.StagedMetadata)
-		if err != nil {
-			return nil, ledger.Unreadable(err)
-		}
 		return t, nil
 	}
 	e, findErr := tables.find(v, wh.Name, id)

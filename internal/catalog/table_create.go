@@ -94,7 +94,6 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	}}}
 	return &Table{
 		Metadata: [][]byte{doc}, ID: id, Warehouse: p.wh.Name, WarehouseRevision: p.wh.Revision, Location: location, Index: p.View.Index,
-		StagedProperties: t.Properties(),
 	}, nil
 }
 

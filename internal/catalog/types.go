@@ -75,8 +75,9 @@ type Table struct {
 	// record. StagedPaths are the paths of a staged table that has no metadata.
 	RecordedFolders []*state.Folder
 	StagedPaths     []iceberg.NamedLocation
-	// StagedProperties are a staged table's own properties, or at least its ProtectingProperties. They are an input of Catalog.Protection.
-	StagedProperties map[string]string
+
+	// unfenced is true if the table was imported without a fence. It may have been adopted since.
+	unfenced bool
 }
 
 // LoadOptions are the options of LoadTable.

@@ -20,15 +20,15 @@ func TestCommitBehindAGatewayError(t *testing.T) {
 	t.Parallel()
 	options := onMinIO(t, 1)
 	c := cluster.Start(t, options)
-	mustCommand(t, c, "warehouse", "update", "default", "--maintenance", "all")
 	duckdb := startDuckDB(t, c.Nodes[0].URL)
 	duckdb.ask(t, "CREATE SCHEMA floeberg.sales")
 	for _, engine := range []string{"duckdb", "clickhouse"} {
-		for _, status := range []int{http.StatusBadGateway, http.StatusGatewayTimeout} {
-			t.Run(engine+"/"+strconv.Itoa(status), func(t *testing.T) {
+		for status, maintenance := range map[int]string{http.StatusBadGateway: "all", http.StatusGatewayTimeout: "off"} {
+			t.Run(engine+"/"+strconv.Itoa(status)+"/maintenance "+maintenance, func(t *testing.T) {
 				if engine != "duckdb" || status != http.StatusGatewayTimeout {
 					long.Only(t)
 				}
+				mustCommand(t, c, "warehouse", "update", "default", "--maintenance", maintenance)
 				table := fmt.Sprintf("sales.%s_%d", engine, status)
 				duckdb.ask(t, "CREATE TABLE floeberg."+table+" (id integer)")
 				proxy := startFaultyProxy(t, c.Nodes[0].URL)

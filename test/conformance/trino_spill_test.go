@@ -18,7 +18,6 @@ import (
 func TestTrinoSortsWithSpillFiles(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, onMinIO(t, 1))
-	mustCommand(t, c, "warehouse", "update", "default", "--maintenance", "all")
 	node, err := url.Parse(c.Nodes[0].URL)
 	if err != nil {
 		t.Fatal(err)

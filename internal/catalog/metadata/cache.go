@@ -14,17 +14,15 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // Cache reads tables' metadata from the state and caches the newest version of each table: the document for loads,
-// the decoded metadata for commits, and the table's paths and inheritable properties.
+// the decoded metadata for commits, and the table's paths.
 type Cache struct {
 	documents *newest.Cache[[][]byte]
 	tables    *newest.Cache[*iceberg.Table]
 	named     *newest.Cache[[]iceberg.NamedLocation]
-	settings  *newest.Cache[map[string]string]
 	lookup    func(hit bool) // may be nil
 
 	// A table may be too large for the cache. The next two fields keep each request from making its own copy: concurrent requests
@@ -41,7 +39,7 @@ type Cache struct {
 // joinsAtOnce limits how many documents are read from the state at once. This many reads keep a disk busy.
 const joinsAtOnce = 16
 
-// NewCache returns a cache whose total size is about 2.2 times bytes. If lookup is not nil, it is called for each lookup of a document.
+// NewCache returns a cache whose total size is about 2.1 times bytes. If lookup is not nil, it is called for each lookup of a document.
 func NewCache(bytes int64, lookup func(hit bool)) *Cache {
 	documents := newest.New[[][]byte](bytes / 2)
 	// Tables get the larger share, because a large document uses the memory of its decoded table.
@@ -49,7 +47,7 @@ func NewCache(bytes int64, lookup func(hit bool)) *Cache {
 	tables := newest.New[*iceberg.Table](tableBytes)
 	named := newest.New[[]iceberg.NamedLocation](bytes / 8) // 8 MiB are enough for some 30,000 tables
 	return &Cache{
-		documents: documents, tables: tables, named: named, settings: newest.New[map[string]string](bytes / 16), lookup: lookup,
+		documents: documents, tables: tables, named: named, lookup: lookup,
 		joining: make(chan struct{}, joinsAtOnce), lent: semaphore.NewWeighted(tableBytes),
 	}
 }
@@ -216,34 +214,6 @@ func (c *Cache) Remove(id []byte) {
 	c.documents.Remove(documentName(id, true))
 	c.tables.Remove(string(id))
 	c.named.Remove(string(id))
-	c.settings.Remove(string(id))
-}
-
-// InheritableProperties returns the properties with which a table's current version overrides inherited ones. The caller must not
-// change the result.
-func (c *Cache) InheritableProperties(v *state.View, id []byte, revision uint64) (_ map[string]string, err error) {
-	if kept, ok := c.settings.Get(string(id), revision); ok {
-		return kept, nil
-	}
-	var all map[string]string
-	if t, _ := c.tables.Get(string(id), revision); t != nil {
-		all = t.Properties()
-	} else {
-		all, err = ReadProperties(v, id)
-	}
-	if err != nil {
-		return nil, err
-	}
-	const mapBytes = 400
-	own, size := map[string]string{}, mapBytes
-	for name, value := range all {
-		if inherit.Applies(name) {
-			own[name] = value
-			size += len(name) + len(value)
-		}
-	}
-	c.settings.Keep(string(id), revision, own, size)
-	return own, nil
 }
 
 // Paths returns the current paths in the document of a table version, as iceberg.Table.Paths does.
