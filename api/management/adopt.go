@@ -8,4 +8,6 @@ type AdoptTable struct {
 // Adoption is the response to AdoptTable.
 type Adoption struct {
 	Needed bool `json:"needed" doc:"False if the table was created in this catalog, or was adopted before."`
+
+	Expires bool `json:"expires,omitempty" doc:"The adoption lets scheduled maintenance expire the table's old snapshots."`
 }

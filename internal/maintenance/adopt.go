@@ -9,13 +9,22 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// Adopt records that no other catalog uses a registered table. It does not start a maintenance run. If the table was created in this catalog
-// or is already adopted, Adopt returns false. A dry run returns the same result, but changes nothing.
-func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (needed bool, err error) {
+// Adoption is the result of Adopt.
+type Adoption struct {
+	// Needed is false if the table was created in this catalog, or is already adopted.
+	Needed bool
+	// Expires is true if the adoption lets scheduled maintenance expire the table's snapshots.
+	Expires bool
+}
+
+// Adopt records that no other catalog uses a registered table. It does not start a maintenance run. A dry run returns the same result, but
+// changes nothing.
+func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (a Adoption, err error) {
 	if err := catalog.CheckIdentifier(id); err != nil {
-		return false, err
+		return a, err
 	}
 	err = readIn(ctx, s.Ledger, s.Catalog, ledger.Read{}, warehouse, func(tx *catalog.Tx) error {
 		m, err := requestedTable(tx, id)
@@ -23,11 +32,16 @@ func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string
 			return err
 		}
 		t, err := m.metadata()
-		needed = err == nil && !m.schedule.Adopted && deletion.WasRegistered(m.Record, t)
-		return err
+		if err != nil {
+			return err
+		}
+		parts, _ := m.scheduledParts() // An invalid setting schedules nothing.
+		a.Needed = !m.schedule.Adopted && deletion.WasRegistered(m.Record, t)
+		a.Expires = a.Needed && slices.Contains(parts, worker.Expire)
+		return nil
 	})
-	if err != nil || !needed || dryRun {
-		return needed, err
+	if err != nil || !a.Needed || dryRun {
+		return a, err
 	}
 	_, err = s.Catalog.ChangeTable(ctx, ch, warehouse, id, recordsQueue, func(_ context.Context, tx *catalog.Tx) error {
 		m, err := requestedTable(tx, id)
@@ -41,7 +55,7 @@ func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string
 		}
 		return m.save(tx.Plan, m.schedule.DueMs)
 	})
-	return true, catalog.WithoutConflict(id, err)
+	return a, catalog.WithoutConflict(id, err)
 }
 
 func (m *maintained) adopt() {

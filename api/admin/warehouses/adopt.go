@@ -13,6 +13,6 @@ func (a *API) adoptTable(ctx context.Context, c *serve.Call, payload route.Body[
 	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
-	needed, err := a.Maintenance.Adopt(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), body.DryRun)
-	return route.JSONReply(&management.Adoption{Needed: needed}, err)
+	done, err := a.Maintenance.Adopt(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), body.DryRun)
+	return route.JSONReply(&management.Adoption{Needed: done.Needed, Expires: done.Expires}, err)
 }

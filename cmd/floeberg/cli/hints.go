@@ -31,6 +31,13 @@ func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
 	return Printable(line)
 }
 
+// ExpiryWarning warns that maintenance can expire the history of a table that comes from another catalog. The argument update is a command
+// that takes --property.
+func ExpiryWarning(where, whichTable, update string) string {
+	return fmt.Sprintf("maintenance is on %s: it can expire the old snapshots of %s table. To postpone it, run %s --property floeberg.maintenance=off",
+		where, whichTable, update)
+}
+
 // withWayBack adds a hint to a "not found" error. The hint says that the object was renamed, was dropped, or is a view instead of a table.
 // There is no hint unless the caller may see the object.
 func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
@@ -134,8 +135,7 @@ func (i *Import) takeOver(ctx context.Context, it *Item) error {
 // maintenance on.
 func (i *Import) warnOfMaintenance() {
 	if parts := i.Warehouse.Maintenance; i.Fence && parts != "" && parts != "off" {
-		i.warn(fmt.Sprintf("maintenance is on in warehouse %s: it can expire the old snapshots of a fenced table. "+
-			"To postpone it, run floeberg namespace update NAMESPACE --property floeberg.maintenance=off", i.Warehouse.Name))
+		i.warn(cli.ExpiryWarning("in warehouse "+i.Warehouse.Name, "a fenced", "floeberg namespace update NAMESPACE"))
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
@@ -17,7 +19,7 @@ import (
 // adoptionsAtOnce is the number of concurrent adoption requests. Concurrent requests can share a Raft log entry.
 const adoptionsAtOnce = 8
 
-// Adoptions is the result of --adopt for many tables, in the form of --output json.
+// Adoptions is the result of --adopt without a run, in the form of --output json.
 type Adoptions struct {
 	DryRun    bool       `json:"dry_run"`
 	Adopted   []Adoption `json:"adopted"`
@@ -30,8 +32,9 @@ type Adoptions struct {
 // Adoption is the outcome for one table.
 type Adoption struct {
 	EntryInfo
-	Error  string `json:"error,omitempty"`
-	needed bool
+	Error string `json:"error,omitempty"`
+
+	result management.Adoption
 }
 
 // adoptionScope reports whether the arguments select many tables. An empty args selects the whole warehouse. A name selects a
@@ -60,17 +63,39 @@ func adoptBelow(ctx context.Context, r *cli.Remote, top client.Name, dryRun bool
 		return err
 	}
 	all, err := parallel.Map(ctx, parallel.AtOnce(adoptionsAtOnce), names, func(ctx context.Context, name client.Name) (Adoption, error) {
-		return adopt(ctx, r, name, dryRun), nil
+		a, err := adopt(ctx, r, name, dryRun)
+		if err != nil {
+			a.Error = err.Error()
+		}
+		return a, nil
 	})
 	if err != nil {
 		return err
 	}
+	expiring := len(slices.DeleteFunc(slices.Clone(all), func(a Adoption) bool { return !a.result.Expires }))
+	if expiring > 0 {
+		r.Warn([]string{cli.ExpiryWarning("for "+wording.Counted(expiring, "table"), "an adopted", "floeberg namespace update NAMESPACE")})
+	}
+	return printAdoptions(r, all, unlisted, dryRun)
+}
+
+// adoptOne adopts a table, and warns if its snapshots can then expire.
+func adoptOne(cmd *cobra.Command, r *cli.Remote, name client.Name, dryRun bool) (Adoption, error) {
+	a, err := adopt(cmd.Context(), r, name, dryRun)
+	if a.result.Expires {
+		r.Warn([]string{cli.ExpiryWarning("for "+name.String(), "an adopted", cli.CommandOn(cmd, "table update", name))})
+	}
+	return a, err
+}
+
+// printAdoptions returns an error if a table could not be adopted or listed.
+func printAdoptions(r *cli.Remote, all []Adoption, unlisted []string, dryRun bool) error {
 	out := Adoptions{DryRun: dryRun, Adopted: []Adoption{}, Failed: []Adoption{}, Unlisted: append([]string{}, unlisted...)}
 	for _, a := range all {
 		switch {
 		case a.Error != "":
 			out.Failed = append(out.Failed, a)
-		case a.needed:
+		case a.result.Needed:
 			out.Adopted = append(out.Adopted, a)
 		default:
 			out.NotNeeded++
@@ -87,14 +112,13 @@ func adoptBelow(ctx context.Context, r *cli.Remote, top client.Name, dryRun bool
 	return nil
 }
 
-func adopt(ctx context.Context, r *cli.Remote, name client.Name, dryRun bool) (a Adoption) {
+func adopt(ctx context.Context, r *cli.Remote, name client.Name, dryRun bool) (a Adoption, _ error) {
 	a.Namespace, a.Name = name.Split()
-	if done, err := client.Send(ctx, r.Client, management.OpAdoptTable.Of(name), management.AdoptTable{DryRun: dryRun}); err != nil {
-		a.Error = err.Error()
-	} else {
-		a.needed = done.Needed
+	done, err := client.Send(ctx, r.Client, management.OpAdoptTable.Of(name), management.AdoptTable{DryRun: dryRun})
+	if err == nil {
+		a.result = *done
 	}
-	return a
+	return a, err
 }
 
 func (all Adoptions) write(w io.Writer) error {

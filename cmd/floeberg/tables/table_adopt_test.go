@@ -57,3 +57,57 @@ func TestAdoptManyTables(t *testing.T) {
 		t.Errorf("the last adoption has %+v", result)
 	}
 }
+
+// registerAgain turns a.t into a registered table.
+func registerAgain(t *testing.T, n *clitest.Node) {
+	t.Helper()
+	var table client.Table
+	n.RunJSON(t, &table, "table", "show", "a.t")
+	n.RunAll(t, "table unregister a.t --yes", "table register a.t "+table.MetadataLocation)
+}
+
+// registerAged returns a node whose table a.t is registered, and has a snapshot that is due to expire.
+func registerAged(t *testing.T, settings ...string) (n *clitest.Node, snapshots func() int) {
+	t.Helper()
+	n = clitest.StartNode(t, settings...)
+	n.CreateAgedTable(t)
+	registerAgain(t, n)
+	return n, func() int {
+		var table client.Table
+		n.RunJSON(t, &table, "table", "show", "a.t")
+		return table.SnapshotCount
+	}
+}
+
+func TestAdoptStartsNoRun(t *testing.T) {
+	t.Parallel()
+	n, snapshots := registerAged(t)
+	before := snapshots()
+	n.Expect(t, clitest.ExitUsage, "table maintain a.t --adopt --force", "starts no run without --only")
+	n.Expect(t, clitest.ExitFailed, "table maintain a.missing --adopt", "does not exist")
+	n.Expect(t, clitest.ExitFailed, "table maintain a.t --adopt --only nothing", "must have some of")
+	n.Expect(t, clitest.ExitDone, "table maintain a.t --adopt --dry-run", "would adopt 1 table")
+	stdout, stderr := n.RunLine(t, clitest.ExitDone, "table maintain a.t --adopt")
+	if !strings.Contains(stdout, "adopted 1 table") || stderr != "" {
+		t.Errorf("without maintenance, the adoption says:\n%s%s", stdout, stderr)
+	}
+	n.Expect(t, clitest.ExitDone, "table maintain a.t --adopt", "1 needed no adoption")
+	if tasks, _ := n.RunLine(t, clitest.ExitDone, "task list"); snapshots() != before || strings.Contains(tasks, "maintain") {
+		t.Errorf("%d of %d snapshots are left after the tasks:\n%s", snapshots(), before, tasks)
+	}
+	n.Expect(t, clitest.ExitDone, "table maintain a.t --adopt --only expire", "expired 1 snapshot")
+}
+
+func TestAdoptWarnsOfExpiry(t *testing.T) {
+	t.Parallel()
+	const warning = "it can expire the old snapshots of an adopted table"
+	n, _ := registerAged(t, "warehouse-maintenance", "all")
+	n.Expect(t, clitest.ExitDone, "table maintain a --adopt --dry-run", "maintenance is on for 1 table", warning)
+	n.Expect(t, clitest.ExitDone, "table maintain a.t --adopt --dry-run", warning, "floeberg table update a.t --property floeberg.maintenance=off")
+	n.RunAll(t, "table update a.t --property floeberg.maintenance=compact")
+	if _, stderr := n.RunLine(t, clitest.ExitDone, "table maintain a.t --adopt --dry-run"); stderr != "" {
+		t.Errorf("without the part expire: %s", stderr)
+	}
+	n.RunAll(t, "table update a.t --property floeberg.maintenance=expire")
+	n.Expect(t, clitest.ExitDone, "table maintain a.t --adopt --only manifests", warning, "nothing to merge")
+}

@@ -27,8 +27,9 @@ the table's properties, after five days by default. Unused files are deleted aft
 that "maintenance status" shows. The exit code is 1 if a part has failed, but not if it was
 skipped. Ctrl-C ends only the wait. A table with floeberg.retain-rows loses its old partitions.
 
---adopt also takes a namespace with all below it, or with --warehouse and no name a whole
-warehouse. It starts no run then, and the exit code is 1 if a table could not be adopted:
+--adopt starts no run, unless --only names parts for one table. It also takes a namespace with
+all below it, or with --warehouse and no name a whole warehouse. The exit code is 1 if a table
+could not be adopted:
 
   floeberg table maintain sales --adopt
   floeberg table maintain --warehouse lake --adopt --dry-run`,
@@ -53,14 +54,18 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 		return cli.OneArg("a table, a namespace or --warehouse")(cmd, args)
 	}
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		onlyAdopts := body.Adopt && !flags.Changed("only")
+		shapesRun := flags.Changed("ignore") || body.Force || body.Rewrite
 		if body.Adopt {
 			switch top, many, err := adoptionScope(cmd.Context(), r, args); {
 			case err != nil:
 				return err
-			case many && (flags.Changed("only") || flags.Changed("ignore") || body.Force || body.Rewrite):
+			case many && (!onlyAdopts || shapesRun):
 				return cli.Usagef("--adopt starts no run for a namespace or a warehouse: remove --only, --ignore, --rewrite and --force")
 			case many:
 				return adoptBelow(cmd.Context(), r, top, body.DryRun)
+			case onlyAdopts && shapesRun:
+				return cli.Usagef("--adopt starts no run without --only: name the parts, or remove --ignore, --rewrite and --force")
 			}
 		}
 		if flags.Changed("only") && len(body.Only) == 0 {
@@ -69,6 +74,16 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 		name, err := cli.EntryArg(args[0])
 		if err != nil {
 			return err
+		}
+		if body.Adopt {
+			// A run adopts in its own request, so that a refused run adopts nothing.
+			adoption, err := adoptOne(cmd, r, name, body.DryRun || !onlyAdopts)
+			if err != nil {
+				return err
+			}
+			if onlyAdopts {
+				return printAdoptions(r, []Adoption{adoption}, nil, body.DryRun)
+			}
 		}
 		task, err := client.Send(cmd.Context(), r.Client, management.OpMaintainTable.Of(name), body)
 		if err != nil {
