@@ -50,9 +50,17 @@ func TestDeadlineNeedsOrphanRemoval(t *testing.T) {
 	l.create("n.t", "")
 	deadline := client.Object{eraseWithin: "30d"}
 	const fix = "--maintenance all"
-	l.refused(400, fix, "POST", tableAt("n.t"), commitOf(client.SetProperty(eraseWithin, "30d")))
-	l.refused(400, fix, "POST", "/v1/default/namespaces/n/properties", client.Object{"updates": deadline})
-	l.refused(400, fix, "POST", "/v1/default/namespaces", client.Object{"namespace": []string{"m"}, "properties": deadline})
+	wantRefusals := func() {
+		t.Helper()
+		l.refused(400, fix, "POST", tableAt("n.t"), commitOf(client.SetProperty(eraseWithin, "30d")))
+		l.refused(400, fix, "POST", "/v1/default/namespaces/n/properties", client.Object{"updates": deadline})
+		l.refused(400, fix, "POST", "/v1/default/namespaces", client.Object{"namespace": []string{"n", "m"}, "properties": deadline})
+	}
+	l.setOn("n", "floeberg.maintenance", "off")
+	wantRefusals()
+	l.do(200, "POST", "/v1/default/namespaces/n/properties", client.Object{"removals": []string{"floeberg.maintenance"}})
+	l.do(200, "PATCH", "/management/v1/warehouses/default", client.Object{"maintenance": "compact,expire"})
+	wantRefusals()
 	l.do(200, "POST", "/v1/default/namespaces/n/properties", client.Object{"updates": client.Object{eraseWithin: "30d", "floeberg.maintenance": "all"}})
 	l.do(200, "POST", "/v1/default/namespaces/n/properties", client.Object{"removals": []string{"floeberg.maintenance"}})
 	l.setOn("n", eraseWithin, "30d") // A stored deadline makes no request fail.

@@ -8,14 +8,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const (
-	// manyFiles is the minimum number of small files, or of delete files, for a warning. A table with fewer files is fast anyway.
-	manyFiles        = 50
-	smallFile        = 32 << 20
-	manySnapshots    = 500
-	manyDeletesShare = 10 // percent of the data files
-)
-
 // fileProblems returns likely causes of slow queries, based on the summary of a table's current snapshot.
 func fileProblems(t *client.Table) (out []string) {
 	if t.CurrentSnapshot == nil {
@@ -23,11 +15,11 @@ func fileProblems(t *client.Table) (out []string) {
 	}
 	s := client.SummaryOf(t.CurrentSnapshot.Summary)
 	files, size, deletes := s.TotalFiles.N, s.TotalSize.N, s.TotalDeleteFiles.N
-	if files >= manyFiles && size > 0 && size/files < smallFile {
+	if s.HasManySmallFiles() {
 		average := size / files
 		out = append(out, fmt.Sprintf("Many small files: %s, of %s on average. Queries open each of them.", grouped(files), bytesOf(&average)))
 	}
-	if deletes >= manyFiles && deletes*100 >= files*manyDeletesShare {
+	if s.HasManyDeleteFiles() {
 		out = append(out, fmt.Sprintf("Many delete files: %s for %s data files. Queries read both and compare them.", grouped(deletes), grouped(files)))
 	}
 	return out
@@ -35,7 +27,7 @@ func fileProblems(t *client.Table) (out []string) {
 
 // snapshotProblems returns likely causes of slow commits, based on the number of a table's snapshots.
 func snapshotProblems(count int) []string {
-	if count < manySnapshots {
+	if count < client.ManySnapshots {
 		return nil
 	}
 	return []string{fmt.Sprintf("Many snapshots: %s. Each commit writes the list of them, and their files stay in the store.", grouped(uint64(count)))}

@@ -180,6 +180,9 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	if body.Name == "" || body.Root == "" {
 		return newWarehousePage(r, "Enter a name and a location."), nil
 	}
+	if value("maintenance") != "" {
+		body.Maintenance = new("all")
+	}
 	if value("path_style") != "" {
 		body.PathStyle = new(true)
 	}

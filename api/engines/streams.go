@@ -1,5 +1,11 @@
 package engines
 
+import (
+	"strings"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
 func flink(d *draft) {
 	d.noteJars("Put these jars from Maven Central into the lib directory of Flink "+d.Version+":", d.withBundle(icebergJar("flink-runtime-"+d.Version)))
 	options := "  'type' = 'iceberg',\n  'catalog-type' = 'rest'"
@@ -8,6 +14,7 @@ func flink(d *draft) {
 	}
 	d.line("CREATE CATALOG floeberg WITH (\n%s\n);", options)
 	d.trustByEnvironment()
+	d.noteMaintenance()
 }
 
 func kafkaConnect(d *draft) {
@@ -31,4 +38,14 @@ iceberg.catalog.type=rest`)
 		d.property("iceberg.catalog."+s.key, s.value)
 	}
 	d.trustByEnvironment()
+	d.noteMaintenance()
+}
+
+// noteMaintenance says how to turn maintenance on, if it is off.
+func (d *draft) noteMaintenance() {
+	if d.MaintenanceOff {
+		warehouse, _, _ := strings.Cut(d.Warehouse, "@")
+		d.noteCommands("Each commit of a stream adds small files and a snapshot, and the warehouse's maintenance is off. An admin turns it on:",
+			management.MaintenanceCommand(warehouse))
+	}
 }

@@ -7,6 +7,8 @@ type Connection struct {
 	Delegation  Delegation        `json:"delegation" ref:"Delegation"`
 	Settings    map[string]string `json:"settings" doc:"The settings that clients get, with defaults and overrides. An empty one is left to the client."`
 	NeedsKey    bool              `json:"needs_key" doc:"False if authentication is off."`
+
+	MaintenanceOff bool `json:"maintenance_off,omitempty" doc:"The warehouse's setting schedules no maintenance."`
 }
 
 // Delegation is a way in which clients get access to the files of tables.

@@ -10,6 +10,8 @@ type Retention struct {
 	LastRun   string `json:"last_run,omitempty" doc:"What the last run with this rule has removed, and kept for lack of proof, for people."`
 	Problem   string `json:"problem,omitempty" doc:"Why no scheduled run removes rows, for people."`
 
+	ExpireCommand string `json:"expire_command,omitempty" doc:"Turns snapshot expiry on. Absent if it is on."`
+
 	NeedsConfirmation bool `json:"needs_confirmation,omitempty" doc:"Removals wait for a run that ignores the guard expired-rows."`
 }
 
@@ -27,6 +29,9 @@ func (r *Retention) Summary() string {
 	}
 	if r.LastRun != "" && r.LastRun != r.Problem {
 		text += "; last run: " + r.LastRun
+	}
+	if r.ExpireCommand != "" {
+		text += "; the removed rows stay in older snapshots until you turn expiry on: " + r.ExpireCommand
 	}
 	return text
 }

@@ -118,7 +118,7 @@ type CreateWarehouse struct {
 	MaxFormatVersion uint32            `json:"max_format_version,omitempty"`
 
 	PurgeDelaySeconds *jsonbody.Integer `json:"purge_delay_seconds,omitempty" schema:"minimum: 0" doc:"How long a purge can be undone. The default is 7 days."`
-	Maintenance       *string           `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']" doc:"The default is all."`
+	Maintenance       *string           `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']" doc:"The default is off."`
 	Properties        map[string]string `json:"properties,omitempty" doc:"Its tables inherit them. The default of write.metadata.compression-codec is gzip."`
 }
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/warehouse/defaults"
 )
 
 // PurgeDelayText describes the purge delay to people.
@@ -29,10 +31,15 @@ func (wh *Warehouse) MaintenanceText() string {
 	return wh.Maintenance + " (off: " + strings.Join(off, ", ") + ")"
 }
 
+// MaintenanceCommand returns the command that turns a warehouse's maintenance on.
+func MaintenanceCommand(warehouse string) string {
+	return "floeberg warehouse update " + usertext.ShellWord(warehouse) + " --maintenance all"
+}
+
 // The settings of a new warehouse, unless the request has others.
 const (
-	DefaultMaintenance = "all"
-	DefaultPurgeDelay  = 7 * 24 * time.Hour
+	DefaultMaintenance = defaults.Maintenance
+	DefaultPurgeDelay  = defaults.PurgeDelay
 	// DefaultMetadataCodec is the value of the property write.metadata.compression-codec.
-	DefaultMetadataCodec = "gzip"
+	DefaultMetadataCodec = defaults.MetadataCodec
 )

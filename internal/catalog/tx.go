@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -110,6 +111,11 @@ func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, erro
 func (tx *Tx) ScheduledParts(namespace Namespace, t *iceberg.Table) (string, error) {
 	c, err := tx.plan.chain(namespace, t)
 	return c.Parts(tx.Warehouse.Maintenance), err
+}
+
+// MaintenanceCommand returns the command that schedules these parts of maintenance for one table.
+func (tx *Tx) MaintenanceCommand(id Identifier, parts string) string {
+	return "floeberg table update --warehouse " + usertext.ShellWord(tx.Warehouse.Name) + " --property " + PropMaintenance + "=" + parts + " " + lastArgument(id)
 }
 
 // NearestProperty returns the value of a property. It looks in the table first, then in the namespaces from the innermost outward, and then in

@@ -276,7 +276,7 @@ func TestDefaults(t *testing.T) {
 		Cluster:         config.Endpoint{Listen: "127.0.0.1:8182"},
 		Gossip:          config.Endpoint{Listen: "127.0.0.1:8183"},
 		BootstrapExpect: 1, StabilizeAfter: 10 * time.Second,
-		Warehouse: "file:///var/lib/floeberg/warehouse", WarehouseName: "default", WarehousePurgeDelay: 7 * 24 * time.Hour, WarehouseMaintenance: "all",
+		Warehouse: "file:///var/lib/floeberg/warehouse", WarehouseName: "default", WarehousePurgeDelay: 7 * 24 * time.Hour,
 		Auth: true, ReadConsistency: cluster.Linearizable, TokenLifetime: time.Hour, LoginLifetime: 12 * time.Hour, MaxStaleness: 5 * time.Second, SnapshotUploadInterval: time.Hour, SnapshotKeep: 24,
 		RaftHeartbeatTimeout: 350 * time.Millisecond, RaftSnapshotThreshold: 32768, RaftSnapshotInterval: 2 * time.Minute, RaftTrailingLogs: 65536, RaftLogMB: 1024, PlanCacheMB: 64, WorkerMemoryMB: 1024, WorkerCPUs: 1,
 		VerifyInterval: 10 * time.Minute, LogArchiveInterval: 5 * time.Second,

@@ -3,8 +3,10 @@ package config
 import (
 	"time"
 
+	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/warehouse/defaults"
 )
 
 // storeSettings are the settings of the default warehouse and of object stores.
@@ -19,12 +21,12 @@ func storeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.WarehouseName }, CheckWarehouseName),
 		},
 		{
-			Name: "warehouse-purge-delay", Default: "7d",
+			Name: "warehouse-purge-delay", Default: timetext.FormatDuration(defaults.PurgeDelay),
 			Usage: "soft delete: how long a drop with purge can be undone in the default warehouse; only a new cluster reads it",
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.WarehousePurgeDelay }, 0, 100*365*24*time.Hour),
 		},
 		{
-			Name: "warehouse-maintenance", Default: "all",
+			Name: "warehouse-maintenance", Default: defaults.Maintenance,
 			Usage: "scheduled maintenance of the default warehouse: all, off, or some of compact, manifests, expire and orphans, comma-separated; only a new cluster reads it",
 			parse: func(c *Config, value string) error {
 				parts, err := worker.ParseParts(value)

@@ -81,10 +81,20 @@ func (c Chain) Parts(ofWarehouse string) string {
 	switch s := c.Get(Maintenance); {
 	case s.Origin != FromDefault:
 		return s.Value
-	case !iceberg.IsDeadline(c.Get(EraseWithin).Value) || ofWarehouse == "all":
+	case !iceberg.IsDeadline(c.Get(EraseWithin).Value):
 		return ofWarehouse
-	case ofWarehouse == "off":
-		return "compact,expire"
+	}
+	return PartsUnderDeadline(ofWarehouse)
+}
+
+// PartsUnderDeadline returns the parts that a warehouse's setting schedules for a table with an erasure deadline. A list doesn't get the part
+// orphans, because its author has left that out on purpose.
+func PartsUnderDeadline(ofWarehouse string) string {
+	switch ofWarehouse {
+	case "all":
+		return ofWarehouse
+	case "off", "":
+		return "compact,expire,orphans"
 	}
 	parts := append(strings.Split(ofWarehouse, ","), "compact", "expire")
 	slices.Sort(parts)

@@ -60,6 +60,9 @@ type record struct {
 }
 
 // readRecord returns nil if no installation has begun.
+// HasRecord reports whether an installation has begun on the machine.
+func (m *Machine) HasRecord() bool { return m.exists(recordFile) }
+
 func (m *Machine) readRecord() (*record, error) {
 	data, err := os.ReadFile(m.Root + recordFile)
 	if errors.Is(err, fs.ErrNotExist) {

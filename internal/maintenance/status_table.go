@@ -7,6 +7,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -24,6 +25,8 @@ type TableStatus struct {
 	CheckFailed bool
 	// MisplacedRows is true if the last compaction has found rows in the wrong partition.
 	MisplacedRows bool
+	// TurnOnCommand turns the table's maintenance on. It is "" unless only the warehouse's setting keeps maintenance off.
+	TurnOnCommand string
 }
 
 // TableStatus returns the maintenance status of one table. It reads no records of other tables.
@@ -44,19 +47,30 @@ func (s *Schedule) TableStatus(ctx context.Context, read ledger.Read, warehouse 
 		status.Checked = state.Time(m.schedule.OrphansMs)
 		status.CheckFailed = damaged != 0 || m.schedule.Usage.GetProblem() != ""
 		status.MisplacedRows = hasMisplacedRows(m.schedule)
-		status.State, err = m.scheduleState()
+		outline, err := metadata.ReadOutline(tx.View, m.id, nil)
+		if err != nil {
+			return err
+		}
+		status.TurnOnCommand = m.turnOnCommand(outline)
+		status.State, err = m.scheduleState(outline)
 		return err
 	})
 	return status, err
 }
 
-func (m *maintained) scheduleState() (string, error) {
+func (m *maintained) turnOnCommand(outline *iceberg.Table) string {
+	property, errProperty := m.tx.NearestProperty(m.Name.Namespace, outline, catalog.PropMaintenance, "")
+	parts, err := m.tx.ScheduledParts(m.Name.Namespace, outline)
+	isOffByWarehouse := err == nil && errProperty == nil && property == "" && parts == "off"
+	if !isOffByWarehouse || m.exemption(outline) != nil {
+		return ""
+	}
+	return m.tx.MaintenanceCommand(m.Name, "all")
+}
+
+func (m *maintained) scheduleState(outline *iceberg.Table) (string, error) {
 	if task, err := m.running(m.tx.View); err != nil || task != nil {
 		return "running", err
-	}
-	outline, err := metadata.ReadOutline(m.tx.View, m.id, nil)
-	if err != nil {
-		return "", err
 	}
 	if on, err := m.tx.IsMaintained(m.Name.Namespace, outline); err != nil || !on {
 		return "unscheduled", err

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/warehouse/defaults"
 )
 
 // Create is a request for a new warehouse.
@@ -35,9 +36,8 @@ type Create struct {
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone; nil means seven days.
 	PurgeDelay *time.Duration
-	// Maintenance is the validated list of maintenance parts that are scheduled for the warehouse's tables; "" disables maintenance,
-	// and nil means all parts.
-	Maintenance *string
+	// Maintenance is the validated list of maintenance parts that are scheduled for the warehouse's tables; "" disables maintenance.
+	Maintenance string
 	// Properties are inherited by the warehouse's tables. They are added to DefaultProperties.
 	Properties map[string]string
 }
@@ -104,8 +104,8 @@ func (w *Warehouses) newRecord(q Create) (*state.Warehouse, error) {
 		Endpoint: q.Endpoint, Region: q.Region,
 		StsEndpoint: q.STS.Endpoint, StsRole: q.STS.Role, StsExternalId: q.STS.ExternalID,
 	}}
-	rec.PurgeDelayMs = StoredPurgeDelay(*cmp.Or(q.PurgeDelay, new(defaultPurgeDelay)))
-	rec.Maintenance = *cmp.Or(q.Maintenance, new(defaultMaintenance))
+	rec.PurgeDelayMs = StoredPurgeDelay(*cmp.Or(q.PurgeDelay, new(defaults.PurgeDelay)))
+	rec.Maintenance = q.Maintenance
 	rec.Properties = DefaultProperties()
 	setPathStyle(rec, q.PathStyle)
 	if rec.Clients, err = q.Clients.record(); err != nil {

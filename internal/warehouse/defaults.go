@@ -5,12 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/inherit"
-)
-
-// The settings of a new warehouse, unless its creator chooses others.
-const (
-	defaultPurgeDelay  = 7 * 24 * time.Hour
-	defaultMaintenance = "all"
+	"github.com/floeberg/floeberg/internal/warehouse/defaults"
 )
 
 // NoPurgeDelayMs is the stored form of a purge delay of 0. A stored 0 means the default, because it is also
@@ -19,7 +14,7 @@ const NoPurgeDelayMs = 1
 
 // DefaultProperties returns the properties that each new warehouse starts with.
 func DefaultProperties() map[string]string {
-	return map[string]string{inherit.MetadataCodec: "gzip"}
+	return map[string]string{inherit.MetadataCodec: defaults.MetadataCodec}
 }
 
 // StoredPurgeDelay returns the stored form of a purge delay.
@@ -31,7 +26,7 @@ func StoredPurgeDelay(delay time.Duration) uint64 {
 func PurgeDelayOf(rec *state.Warehouse) (delay time.Duration, isDefault bool) {
 	switch ms := rec.GetPurgeDelayMs(); ms {
 	case 0:
-		return defaultPurgeDelay, true
+		return defaults.PurgeDelay, true
 	case NoPurgeDelayMs:
 		return 0, false
 	default:

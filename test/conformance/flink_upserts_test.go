@@ -41,6 +41,7 @@ func TestFlinkUpserts(t *testing.T) {
 	}
 	f.batch(t, creates...)
 	mustCommand(t, c, "maintenance", "update", "--interval", "5s", "--delete-delay", "20s")
+	mustCommand(t, c, "warehouse", "update", "default", "--maintenance", "all")
 	f.start(t, "", inserts...)
 	f.load(t, ids)
 	checkpoint := f.checkpoint(t, names...)

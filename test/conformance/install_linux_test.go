@@ -117,7 +117,7 @@ func (s *installation) install(flags ...string) (join string) {
 		s.follow(s.paste, b)
 	}
 	s.paste("export FLOEBERG_ADDR=https://" + catalogName + " FLOEBERG_KEY=" + apiKey.FindString(s.read(first.Path("/etc/floeberg/admin.env"))))
-	s.follow(s.paste, manual.Block{Text: "floeberg warehouse show default", Prints: "clients get …credentials…\npurge delay 7d\nmaintenance all\n"})
+	s.follow(s.paste, manual.Block{Text: "floeberg warehouse show default", Prints: "clients get …credentials…\npurge delay 7d\nmaintenance off…\n"})
 	s.writers["pyiceberg"] = s.startWriter("pyiceberg", environment(s.t, "pyiceberg"), s.connect("pyiceberg").Text)
 	return join
 }

@@ -24,8 +24,7 @@ func TestHandOver(t *testing.T) {
 	t.Parallel()
 	spark, trino, store := newSparkTools(t), newTrinoTools(t), minioserver.Start(t, "lake")
 	c := cluster.Start(t, cluster.Options{
-		NoMaintenance: true,
-		Nodes:         1, Warehouse: "s3://lake/warehouse", Args: []string{"--s3-sts-endpoint", store.Endpoint},
+		Nodes: 1, Warehouse: "s3://lake/warehouse", Args: []string{"--s3-sts-endpoint", store.Endpoint},
 		S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
 	})
 	binary, err := cluster.Binary()

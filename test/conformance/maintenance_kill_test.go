@@ -24,7 +24,7 @@ import (
 // leaders are killed. MAINTENANCE_KILLS=20 goes on for more rounds.
 func TestMaintenanceBesideWriters(t *testing.T) {
 	t.Parallel()
-	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{})
+	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{Maintenance: true})
 	settings := client.Object{"interval_seconds": 1, "delete_delay_seconds": 10}
 	if res, err := c.Client().Do(t.Context(), client.Request{Method: http.MethodPatch, Path: "/management/v1/maintenance", Body: settings}); err != nil || res.Status != http.StatusNoContent {
 		t.Fatal(res, err)

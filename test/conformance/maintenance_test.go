@@ -20,7 +20,7 @@ import (
 func TestMaintenance(t *testing.T) {
 	t.Parallel()
 	spark, duckdb := newSparkTools(t), tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt")
-	c := cluster.Start(t, cluster.Options{NoMaintenance: true, Nodes: 1})
+	c := cluster.Start(t, cluster.Options{Nodes: 1})
 	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)

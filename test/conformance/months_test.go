@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// TestMonths runs daily jobs beside maintenance with the default settings, with each simulated day lasting only
+// TestMonths runs daily jobs beside maintenance, with each simulated day lasting only
 // seconds. months/main.py has the checks. The long version needs its jobs to run on time, so it runs alone.
 func TestMonths(t *testing.T) {
 	days := numberOf(t, "MONTHS_DAYS", long.Size(3, 60))

@@ -21,7 +21,7 @@ func TestParquetFiles(t *testing.T) {
 	for _, folder := range []string{"duckdb", "clickhouse", "parquet"} {
 		interpreters = append(interpreters, tool(t, "python.sh", folder+"/requirements.txt"))
 	}
-	c := cluster.Start(t, cluster.Options{NoMaintenance: true, Nodes: 1})
+	c := cluster.Start(t, cluster.Options{Nodes: 1})
 	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)

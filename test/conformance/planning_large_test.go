@@ -26,7 +26,7 @@ func TestLargePlan(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")
 	manifests := numberOf(t, "PLANNING_MANIFESTS", largeManifests)
-	c := cluster.Start(t, cluster.Options{NoMaintenance: true, Nodes: 1})
+	c := cluster.Start(t, cluster.Options{Nodes: 1})
 	config := map[string]any{
 		"uri": c.Nodes[0].URL, "token": cluster.Key, "write": true, "manifests": manifests, "files": 100,
 		"filters": []string{"id >= 0", "id >= 0", "day = 7", "kind = 3"},

@@ -21,7 +21,7 @@ import (
 func TestPlanning(t *testing.T) {
 	t.Parallel()
 	spark := newSparkTools(t)
-	c := cluster.Start(t, cluster.Options{NoMaintenance: true})
+	c := cluster.Start(t, cluster.Options{})
 	rotation := c.Rotate(t)
 	// The tables are tiny, so more tasks only cost time.
 	session := spark.session(t, map[string]string{

@@ -29,8 +29,7 @@ func BenchmarkPreview(b *testing.B) {
 	counted := httptest.NewServer(proxy)
 	b.Cleanup(counted.Close)
 	c := cluster.Start(b, cluster.Options{
-		NoMaintenance: true,
-		Warehouse:     "s3://lake/warehouse", Args: []string{"--s3-sts-endpoint", store.Endpoint},
+		Warehouse: "s3://lake/warehouse", Args: []string{"--s3-sts-endpoint", store.Endpoint},
 		S3: &cluster.S3{Endpoint: counted.URL, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
 	})
 	binary, err := cluster.Binary()

@@ -15,7 +15,7 @@ import (
 // VARIANT_SEED selects other values.
 func TestVariants(t *testing.T) {
 	t.Parallel()
-	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{NoMaintenance: true, Nodes: 1})
+	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{Nodes: 1})
 	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)

@@ -23,8 +23,8 @@ func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.Table
 	visible := c.VisibilityOf(ctx, route.OnTable(c), t.Source)
 	out := &management.TableStatus{
 		Filtered: visible == catalog.WithoutCounts, CheckedAt: route.OptionalTime(runs.Checked), CheckFailed: runs.CheckFailed,
-		MisplacedRows: runs.MisplacedRows,
-		Maintenance:   runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
+		MisplacedRows: runs.MisplacedRows, TurnOnCommand: runs.TurnOnCommand,
+		Maintenance: runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
 	}
 	out.NoSharedTrino = visible != catalog.Whole && !c.HasSharedTrino()
 	out.Comment, _ = t.Decoded.Property("comment")

@@ -22,6 +22,6 @@ func (a *API) showConnection(ctx context.Context, c *serve.Call, _ route.NoBody)
 	clienthost.Expand(found.Settings, c.Request.Host)
 	return route.JSON(wh.Index, management.Connection{
 		Store: found.Scheme, Credentials: management.ClientAccess(found.Credentials), Delegation: management.Delegation(found.Delegation), Settings: found.Settings,
-		NeedsKey: c.Principal.AuthMethod != authz.AuthNone,
+		NeedsKey: c.Principal.AuthMethod != authz.AuthNone, MaintenanceOff: wh.Maintenance == "",
 	})
 }

@@ -94,7 +94,7 @@ func (a *API) createWarehouse(ctx context.Context, c *serve.Call, payload route.
 	if err != nil {
 		return nil, err
 	}
-	maintenance, err := parseMaintenance(body.Maintenance)
+	maintenance, err := parseMaintenance(cmp.Or(body.Maintenance, new(management.DefaultMaintenance)))
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (a *API) createWarehouse(ctx context.Context, c *serve.Call, payload route.
 			Delegation: warehouse.Delegation(body.Delegation), ShareCredentials: body.ShareCredentials,
 			Defaults: body.ClientDefaults, Overrides: body.ClientOverrides, ServerPlanning: body.ServerPlanning,
 		},
-		MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: delay, Maintenance: maintenance, Properties: body.Properties,
+		MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: delay, Maintenance: *maintenance, Properties: body.Properties,
 	})
 	if err != nil {
 		return nil, err

@@ -219,7 +219,7 @@ func TestApplyExportsAllOrNothing(t *testing.T) {
 
 func TestApplyAsksBeforeDeletingSooner(t *testing.T) {
 	t.Parallel()
-	n := startServer(t, "warehouse-maintenance", "off")
+	n := startServer(t)
 	const age = "properties.history.expire.max-snapshot-age-ms = "
 	n.RunAll(t, "namespace create sales")
 	n.apply(t, clitest.ExitDone, warehouseSection+"purge-delay = '7d'\n"+age+"900000000\n"+salesSection+"properties.gc.enabled = false", "")
@@ -291,13 +291,22 @@ func TestApplyKeepsLinesWithEndedKeys(t *testing.T) {
 
 func TestApplyRefusesADeadlineWithoutOrphanRemoval(t *testing.T) {
 	t.Parallel()
-	n := startServer(t, "warehouse-maintenance", "off")
+	n := startServer(t, "warehouse-maintenance", "expire")
 	const deadline = "properties.floeberg.erase-within = '30d'\n"
 	n.unchanging(t).apply(t, clitest.ExitFailed, salesSection+deadline, "--yes", "lake.toml:2:", "orphans is off")
 	n.apply(t, clitest.ExitDone, warehouseSection+"maintenance = 'all'\n"+deadline+salesSection+deadline, "--yes")
 	// A longer deadline usually comes first, but it must wait for orphan removal.
-	n.RunAll(t, "warehouse update default --maintenance off")
-	n.apply(t, clitest.ExitDone, warehouseSection+"maintenance = 'all'\nproperties.floeberg.erase-within = '60d'\n", "--yes")
+	n.RunAll(t, "warehouse update default --maintenance expire")
+	n.apply(t, clitest.ExitDone, warehouseSection+"maintenance = 'off'\nproperties.floeberg.erase-within = '60d'\n", "--yes")
+}
+
+func TestApplySetsADeadlineWithoutMaintenance(t *testing.T) {
+	t.Parallel()
+	n := startServer(t)
+	const file = salesSection + "properties.floeberg.erase-within = '30d'\n"
+	n.unchanging(t).apply(t, clitest.ExitFailed, file+"properties.floeberg.maintenance = 'off'", "--yes", "orphans is off")
+	n.apply(t, clitest.ExitDone, file, "--yes")
+	n.unchanging(t).apply(t, clitest.ExitDone, file, "", "no changes")
 }
 
 // The file's values must hold from the create on, even if the run stops after that request.

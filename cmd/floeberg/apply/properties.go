@@ -75,11 +75,15 @@ func (p *plan) wantedProperty(ctx context.Context, s *section, key string) strin
 // requireOrphans makes the step that sets an erasure deadline follow the step that turns orphan removal on. If orphan removal stays off, the
 // nodes would refuse the deadline. The plan then fails, so that the run doesn't stop halfway.
 func (p *plan) requireOrphans(ctx context.Context, s *section, at value, deadline *step) {
-	switch before, after := p.inherited(ctx, s.place, inherit.Maintenance); {
-	case after == "": // The caller may not see the warehouse.
-	case !inherit.HasPart(after, "orphans"):
+	before, after := p.fromProperties(ctx, s.place, inherit.Maintenance)
+	settingBefore, settingAfter := p.maintenanceSetting(ctx, s.place)
+	hasOrphans := func(property, setting string) bool {
+		return inherit.HasPart(cmp.Or(property, inherit.PartsUnderDeadline(setting)), "orphans")
+	}
+	switch {
+	case !hasOrphans(after, settingAfter):
 		p.fail(at.errorf("cannot set %s: %s", inherit.EraseWithin, inherit.OrphansOff))
-	case !inherit.HasPart(before, "orphans"):
+	case !hasOrphans(before, settingBefore):
 		deadline.phase, deadline.rank = phaseDeleteData, maxRank-len(s.path)
 	}
 }
@@ -145,13 +149,34 @@ func (p *plan) changeProperty(ctx context.Context, s *section, at value, key str
 // inherited returns the value that the tables in a place inherit for a property. It returns two values: the current one, and the
 // one after the files are applied.
 func (p *plan) inherited(ctx context.Context, on place, key string) (before, after string) {
+	before, after = p.fromProperties(ctx, on, key)
+	if key != inherit.Maintenance {
+		return before, after
+	}
+	settingBefore, settingAfter := p.maintenanceSetting(ctx, on)
+	return cmp.Or(before, settingBefore), cmp.Or(after, settingAfter)
+}
+
+// maintenanceSetting is like inherited, for the setting of a place's warehouse. It returns "" if the caller may not see the warehouse.
+func (p *plan) maintenanceSetting(ctx context.Context, on place) (before, after string) {
+	for on.kind == kindNamespace {
+		on = on.parent()
+	}
+	if wh := p.warehouse(ctx, on.warehouse); wh != nil {
+		before = wh.Maintenance
+	} else if !p.exists(ctx, on) {
+		before = management.DefaultMaintenance
+	} else {
+		return "", ""
+	}
+	return before, fmt.Sprint(cmp.Or[any](p.section(on).settings["maintenance"], before))
+}
+
+// fromProperties is like inherited, but ignores the warehouse's setting for maintenance.
+func (p *plan) fromProperties(ctx context.Context, on place, key string) (before, after string) {
 	s := p.section(on)
 	if on.kind == kindNamespace {
-		before, after = p.inherited(ctx, on.parent(), key)
-	} else if wh := p.warehouse(ctx, on.warehouse); wh != nil && key == inherit.Maintenance {
-		return wh.Maintenance, fmt.Sprint(cmp.Or[any](s.settings["maintenance"], wh.Maintenance))
-	} else if key == inherit.Maintenance && !p.exists(ctx, on) {
-		return management.DefaultMaintenance, fmt.Sprint(cmp.Or[any](s.settings["maintenance"], management.DefaultMaintenance))
+		before, after = p.fromProperties(ctx, on.parent(), key)
 	}
 	current := p.properties(ctx, on)[key]
 	if !s.claimsProperties() {

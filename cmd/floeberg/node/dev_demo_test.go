@@ -50,6 +50,9 @@ func TestDemo(t *testing.T) {
 		admin.Expect(t, clitest.ExitDone, "table snapshots web.page_views", "replace")
 		owner.Expect(t, clitest.ExitDone, "table undrop web.legacy_clicks")
 		admin.Expect(t, clitest.ExitDone, "warehouse show default", "purge 7d")
+		if shown, _ := admin.RunLine(t, clitest.ExitDone, "warehouse show default"); !regexp.MustCompile(`maintenance +all`).MatchString(shown) {
+			t.Error(shown)
+		}
 		owner.Expect(t, clitest.ExitDone, "table drop shop.products --purge --yes", "it comes back with")
 	})
 	start("--demo", func(as func(string) *clitest.Node, _ string) {

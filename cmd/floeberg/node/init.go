@@ -29,8 +29,8 @@ func InitCommand() *cobra.Command {
 		Short: "Install the first machine of a cluster, or rebuild a lost cluster",
 		Long: `Install the first machine of a cluster. Run it as root, after installing the package. It checks
 the machine and the object store, writes /etc/floeberg, starts the services, and prints the
-join command for the other machines. On a terminal, it asks for missing values. It is safe to
-run again.
+join command for the other machines. On a terminal, it asks for missing values, and whether to
+turn maintenance on; --yes leaves it off. It is safe to run again.
 
 Keep the recovery file off the machines. With it, --restore rebuilds a lost cluster from its
 backups, and --restore with --drill starts a read-only copy on a spare machine.`,
@@ -80,6 +80,9 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 		}
 		if err != nil {
 			return cli.AsUsage(err)
+		}
+		if request.Kind == install.Init {
+			askForMaintenance(cmd, confirm, new(install.Machine), request.Cluster)
 		}
 		if request.Kind == install.Restore && !request.DryRun {
 			if err := confirm("Rebuild " + request.Recovery.Settings["proxy-name"] + " on this machine? The old machines must stay off."); err != nil {

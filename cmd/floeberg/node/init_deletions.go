@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// deletionFields returns three lines that say when a warehouse's files are deleted. It can't assume the defaults, because a
+// deletionFields returns lines that say when a warehouse's files are deleted. It can't assume the defaults, because a
 // restored warehouse can have any settings.
 func deletionFields(wh *management.Warehouse, deleteDelaySeconds int64) []cli.Field {
 	after := func(n int64, unit time.Duration) string {
@@ -30,5 +30,12 @@ func deletionFields(wh *management.Warehouse, deleteDelaySeconds int64) []cli.Fi
 	if (inherit.Chain{Warehouse: wh.Properties}).Get(inherit.PurgeOnDrop).IsTrue() {
 		dropped = "are deleted" + after(max(wh.PurgeDelaySeconds, deleteDelaySeconds), time.Second) + ", because of " + inherit.PurgeOnDrop
 	}
-	return []cli.Field{{"old snapshots", snapshots}, {"purged tables", purged + " (Trino's DROP TABLE is a purge)"}, {"other dropped tables", dropped}}
+	maintenance := wh.Maintenance
+	if maintenance == "off" {
+		maintenance += "; to turn it on, run: " + management.MaintenanceCommand(wh.Name)
+	}
+	return []cli.Field{
+		{"maintenance", maintenance}, {"old snapshots", snapshots},
+		{"purged tables", purged + " (Trino's DROP TABLE is a purge)"}, {"other dropped tables", dropped},
+	}
 }

@@ -75,6 +75,15 @@ func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster,
 	return c, addCredentials(cmd, c)
 }
 
+// askForMaintenance lets a person turn on the maintenance of a new cluster's warehouse. A repeated run keeps the first answer.
+func askForMaintenance(cmd *cobra.Command, confirm func(prompt string) error, machine *install.Machine, c install.Cluster) {
+	mayAsk := cli.IsTerminal(cmd.InOrStdin()) && cmd.Flag("yes").Value.String() == "false" && !machine.HasRecord()
+	const question = "Maintenance merges small files and deletes unused ones. Snapshots then expire after five days.\nTurn maintenance on?"
+	if mayAsk && confirm(question) == nil {
+		c.Settings["warehouse-maintenance"] = "all"
+	}
+}
+
 // set stores a flag's value in c. It then validates all settings that c has so far.
 func (f clusterFlag) set(cmd *cobra.Command, c install.Cluster, value string) error {
 	switch {

@@ -3,9 +3,15 @@ package node
 import (
 	"fmt"
 	"maps"
+	"os"
 	"strings"
 	"testing"
+	"testing/fstest"
 
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/install"
 	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
@@ -23,5 +29,45 @@ func TestInitAsksAgain(t *testing.T) {
 	want := map[string]string{"proxy-name": "catalog", "warehouse": "s3://lake/tables", "snapshot-store": "s3://backups", "s3-endpoint": "https://minio"}
 	if err != nil || !maps.Equal(c.Settings, want) || len(c.Files) > 0 || !strings.Contains(screen.String(), "overlap") {
 		t.Errorf("got %v, %v after:\n%s", c, err, screen)
+	}
+}
+
+func TestInitAsksForMaintenance(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		typed, flag                string
+		isPiped, isRepeated, asked bool
+		want                       string
+	}{
+		"yes":          {typed: "y\n", asked: true, want: "all"},
+		"default":      {typed: "\n", asked: true},
+		"--yes":        {typed: "y\n", flag: "--yes"},
+		"no terminal":  {typed: "y\n", isPiped: true},
+		"repeated run": {typed: "y\n", isRepeated: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			person, binary := output.OpenTerminal(t)
+			fmt.Fprint(person, tc.typed)
+			cmd, screen, machine := &cobra.Command{}, &output.Buffer{}, &install.Machine{Root: t.TempDir()}
+			confirm := cli.AskAtTerminal(cmd)
+			cmd.SetErr(screen)
+			cmd.SetIn(binary)
+			if tc.isPiped {
+				cmd.SetIn(strings.NewReader(tc.typed))
+			}
+			err := cmd.ParseFlags(strings.Fields(tc.flag))
+			if err == nil && tc.isRepeated {
+				err = os.CopyFS(machine.Root, fstest.MapFS{"etc/floeberg/install.json": {}})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			c := install.Cluster{Settings: map[string]string{}}
+			askForMaintenance(cmd, confirm, machine, c)
+			if got := c.Settings["warehouse-maintenance"]; got != tc.want || strings.Contains(screen.String(), "expire after five days") != tc.asked {
+				t.Errorf("got %q after:\n%s", got, screen)
+			}
+		})
 	}
 }

@@ -47,6 +47,7 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 		{"sorted by", sortText(t.SortOrder)},
 		{"snapshots", strconv.Itoa(t.SnapshotCount)},
 		{"current snapshot", current},
+		{"maintenance", t.maintenanceAdvice},
 	}
 	if t.Hidden != "" {
 		fields = append(fields, cli.Field{"restricted", management.HiddenText(t.Hidden)})

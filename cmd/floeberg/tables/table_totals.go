@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/url"
 	"strconv"
+	"sync"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
@@ -63,6 +64,8 @@ type shownTable struct {
 	Erasure   *management.Erasure            `json:"erasure,omitempty"`
 	Retention *management.Retention          `json:"retention,omitempty"`
 	Clone     *management.Clone              `json:"clone,omitempty"`
+
+	maintenanceAdvice string
 }
 
 func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*shownTable, error) {
@@ -71,27 +74,45 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 		return nil, err
 	}
 	shown := &shownTable{Table: t, totals: currentTotals(nil)}
+	status := sync.OnceValue(func() *management.TableStatus { return tableStatus(ctx, c, name) })
+	var summary map[string]string
 	if t.Hidden == management.HiddenCounts {
 		shown.totals = hiddenTotals
 	} else if t.CurrentSnapshot != nil {
-		shown.totals = currentTotals(completeSummary(ctx, c, name, t.CurrentSnapshot))
+		summary = t.CurrentSnapshot.Summary
+		if !client.SummaryOf(summary).TotalSize.Known {
+			summary = t.CurrentSnapshot.CompleteSummary(status())
+		}
+		shown.totals = currentTotals(summary)
+	}
+	if clutter := clutterOf(client.SummaryOf(summary), t.SnapshotCount); clutter != "" && status().TurnOnCommand != "" {
+		shown.maintenanceAdvice = "off, and the table has many " + clutter + "; to turn on compaction and snapshot expiry: " + status().TurnOnCommand
 	}
 	effective, err := effectiveProperties(ctx, c, name)
 	shown.Effective, shown.Erasure, shown.Retention, shown.Clone = effective.Properties, effective.Erasure, effective.Retention, effective.Clone
 	return shown, err
 }
 
-// completeSummary returns the summary of the current snapshot. If the summary lacks the total size, it asks the node
-// for the totals.
-func completeSummary(ctx context.Context, c *client.Client, name client.Name, current *client.Snapshot) map[string]string {
-	if client.SummaryOf(current.Summary).TotalSize.Known {
-		return current.Summary
-	}
+// tableStatus returns an empty status after an error, because other catalogs have none.
+func tableStatus(ctx context.Context, c *client.Client, name client.Name) *management.TableStatus {
 	found, err := client.Call(ctx, c, management.OpShowEffectiveProperties.Of(name).With(url.Values{"status": {"true"}}))
-	if err != nil { // Other catalogs have no status. The size is then shown as unknown.
-		return current.Summary
+	if err != nil || found.Status == nil {
+		return &management.TableStatus{}
 	}
-	return current.CompleteSummary(found.Status)
+	return found.Status
+}
+
+// clutterOf names the things that slow a table down and that maintenance removes. It returns "" if there are few.
+func clutterOf(current *client.Summary, snapshots int) string {
+	switch {
+	case current.HasManySmallFiles():
+		return "small files"
+	case current.HasManyDeleteFiles():
+		return "delete files"
+	case snapshots >= client.ManySnapshots:
+		return "snapshots"
+	}
+	return ""
 }
 
 // listedTable is a table in a listing, in the form of --output json.

@@ -55,7 +55,7 @@ func TestEachWayToMakeAWarehouse(t *testing.T) {
 			return &clitest.Node{URL: "http://127.0.0.1:" + first, Key: key}, "default"
 		},
 		"warehouse create": atRunTime(func(t *testing.T, n *clitest.Node, root string) {
-			n.Run(t, clitest.ExitDone, "warehouse", "create", "new", "--root", root)
+			n.Expect(t, clitest.ExitDone, "warehouse create new --root "+root, "floeberg warehouse update new --maintenance all")
 		}),
 		"apply": atRunTime(func(t *testing.T, n *clitest.Node, root string) {
 			file := filepath.Join(t.TempDir(), "lake.toml")
@@ -63,6 +63,7 @@ func TestEachWayToMakeAWarehouse(t *testing.T) {
 				t.Fatal(err)
 			}
 			n.Run(t, clitest.ExitDone, "apply", file, "--yes")
+			n.Expect(t, clitest.ExitDone, "apply "+file, "no changes")
 		}),
 		"API": atRunTime(func(t *testing.T, n *clitest.Node, root string) {
 			n.Post(t, "/management/v1/warehouses", fmt.Sprintf(`{"name": "new", "root": %q}`, root))
@@ -74,10 +75,31 @@ func TestEachWayToMakeAWarehouse(t *testing.T) {
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
 			n, name := start(t)
-			wantMaintenance(t, n, name, int64(management.DefaultPurgeDelay.Seconds()), management.DefaultMaintenance)
+			wantMaintenance(t, n, name, int64(management.DefaultPurgeDelay.Seconds()), "off")
 			n.Expect(t, clitest.ExitDone, "warehouse show "+name, "compression-codec="+management.DefaultMetadataCodec)
 			wantRowsAfterUndrop(t, n, name)
 		})
+	}
+}
+
+func TestEachWayToChooseMaintenance(t *testing.T) {
+	t.Parallel()
+	root := "file://" + t.TempDir()
+	n := clitest.StartNode(t, "warehouse-locations", root, "warehouse-maintenance", "all")
+	if _, said := n.RunLine(t, clitest.ExitDone, "warehouse create command --maintenance all --root "+root+"/command"); strings.Contains(said, "maintenance") {
+		t.Errorf("advice although maintenance is on: %s", said)
+	}
+	n.Post(t, "/management/v1/warehouses", fmt.Sprintf(`{"name": "api", "root": %q, "maintenance": "all"}`, root+"/api"))
+	n.ConsolePage(t, "/ui/warehouses/new", url.Values{"name": {"console"}, "root": {root + "/console"}, "maintenance": {"yes"}})
+	file := filepath.Join(t.TempDir(), "lake.toml")
+	err := os.WriteFile(file, fmt.Appendf(nil, "[warehouse.file]\nroot = %q\nmaintenance = 'all'\n[end]\n", root+"/file"), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Expect(t, clitest.ExitDone, "apply --yes "+file)
+	n.Expect(t, clitest.ExitDone, "apply "+file, "no changes")
+	for _, name := range []string{"default", "command", "api", "console", "file"} {
+		wantMaintenance(t, n, name, week, "all")
 	}
 }
 

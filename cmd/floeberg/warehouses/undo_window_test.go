@@ -36,7 +36,7 @@ func undropDays(t *testing.T, n *clitest.Node, namespace, table, flags string) i
 
 func TestUndoWindowFollowsTheSettings(t *testing.T) {
 	t.Parallel()
-	n := clitest.StartNode(t, "warehouse-purge-delay", "0s", "warehouse-maintenance", "off")
+	n := clitest.StartNode(t, "warehouse-purge-delay", "0s")
 	n.RunAll(t, "namespace create a", "namespace create scratch --property floeberg.purge-on-drop=true")
 	const sooner = ", or less if a table's snapshots expire sooner"
 	for i, c := range []struct {

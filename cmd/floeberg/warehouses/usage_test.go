@@ -63,7 +63,7 @@ func TestUsageCommand(t *testing.T) {
 
 func TestDryRunOfAWarehouse(t *testing.T) {
 	t.Parallel()
-	n := clitest.StartNode(t, "warehouse-maintenance", "off")
+	n := clitest.StartNode(t)
 	info, err := os.Stat(n.CreateAgedTable(t))
 	if err != nil {
 		t.Fatal(err)

@@ -84,8 +84,8 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 		Long: `Create a warehouse, after a test of its store. Then wait up to five seconds for each node's
 own test, and warn about the nodes that fail it. These warnings don't change the exit code.
 
-Unless the flags say otherwise, a drop with purge can be undone for seven days, all maintenance
-is on, and metadata files are compressed with gzip.
+Unless the flags say otherwise, a drop with purge can be undone for seven days, maintenance
+is off, and metadata files are compressed with gzip.
 
 ` + credentialsHelp,
 		Args: cli.OneArg("a name for the warehouse"),
@@ -130,6 +130,9 @@ is on, and metadata files are compressed with gzip.
 		}
 		if err := r.Print(wh, func(w io.Writer) error { return writeWarehouse(w, wh) }); err != nil {
 			return err
+		}
+		if wh.Maintenance == "off" {
+			fmt.Fprintln(r.Err, "to turn maintenance on, so that small files are merged and old snapshots expire: "+management.MaintenanceCommand(wh.Name))
 		}
 		r.Warn(storeWarnings(cmd.Context(), r.Client, wh.Name))
 		return nil

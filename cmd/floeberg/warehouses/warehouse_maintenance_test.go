@@ -39,8 +39,9 @@ func TestMaintenanceOfANewWarehouse(t *testing.T) {
 	wantMaintenance(t, n, "bare", 0, "off")
 	const deadline = " --property floeberg.erase-within=30d"
 	n.Expect(t, clitest.ExitFailed, create("wrong")+" --maintenance expire"+deadline, "orphans is off")
-	n.Expect(t, clitest.ExitFailed, "warehouse update bare"+deadline, "orphans is off")
-	n.Expect(t, clitest.ExitDone, "warehouse update bare --maintenance all"+deadline)
+	n.Expect(t, clitest.ExitFailed, "warehouse update bare --maintenance compact"+deadline, "orphans is off")
+	n.Expect(t, clitest.ExitDone, "warehouse update bare"+deadline)
+	n.Expect(t, clitest.ExitDone, create("erasing")+deadline)
 	n.Expect(t, clitest.ExitDone, create("partly")+" --maintenance expire,compact", "compact,expire (off: manifests, orphans)")
 	n.Expect(t, clitest.ExitFailed, create("wrong")+" --maintenance some", "expected all, off or a list")
 	n.Expect(t, clitest.ExitFailed, create("wrong")+" --purge-delay -1d", "0 or more")
@@ -48,18 +49,18 @@ func TestMaintenanceOfANewWarehouse(t *testing.T) {
 	n.Expect(t, clitest.ExitFailed, "warehouse show wrong")
 
 	n.Expect(t, clitest.ExitDone, create("good")+" --property gc.enabled=false", "gc.enabled=false", "codec=gzip")
-	wantMaintenance(t, n, "good", week, "all")
+	wantMaintenance(t, n, "good", week, "off")
 
 	n.ConsolePage(t, "/ui/warehouses/new", nil, " checked", `value="7d"`)
 	form := url.Values{"name": {"team"}, "root": {filepath.Join(place, "team")}, "purge_delay": {"a week"}}
 	n.ConsolePage(t, "/ui/warehouses/new", form, "purge delay: expected a duration", `value="a week"`)
 	form.Set("purge_delay", "7d")
 	n.ConsolePage(t, "/ui/warehouses/new", form, `value="7d"`, "codec=gzip")
-	wantMaintenance(t, n, "team", week, "all")
+	wantMaintenance(t, n, "team", week, "off")
 	n.ConsolePage(t, "/ui/warehouses/settings?name=team", url.Values{"purge_delay_shown": {"7d"}, "purge_delay": {""}})
-	wantMaintenance(t, n, "team", week, "all")
+	wantMaintenance(t, n, "team", week, "off")
 	n.ConsolePage(t, "/ui/warehouses/settings?name=team", url.Values{"purge_delay_shown": {"7d"}, "purge_delay": {"0s"}}, "can't be undone")
-	wantMaintenance(t, n, "team", 0, "all")
+	wantMaintenance(t, n, "team", 0, "off")
 }
 
 func TestPlainDropKeepsTheFilesByDefault(t *testing.T) {

@@ -1,4 +1,4 @@
-"""Lets days of a few seconds pass in a warehouse with the default settings and a weekly reclaim.
+"""Lets days of a few seconds pass in a warehouse with maintenance and a weekly reclaim.
 
 usage: main.py CONFIG
 
@@ -78,7 +78,7 @@ def stream(day):
 
 floeberg(f"history update --max-age {HISTORY}s")
 floeberg("maintenance update --interval 1s")
-floeberg(f"warehouse update default --purge-delay {HISTORY}s --property history.expire.max-snapshot-age-ms={SNAPSHOTS * 1000}")
+floeberg(f"warehouse update default --maintenance all --purge-delay {HISTORY}s --property history.expire.max-snapshot-age-ms={SNAPSHOTS * 1000}")
 floeberg("namespace create etl")
 writer, owner = (floeberg(f"key create {name} -o json")["key"] for name in ("jobs", "lead"))
 floeberg("grant write etl --to key:jobs")

@@ -41,6 +41,7 @@ class Lake:
         self.catalog = catalog = Catalog(config, f"lake{seed}")
         catalog.request("POST", "/v1/default/namespaces", {"namespace": [catalog.namespace]})
         catalog.manage("PATCH", "/maintenance", {"interval_seconds": 2, "delete_delay_seconds": DELETE_DELAY})
+        catalog.must_run("warehouse", "update", "default", "--maintenance", "all")
         catalog.keys["writer"] = catalog.must_run("key", "create", "writer", "--group", "writer")["key"]
         self.spark, self.duckdb, self.slow_duckdb = engines.spark, engines.duckdb, engines.slow_duckdb
         self.duckdb["writer"].attach(catalog.keys["writer"])

@@ -30,9 +30,9 @@ type Options struct {
 	Env []string
 	// NoAuth starts the nodes without authentication.
 	NoAuth bool
-	// PurgeAtOnce gives the default warehouse a purge delay of 0, and NoMaintenance turns its scheduled maintenance off. Both need a
+	// PurgeAtOnce gives the default warehouse a purge delay of 0, and Maintenance turns its scheduled maintenance on. Both need a
 	// Binary that has these settings.
-	PurgeAtOnce, NoMaintenance bool
+	PurgeAtOnce, Maintenance bool
 	// Hosts are the machines for the nodes, including nodes that are added later. By default,
 	// all nodes run on this machine's loopback.
 	Hosts []Host
@@ -81,8 +81,8 @@ func (o Options) args() []string {
 	if o.PurgeAtOnce {
 		args = append(args, "--warehouse-purge-delay", "0s")
 	}
-	if o.NoMaintenance {
-		args = append(args, "--warehouse-maintenance", "off")
+	if o.Maintenance {
+		args = append(args, "--warehouse-maintenance", "all")
 	}
 	if o.S3 != nil {
 		args = append(args,

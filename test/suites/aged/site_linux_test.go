@@ -75,7 +75,7 @@ func open(b *testing.B, dir string, args ...string) *site {
 	host := &tlsHost{tls.Dialer{Config: &tls.Config{RootCAs: roots}}}
 	m := minioserver.StartIn(b, filepath.Join(dir, "minio"), newBuckets...)
 	s := &site{b: b, Cluster: cluster.Start(b, cluster.Options{
-		Dir: dir, Hosts: []cluster.Host{host, host, host}, Warehouse: bucketURL + "warehouse", NoMaintenance: true,
+		Dir: dir, Hosts: []cluster.Host{host, host, host}, Warehouse: bucketURL + "warehouse",
 		S3:   &cluster.S3{Endpoint: m.Endpoint, Region: m.Region, AccessKey: m.AccessKey, SecretKey: m.SecretKey},
 		Args: append(args, "--s3-sts-role", "arn:aws:iam::0:role/clients", "--trino-access-control"),
 		ArgsOf: func(id string) []string {

@@ -90,8 +90,8 @@ func TestRoundTrips(t *testing.T) {
 	proxy := httptest.NewServer(gate)
 	t.Cleanup(proxy.Close)
 	nodes := start(t, cluster.Options{
-		PurgeAtOnce: true, NoMaintenance: true,
-		Nodes: 1, Warehouse: "s3://lake/warehouse",
+		PurgeAtOnce: true,
+		Nodes:       1, Warehouse: "s3://lake/warehouse",
 		S3: &cluster.S3{Endpoint: proxy.URL, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
 	})
 	files, err := minio.New(store.Address(), &minio.Options{Creds: credentials.NewStaticV4(store.AccessKey, store.SecretKey, ""), Region: store.Region})

@@ -20,7 +20,7 @@ import (
 func TestConsoleForOperators(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c := start(t, cluster.Options{PurgeAtOnce: true, NoMaintenance: true, Nodes: 1, Args: []string{
+	c := start(t, cluster.Options{PurgeAtOnce: true, Nodes: 1, Args: []string{
 		"--backup-store", "file://" + filepath.Join(dir, "snapshots"), "--warehouse-locations", "file://" + dir,
 	}})
 	all := c.Client()

@@ -61,7 +61,7 @@ func newSite(b *testing.B, nodes int) *site {
 	s.proxy = storeproxy.Start(b, s.store.Endpoint)
 	s.proxy.Set(storeproxy.Fault{Delay: storeDelay})
 	s.cluster = cluster.Start(b, cluster.Options{
-		Nodes: nodes, Warehouse: "s3://" + bucket + "/warehouse", Args: []string{"--s3-sts-endpoint", s.store.Endpoint, "--warehouse-maintenance", "all"},
+		Nodes: nodes, Warehouse: "s3://" + bucket + "/warehouse", Maintenance: true, Args: []string{"--s3-sts-endpoint", s.store.Endpoint},
 		S3: &cluster.S3{Endpoint: s.proxy.Endpoint, Region: s.store.Region, AccessKey: s.store.AccessKey, SecretKey: s.store.SecretKey},
 	})
 	s.api = s.cluster.Client()

@@ -23,7 +23,7 @@ var topPackages = []topPackage{
 	{"internal/install", anyBelow},
 	{"ui", "api ops authz"},
 	{"api", "internal/maintenance internal/catalog ops authz internal/tasks internal/warehouse internal/inherit internal/secret internal/ledger cluster fsm internal/storage internal/iceberg"},
-	{"internal/config", "internal/maintenance ops authz internal/secret cluster internal/storage internal/datadir"},
+	{"internal/config", "internal/maintenance ops authz internal/warehouse internal/secret cluster internal/storage internal/datadir"},
 	{"internal/maintenance", "internal/catalog internal/deletion internal/claims internal/tasks internal/inherit internal/ledger fsm internal/storage internal/iceberg"},
 	{"internal/catalog", "internal/deletion internal/claims internal/tasks internal/warehouse internal/inherit internal/ledger cluster fsm internal/storage internal/iceberg"},
 	{"internal/deletion", "internal/ledger fsm internal/storage internal/iceberg"},

@@ -76,7 +76,7 @@ func startCluster(t *testing.T) *cluster.Cluster {
 	}
 	key := filepath.Join(t.TempDir(), "key")
 	run("backup", "keygen", "--out", key)
-	c := cluster.Start(t, cluster.Options{PurgeAtOnce: true, Args: []string{
+	c := cluster.Start(t, cluster.Options{PurgeAtOnce: true, Maintenance: true, Args: []string{
 		"--memory-mb", strconv.Itoa(memoryMB),
 		"--backup-store", "file://" + t.TempDir(), "--backup-key", key, "--backup-upload-interval", "2m", "--backup-keep", "3",
 	}})

@@ -62,10 +62,9 @@ func (l *loader) connect(name, secret string) error {
 
 func (l *loader) createNamespaces(ctx context.Context) error {
 	for name, comment := range namespaces {
-		// Maintenance stays off until startTasks, because a compaction would conflict with the demo's commits. The retention is
-		// long, because the default would expire most of the demo's snapshots.
+		// The retention is long, because the default would expire most of the demo's snapshots.
 		retention := fmt.Sprint((90 * oneDay).Milliseconds())
-		properties := object{"comment": comment, "owner": "data-platform", "floeberg.maintenance": "off", "history.expire.max-snapshot-age-ms": retention}
+		properties := object{"comment": comment, "owner": "data-platform", "history.expire.max-snapshot-age-ms": retention}
 		if err := l.clients[admin].PostCatalog(ctx, object{"namespace": []string{name}, "properties": properties}, nil); err != nil {
 			return err
 		}
@@ -145,17 +144,20 @@ func (l *loader) createMask(ctx context.Context) error {
 	return err
 }
 
-// startTasks switches maintenance on and starts the demo's tasks. It does not wait for them, because nodes with little memory
-// have no worker.
+// startTasks switches maintenance on and starts the demo's tasks. It comes last, because a compaction would conflict with the demo's commits.
+// It does not wait for the tasks, because nodes with little memory have no worker.
 func (l *loader) startTasks(ctx context.Context) error {
-	for name := range namespaces {
-		if err := l.clients[owner].PostCatalog(ctx, object{"updates": object{"floeberg.maintenance": "all"}}, []string{name}, "properties"); err != nil {
-			return err
-		}
+	warehouse, err := l.clients[admin].Warehouse(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = client.Send(ctx, l.clients[admin], management.OpUpdateWarehouse.In(warehouse), management.UpdateWarehouse{Maintenance: new("all")})
+	if err != nil {
+		return err
 	}
 	if _, err := client.Send(ctx, l.clients[admin], management.OpMeasureUsage, management.MeasureUsage{}); err != nil {
 		return err
 	}
-	_, err := client.Send(ctx, l.clients[owner], management.OpMaintainTable.Of([]string{"web", "page_views"}), management.MaintainTable{})
+	_, err = client.Send(ctx, l.clients[owner], management.OpMaintainTable.Of([]string{"web", "page_views"}), management.MaintainTable{})
 	return err
 }
