@@ -41,6 +41,8 @@ type Expiry struct {
 	// HeldForBranches counts the additional snapshots that are retained only because they connect main with a branch
 	// that is ahead of main.
 	HeldForBranches int
+	// HeldStaged lists the staged commits that are retained only because they may still be published.
+	HeldStaged []StagedCommit
 	// HeldForReaders counts the additional snapshots that are retained only because a streaming reader may resume from
 	// them.
 	HeldForReaders int
@@ -69,7 +71,7 @@ type expirer struct {
 	kept, onBranch map[int64]bool
 }
 
-// Expiry applies the specification's retention policy, with four additions that retain more snapshots:
+// Expiry applies the specification's retention policy, with five additions that retain more snapshots:
 //
 //   - A snapshot's age counts from when it stopped being the head of its branch, because queries could start to
 //     read it until then. If main was removed, the age of its last head counts from the table's last update.
@@ -78,6 +80,7 @@ type expirer struct {
 //     apply if PropEraseWithin sets a deadline, or if a minimum number of snapshots is set (but see PropKeepForReaders).
 //   - A branch that is ahead of main retains all its snapshots back to the head of main, because a fast-forward needs
 //     them. This does not apply if the branch has its own retention settings.
+//   - A staged commit is retained until main moves. See StagedCommits.
 func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	maxAge, minKept, maxRefAge, err := t.retention()
 	if err != nil {
@@ -136,6 +139,11 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	}
 	e.keepPositions(branches, all)
 	e.HeldForBranches = e.keep(forBranches)
+	for _, c := range t.StagedCommits() {
+		if !e.kept[c.SnapshotID] {
+			e.kept[c.SnapshotID], e.HeldStaged = true, append(e.HeldStaged, c)
+		}
+	}
 	e.HeldForReaders, e.BlocksUpserts = e.keep(forReaders), len(t.blockingUpserts()) > 0
 	for _, s := range all {
 		if !e.kept[s.ID] {

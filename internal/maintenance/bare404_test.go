@@ -53,7 +53,7 @@ func TestOneBare404LeavesTheSameFiles(t *testing.T) {
 		},
 		"orphans": func(l *lake, begin func()) {
 			current := l.overwrite("")
-			l.write(l.location+"/data/orphan.parquet", nil)
+			l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 			l.pass(4 * day)
 			begin()
 			l.expect(worker.Orphans, "found 1 orphan file")
@@ -64,7 +64,7 @@ func TestOneBare404LeavesTheSameFiles(t *testing.T) {
 		"orphans beside another catalog": func(l *lake, begin func()) {
 			l.overwrite("")
 			fork(l)()
-			l.write(l.location+"/data/theirs.parquet", nil)
+			l.write(l.location+"/data/"+byWriter+"theirs.parquet", nil)
 			l.pass(4 * day)
 			all := l.files()
 			begin()

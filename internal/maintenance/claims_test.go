@@ -117,7 +117,7 @@ func TestRebuildsAtOneLocationArePurged(t *testing.T) {
 			l.create("t", nil)
 			l.overwrite("")
 		}
-		first := snapshot{list: l.location + "/metadata/snap-4.avro", manifest: l.location + "/metadata/4-m0.avro"}
+		first := snapshot{list: l.location + "/metadata/snap-" + byWriter + "4.avro", manifest: l.location + "/metadata/" + byWriter + "4-m0.avro"}
 		current := l.overwrite("", taken.data)
 		l.trimAfter(8 * day)
 		data := slices.DeleteFunc(l.files(), func(file string) bool { return !strings.HasSuffix(file, ".parquet") })

@@ -74,8 +74,8 @@ func (l *lake) commitTo(warehouse string, id catalog.Identifier, directory strin
 		entries = append(entries, manifesttest.Entry{Path: other})
 	}
 	body := manifesttest.Manifest(l.lastID, entries)
-	manifest := manifesttest.File{Path: l.write(fmt.Sprintf("%s/metadata/%d-m0.avro", table.Location, l.lastID), body), Length: int64(len(body))}
-	list := l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", table.Location, l.lastID), manifesttest.List(l.lastID, []manifesttest.File{manifest}))
+	manifest := manifesttest.File{Path: l.write(fmt.Sprintf("%s/metadata/"+byWriter+"%d-m0.avro", table.Location, l.lastID), body), Length: int64(len(body))}
+	list := l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", table.Location, l.lastID), manifesttest.List(l.lastID, []manifesttest.File{manifest}))
 	parent := "null"
 	if head, ok := table.Decoded.CurrentSnapshotID(); ok {
 		parent = fmt.Sprint(head)

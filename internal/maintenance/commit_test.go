@@ -34,12 +34,12 @@ func (l *lake) prepareAppend(branch string) catalog.CommitTable {
 	var data bytes.Buffer
 	l.check(parquet.Write(&data, []row{{l.lastID, "text"}}))
 	r := manifest.NewRecord()
-	r.Path, r.Format, r.Records, r.Size = l.write(fmt.Sprintf("%s/data/%d.parquet", l.location, l.lastID), data.Bytes()), "PARQUET", 1, int64(data.Len())
+	r.Path, r.Format, r.Records, r.Size = l.write(fmt.Sprintf("%s/data/"+byWriter+"%d.parquet", l.location, l.lastID), data.Bytes()), "PARQUET", 1, int64(data.Len())
 	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[0])
 	l.check(err)
 	w := layout.NewWriter(false, h.SnapshotID, h.SequenceNumber)
 	l.check(w.Add(r))
-	body, own, err := w.Finish(fmt.Sprintf("%s/metadata/%d-m0.avro", l.location, l.lastID))
+	body, own, err := w.Finish(fmt.Sprintf("%s/metadata/"+byWriter+"%d-m0.avro", l.location, l.lastID))
 	l.check(err)
 	l.write(own.Path, body)
 	var list []manifest.Listed
@@ -59,7 +59,7 @@ func (l *lake) prepareAppend(branch string) catalog.CommitTable {
 	req.Updates, err = iceberg.ParseUpdates(l.t.Context(), fmt.Appendf(nil, `[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,
 		"sequence-number":%d,"timestamp-ms":%d,"manifest-list":%q,"schema-id":%d,"summary":{"operation":"append"}}},
 		{"action":"set-snapshot-ref","ref-name":%q,"type":"branch","snapshot-id":%[1]d}]`, h.SnapshotID, parentID, h.SequenceNumber, l.log.NowMs(),
-		l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, l.lastID), body), t.Schema(nil).ID(), branch))
+		l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", l.location, l.lastID), body), t.Schema(nil).ID(), branch))
 	l.check(err)
 	return req
 }
@@ -276,7 +276,7 @@ func TestBranchChangesBeforeTheCommit(t *testing.T) {
 
 // analyze commits a statistics file for the head of main. The file has two blobs: a theta sketch, and a blob of an unknown type.
 func (l *lake) analyze() (location string) {
-	location = l.write(fmt.Sprintf("%s/metadata/%d.stats", l.location, l.lastID), []byte("PFA1"))
+	location = l.write(fmt.Sprintf("%s/metadata/"+byWriter+"%d.stats", l.location, l.lastID), []byte("PFA1"))
 	l.commit("t", fmt.Sprintf(`[{"action":"set-statistics","statistics":{"snapshot-id":%d,"statistics-path":%q,"file-size-in-bytes":4,"file-footer-size-in-bytes":4,
 		"blob-metadata":[{"type":"apache-datasketches-theta-v1","snapshot-id":%[1]d,"sequence-number":%[1]d,"fields":[1],"properties":{"ndv":"5"}},
 		{"type":"index","snapshot-id":%[1]d,"sequence-number":%[1]d,"fields":[1]}]}}]`, l.lastID, location))

@@ -86,14 +86,14 @@ func (l *lake) prepareAdd(operation string, spec int, files ...*manifest.Record)
 	for _, r := range files {
 		l.check(w.Add(r))
 	}
-	body, listed, err := w.Finish(fmt.Sprintf("%s/metadata/%d-m0.avro", l.location, h.SnapshotID))
+	body, listed, err := w.Finish(fmt.Sprintf("%s/metadata/"+byWriter+"%d-m0.avro", l.location, h.SnapshotID))
 	l.check(err)
 	l.write(listed.Path, body)
 	body, _, err = manifest.ListOf(h, append(l.manifests(), listed))
 	l.check(err)
 	return fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%d,"timestamp-ms":%d,
 		"manifest-list":%q,"summary":{"operation":%q},"schema-id":%d}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
-		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, h.SnapshotID), body), operation, t.Schema(nil).ID())
+		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", l.location, h.SnapshotID), body), operation, t.Schema(nil).ID())
 }
 
 // newIDs returns the sorted rows of the files that the last snapshot has added, and the number of all data files.

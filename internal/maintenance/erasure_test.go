@@ -213,6 +213,10 @@ func TestErasureReportsBlockerUntilItEnds(t *testing.T) {
 			orphan := l.dataFile(new(int64(4))).Path
 			return func() { l.check(os.Remove(path(orphan))) }
 		},
+		"move it out of the table's directories": func(l *lake) func() {
+			export := l.write(l.location+"/data/export.csv", []byte("4"))
+			return func() { l.check(os.Remove(path(export))) }
+		},
 		"while backups need them": func(l *lake) func() {
 			l.oldestBackup.Store(l.log.NowMs())
 			return func() { l.oldestBackup.Store(0) }

@@ -258,7 +258,7 @@ func TestNextAttemptKeepsTheJobsThatAreDone(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
 		l.withoutDelay()
-		orphan := l.write(l.location+"/data/orphan.parquet", nil)
+		orphan := l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 		l.twoOldSnapshots()
 		l.expect(worker.Orphans, "found 1 orphan file")
 		l.once(atStep("orphans: reading"), func() error { l.pass(0); return nil }) // Set the mtime of the expiry's metadata file to virtual time.
@@ -367,7 +367,7 @@ func TestSkippedPartsKeepSnapshotsAndFiles(t *testing.T) {
 				l.withoutDelay()
 				l.overwrite("")
 				tc.harm(l, l.intact())
-				l.write(l.location+"/data/orphan.parquet", nil)
+				l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 				l.pass(6 * day)
 				all := l.files()
 				for range 2 {

@@ -103,7 +103,7 @@ func TestFailuresStayInTheirWarehouseAndTable(t *testing.T) {
 
 		l.withOther()(func() { store.unavailable.Store(l.overwrite("").list, true) })
 		l.appendRows(6)
-		small := fmt.Sprintf("%s/data/%d.parquet", l.location, l.lastID)
+		small := fmt.Sprintf("%s/data/%s%d.parquet", l.location, byWriter, l.lastID)
 		l.set("history.expire.max-snapshot-age-ms", "1")
 		l.set("history.expire.min-snapshots-to-keep", "1")
 		l.set(catalog.PropMaintenance, "all")

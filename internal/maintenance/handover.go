@@ -40,7 +40,7 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 		result.Message += "; " + err.Error()
 		return nil //nolint:nilerr // the result has the reason
 	}
-	if refused, err := refusalOf(r.read(ctx, r.requireNoBranchAtMain)); err != nil || refused != "" {
+	if refused, err := refusalOf(r.read(ctx, r.requireNothingToPublish)); err != nil || refused != "" {
 		result.Message += "; " + refused
 		return err
 	}

@@ -127,7 +127,7 @@ var waysToDelete = map[string]struct{ prepare, attempt func(*heldLake) }{
 	"orphan removal": {
 		func(l *heldLake) {
 			l.overwrite("")
-			l.doomed = []string{l.write(l.location+"/data/orphan.parquet", nil)}
+			l.doomed = []string{l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)}
 			l.pass(4 * day)
 		},
 		func(l *heldLake) { l.run(worker.Orphans) },
@@ -400,7 +400,7 @@ func TestNothingIsDeletedWhileBackupsCannotBeListed(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
 		old, current := l.twoOldSnapshots()
-		orphan := l.write(l.location+"/data/orphan.parquet", nil)
+		orphan := l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 		l.expect(worker.Expire, "expired 1 snapshot")
 		l.pass(4 * day)
 		l.expect(worker.Orphans, "found 1 orphan file")

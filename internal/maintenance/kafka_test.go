@@ -14,7 +14,7 @@ const kafkaReason = "Kafka's tiered storage"
 // attachSegmentIndex commits a statistics file for the last snapshot, as Aiven's plugin does for each segment of a topic.
 func (l *lake) attachSegmentIndex() {
 	l.t.Helper()
-	index := l.write(fmt.Sprintf("%s/metadata/%d.puffin", l.location, l.lastID), []byte("PFA1"))
+	index := l.write(fmt.Sprintf("%s/metadata/"+byWriter+"%d.puffin", l.location, l.lastID), []byte("PFA1"))
 	l.commit("t", fmt.Sprintf(`[{"action":"set-statistics","statistics":{"snapshot-id":%d,"statistics-path":%q,"file-size-in-bytes":4,
 		"file-footer-size-in-bytes":4,"blob-metadata":[{"type":"other","snapshot-id":%[1]d,"sequence-number":%[1]d,"fields":[]},
 		{"type":"aiven-tiered-storage-offset-index","snapshot-id":%[1]d,"sequence-number":%[1]d,"fields":[]}]}}]`, l.lastID, index))
@@ -32,7 +32,7 @@ func TestKafkasTableIsNeverMaintained(t *testing.T) {
 		}
 		l.appendTo(1) // Another client has written the newest snapshot.
 		l.retain("400d")
-		l.write(l.location+"/data/orphan.parquet", nil)
+		l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 		l.setNamespace("all")
 		l.set("floeberg.erase-within", "30d")
 		l.pass(6 * day)

@@ -58,7 +58,7 @@ func TestALeapEndsNoDelay(t *testing.T) {
 	inLake(t, func(_ *testing.T, l *lake) {
 		old, current := l.overwrite(""), l.overwrite("")
 		l.pass(time.Hour)
-		orphan := []string{l.write(l.location+"/data/orphan.parquet", nil)}
+		orphan := []string{l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)}
 		leapAndMaintain := func(after time.Duration) {
 			l.pass(after)
 			l.log.Leap(l.t, year)

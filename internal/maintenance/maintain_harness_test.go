@@ -26,6 +26,9 @@ import (
 
 const day = 24 * time.Hour
 
+// byWriter makes a file name that of a writer, so that the file can be an orphan.
+const byWriter = "5f0c7a9e-3b1d-4c62-9e84-a07d2b6f41c3-"
+
 // lake is a test warehouse that contains a table named t. It has one node, which runs the maintenance.
 type lake struct {
 	*site
@@ -128,8 +131,8 @@ func (l *lake) overwrite(summary string, others ...string) snapshot {
 		entries = append(entries, manifesttest.Entry{Path: other})
 	}
 	body := manifesttest.Manifest(s.id, entries)
-	s.manifest = l.write(fmt.Sprintf("%s/metadata/%d-m0.avro", l.location, s.id), body)
-	s.list = l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, s.id), manifesttest.List(s.id, []manifesttest.File{{Path: s.manifest, Length: int64(len(body)), Existing: int64(len(others))}}))
+	s.manifest = l.write(fmt.Sprintf("%s/metadata/"+byWriter+"%d-m0.avro", l.location, s.id), body)
+	s.list = l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", l.location, s.id), manifesttest.List(s.id, []manifesttest.File{{Path: s.manifest, Length: int64(len(body)), Existing: int64(len(others))}}))
 	parent := "null"
 	if _, t := l.load(); len(t.Heads()) > 0 {
 		id, _ := t.CurrentSnapshotID()

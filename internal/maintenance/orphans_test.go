@@ -22,14 +22,14 @@ func TestOrphansAreOldAndFoundTwice(t *testing.T) {
 			i := strings.LastIndexByte(location, '/') + 1
 			return l.write(location[:i]+"."+location[i:]+".crc", nil)
 		}
-		statistics := l.write(l.location+"/metadata/1.stats", nil)
+		statistics := l.write(l.location+"/metadata/"+byWriter+"1.stats", nil)
 		l.commit("t", fmt.Sprintf(`[{"action":"set-statistics","statistics":{"snapshot-id":1,"statistics-path":%q,"file-size-in-bytes":1,"file-footer-size-in-bytes":1,"blob-metadata":[]}}]`, statistics))
-		kept := append(s.files(), statistics, checksum(s.data), l.write(l.location+"/_checkpoints/0", nil), l.write(l.location+"/data/_p=1/f", nil),
-			l.write(l.location+"/metadata/version-hint.text", nil))
-		orphan, late := l.write(l.location+"/data/p=a#b/orphan.parquet", nil), l.write(l.location+"/data/late.parquet", nil)
+		kept := append(s.files(), statistics, checksum(s.data), l.write(l.location+"/_checkpoints/"+byWriter, nil),
+			l.write(l.location+"/data/_p=1/"+byWriter, nil), l.write(l.location+"/metadata/version-hint.text", nil))
+		orphan, late := l.write(l.location+"/data/p=a#b/"+byWriter+"orphan.parquet", nil), l.write(l.location+"/data/"+byWriter+"late.parquet", nil)
 		checksum(orphan)
 		l.pass(2 * day)
-		young := l.write(l.location+"/data/young.parquet", nil)
+		young := l.write(l.location+"/data/"+byWriter+"young.parquet", nil)
 		l.pass(2 * day)
 		all := l.files()
 
@@ -53,9 +53,9 @@ func TestOrphansInPartitionsWithAnUnderscore(t *testing.T) {
 		l.withoutDelay()
 		s := l.overwrite("")
 		l.commit("t", `[{"action":"add-spec","spec":{"spec-id":1,"fields":[{"source-id":1,"field-id":1000,"name":"_a day","transform":"bucket[4]"}]}}]`)
-		l.write(l.location+"/data/_a+day=1/orphan.parquet", nil)
-		l.write(l.location+"/data/_a%20day=2/orphan.parquet", nil)
-		hidden := []string{l.write(l.location+"/_temporary/_a+day=1/f", nil), l.write(l.location+"/data/_other=1/f", nil)}
+		l.write(l.location+"/data/_a+day=1/"+byWriter+"orphan.parquet", nil)
+		l.write(l.location+"/data/_a%20day=2/"+byWriter+"orphan.parquet", nil)
+		hidden := []string{l.write(l.location+"/_temporary/_a+day=1/"+byWriter, nil), l.write(l.location+"/data/_other=1/"+byWriter, nil)}
 		l.pass(4 * day)
 		for range 2 {
 			l.expect(worker.Orphans, "orphans done")
@@ -71,11 +71,11 @@ func TestOrphansAreOnlyWhereIcebergWrites(t *testing.T) {
 		s := l.overwrite("")
 		l.set("write.data.path", l.location+"/rows/")
 		for _, directory := range []string{"/data", "/metadata", "/rows"} {
-			l.write(l.location+directory+"/orphan", nil)
+			l.write(l.location+directory+"/"+byWriter+"orphan", nil)
 		}
 		var others []string
-		for _, name := range []string{"/checkpoint/metadata", "/checkpoint/data/0", "/data-export/a", "/README"} {
-			others = append(others, l.write(l.location+name, nil))
+		for _, name := range []string{"/checkpoint/metadata/", "/checkpoint/data/", "/data-export/", "/"} {
+			others = append(others, l.write(l.location+name+byWriter, nil))
 		}
 		l.pass(4 * day)
 		for range 2 {
@@ -90,7 +90,7 @@ func TestOrphansByTheStoresClock(t *testing.T) {
 	inLake(t, func(_ *testing.T, l *lake) {
 		l.withoutDelay()
 		l.overwrite("")
-		l.write(l.location+"/data/uncommitted.parquet", nil)
+		l.write(l.location+"/data/"+byWriter+"uncommitted.parquet", nil)
 		behind := state.Time(l.log.NowMs()).Add(-10 * day)
 		for _, location := range l.files() {
 			l.check(os.Chtimes(path(location), behind, behind))
@@ -126,7 +126,7 @@ func TestUncertainOrphansAreSkipped(t *testing.T) {
 		}},
 		"most files": {reason: "most files", forced: true, harm: func(l *lake, _ snapshot) {
 			for i := range 100 {
-				l.write(fmt.Sprint(l.location, "/data/", i), nil)
+				l.write(fmt.Sprint(l.location, "/data/", byWriter, i), nil)
 			}
 		}},
 	} {
@@ -135,7 +135,7 @@ func TestUncertainOrphansAreSkipped(t *testing.T) {
 			inLake(t, func(_ *testing.T, l *lake) {
 				l.withoutDelay()
 				s := l.overwrite("")
-				l.write(l.location+"/data/orphan.parquet", nil)
+				l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 				tc.harm(l, s)
 				l.pass(4 * day)
 				all := l.files()
@@ -153,4 +153,31 @@ func TestUncertainOrphansAreSkipped(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOrphansNeedAWritersName(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.withoutDelay()
+		s := l.overwrite("")
+		var theirs []string
+		for _, name := range []string{"/data/labels.csv", "/data/part-00000-" + byWriter + "c000.parquet", "/data/" + byWriter + "/a", "/metadata/README.md"} {
+			theirs = append(theirs, l.write(l.location+name, []byte("only copy")))
+		}
+		_, meta := l.load()
+		failedCommit := l.write(l.location+"/metadata/v0.metadata.json", meta.Document())
+		orphan := l.write(l.location+"/data/"+byWriter+"0.parquet", []byte("rows"))
+		l.pass(4 * day)
+		if got, want := l.measure()["t"].Stats.Forecast.OrphanBytes, l.sizeOf([]string{orphan, failedCommit}); got != want {
+			t.Errorf("the forecast has %d bytes of orphans, want %d", got, want)
+		}
+		for range 2 {
+			got := l.maintain(maintenance.Request{Parts: []worker.Part{worker.Orphans}, Force: true})
+			l.contains(got, "orphans done", "left 4 unused files without the name of an Iceberg writer, such as "+l.location)
+		}
+		l.wantData(s.files(), theirs)
+		if l.exists(failedCommit) {
+			t.Error("the unused metadata file is left")
+		}
+	})
 }

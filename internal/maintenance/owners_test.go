@@ -45,14 +45,14 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 		l := &lake{site: s}
 		var earlier []string
 		for i := range 150 {
-			earlier = append(earlier, l.write(fmt.Sprintf("%s/ns/t/data/day-%d.parquet", s.root, i), nil))
+			earlier = append(earlier, l.write(fmt.Sprintf("%s/ns/t/data/%s%d.parquet", s.root, byWriter, i), nil))
 		}
 		l.pass(time.Hour)
 		l.location, l.node = s.create("t", nil), &node{name: "a", work: l.work}
 		s.start(l.node)
 		l.withoutDelay()
 		current := l.overwrite("", earlier[0])
-		l.write(l.location+"/data/orphan.parquet", nil)
+		l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 		l.pass(4 * day)
 		for range 2 {
 			l.expect(worker.Orphans, "orphans done", "kept 149 files from before the table", "--ignore older-than-table")
@@ -64,7 +64,7 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 		// One run with --ignore is enough, even if orphans from an earlier run still wait for deletion. Later runs without --ignore don't restart
 		// the delete delay.
 		l.configure(maintenance.SettingsChange{DeleteDelay: new(7 * day)})
-		l.write(l.location+"/data/second.parquet", nil)
+		l.write(l.location+"/data/"+byWriter+"second.parquet", nil)
 		l.pass(4 * day)
 		l.expect(worker.Orphans, "found 1 orphan file")
 		l.contains(l.maintain(ignoring(worker.Orphans, "older-than-table", "most-files-unused")), "found 150 orphan files")
@@ -113,10 +113,11 @@ func TestLiveFileBehindALinkStays(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		l.withoutDelay()
-		mounted, linked, elsewhere := l.write(l.location+"/data/mounted.parquet", nil), l.write(l.location+"/data/linked.parquet", nil), t.TempDir()
+		elsewhere := t.TempDir()
+		mounted, linked := l.write(l.location+"/data/"+byWriter+"mounted.parquet", nil), l.write(l.location+"/data/"+byWriter+"linked.parquet", nil)
 		l.check(os.Symlink(path(linked), filepath.Join(elsewhere, "other-name.parquet")))
 		l.overwrite("", mounted, linked)
-		current := l.overwrite("", "file:///mnt/of/the/client/t/data/mounted.parquet", "file://"+elsewhere+"/other-name.parquet")
+		current := l.overwrite("", "file:///mnt/of/the/client/t/data/"+byWriter+"mounted.parquet", "file://"+elsewhere+"/other-name.parquet")
 		l.pass(6 * day)
 		for range 2 {
 			l.maintain(only(worker.Expire, worker.Orphans))

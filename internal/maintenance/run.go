@@ -234,7 +234,9 @@ func (r *run) startWorker(ctx context.Context) error {
 		return nil
 	}
 	result := cmp.Or(r.forEngine, r.failure(cmp.Or(err, worker.ErrDied)))
-	needsEngine := r.fitForEngine && errors.Is(err, worker.ErrOutOfMemory)
+	// The check for an erasure allows files without field ids, so it no longer counts after the erasure. The next run repeats it.
+	isCheckOutdated := r.rewritten && r.attempt.Task.Scheduled
+	needsEngine := r.fitForEngine && !isCheckOutdated && errors.Is(err, worker.ErrOutOfMemory)
 	if mayHandOver && (r.forEngine != nil || needsEngine) {
 		if err := r.handOver(ctx, result); err != nil {
 			return err

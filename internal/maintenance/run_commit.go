@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -18,22 +19,20 @@ type seenTable struct {
 	// mixed is true if two loads during one compaction gave different values of basis. The node then can't know which of those loads the worker
 	// used for its plan.
 	mixed bool
-	// branchAhead is true if another branch was ahead of main when the worker last loaded the table.
-	branchAhead bool
 }
 
 // see records the table that a worker has loaded.
 func (r *run) see(t *iceberg.Table) {
 	basis, compacts := t.RewriteBasis(), len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Compact
 	r.seen.mixed = r.seen.mixed || compacts && r.seen.basis != "" && r.seen.basis != basis
-	r.seen.basis, r.seen.branchAhead = basis, t.BranchAheadOfMain() != ""
+	r.seen.basis = basis
 }
 
 // commit makes a worker's snapshot the head of the main branch. conflict is true if the commit certainly was not
 // applied.
 func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err error) {
 	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) error {
-		if r.seen.mixed || t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
+		if r.seen.mixed || t.RewriteBasis() != r.seen.basis || r.order.RequireNoBranchAhead(t) != nil {
 			return ledger.Refuse(ledger.KindCommitFailed, "The schema or a branch has changed since the worker has read the table")
 		}
 		if err := r.requireRule(m, t); err != nil {
@@ -59,14 +58,14 @@ func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err e
 	return false, err
 }
 
-// requireNoBranchAtMain refuses to pass a table to an engine if another branch points at the head of main. The engine's
-// commit would advance main but not that branch.
-func (r *run) requireNoBranchAtMain(m *maintained) error {
+// requireNothingToPublish refuses to pass a table to an engine if another branch points at the head of main, or if a branch or a staged commit
+// is ahead of it. The engine's commit would advance only main.
+func (r *run) requireNothingToPublish(m *maintained) error {
 	t, err := m.metadata()
 	if err != nil {
 		return err
 	}
-	if err := r.order.RequireNoBranchAtMain(t, "an engine"); err != nil {
+	if err := cmp.Or(r.order.RequireNoBranchAtMain(t, "an engine"), r.order.RequireNoBranchAhead(t)); err != nil {
 		return skip("%v", err)
 	}
 	return nil

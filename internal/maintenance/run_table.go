@@ -164,6 +164,7 @@ func (r *run) interruption(m *maintained) (string, error) {
 // only when that search is due.
 func (r *run) prepare(m *maintained) error {
 	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Ignore: r.input.Ignore, Engine: m.tx.Warehouse.MaintenanceEngine}
+	r.order.MergeAdded = !r.attempt.Task.Scheduled
 	if r.attempt.Task.Scheduled {
 		r.parts = worker.AllParts()
 	}

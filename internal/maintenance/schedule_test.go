@@ -63,7 +63,7 @@ func TestIdleTableIsCleanedAndLeavesTheSchedule(t *testing.T) {
 		l.keepScheduling()
 		l.overwrite("")
 		current := l.overwrite("")
-		l.write(l.location+"/data/orphan.parquet", nil)
+		l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 		l.setNamespace("expire, orphans")
 		l.live(4)
 		l.wantSnapshots(1, 2)

@@ -9,6 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
+var errNoFieldIDs = refuse("the file has no field ids, and the table has no %s", mappingProperty)
+
 // file is a Parquet file whose footer has been read.
 type file struct {
 	source *source
@@ -33,7 +35,7 @@ func openFile(src *source, records int64, mapping nameMapping) (f *file, err err
 	}
 	if f.mapped = !f.root.hasIDs(); f.mapped {
 		if mapping == nil {
-			return nil, refuse("the file has no field ids, and the table has no %s", mappingProperty)
+			return nil, errNoFieldIDs
 		}
 		if err := mapping.apply(f.root); err != nil {
 			return nil, err

@@ -81,6 +81,18 @@ func (in *Inspector) Inspect(ctx context.Context, data *scan.File, keys []int64)
 	return nil
 }
 
+// LacksFieldIDs reports whether a data file is a Parquet file without field ids. It reads only the footer.
+func (in *Inspector) LacksFieldIDs(ctx context.Context, data *scan.File) (bool, error) {
+	if err := checkFormat(data); err != nil {
+		return false, err
+	}
+	_, err := openFile(newRangeSource(ctx, in.store, data.Path, data.Size), data.Records, nil)
+	if err != nil && !errors.Is(err, errNoFieldIDs) {
+		return false, &FileError{data, err}
+	}
+	return err != nil, nil
+}
+
 func (in *Inspector) checkFile(ctx context.Context, f *file, data *scan.File, keys []int64, identities map[int][]byte) error {
 	if err := in.checkKeys(keys, f.root.hasPath); err != nil {
 		return err

@@ -34,7 +34,10 @@ func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 	for _, f := range files {
 		f.manyDeletes = p.deletedShare(f) >= minDeletedShare || (p.erases && f.hasDeletedData())
 	}
-	files = slices.DeleteFunc(files, func(f *candidate) bool { return !p.isSmall(&f.File) && !f.manyDeletes })
+	files = slices.DeleteFunc(files, func(f *candidate) bool {
+		isMergeable := p.isSmall(&f.File) && !f.added
+		return !isMergeable && !f.manyDeletes
+	})
 	// Sort the files by arrival, so that each new file covers a narrow range of its time columns.
 	slices.SortStableFunc(files, func(a, b *candidate) int { return cmp.Compare(a.sequence, b.sequence) })
 	for len(files) > 0 {

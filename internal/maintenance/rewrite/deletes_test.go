@@ -26,7 +26,9 @@ func (l *lake) withKeys(f file) file {
 	return f
 }
 
-func (l *lake) checkForEngine() error { return rewrite.CheckForEngine(l.t.Context(), l.store, l.table) }
+func (l *lake) checkForEngine() error {
+	return rewrite.CheckForEngine(l.t.Context(), l.store, l.table, false)
+}
 
 // DuckDB applies position deletes by the data file paths in their rows, regardless of their manifest entry.
 func TestPositionDeletesApplyByTheirPaths(t *testing.T) {
@@ -170,7 +172,7 @@ func TestReplaceTakesTheDeleteTargetsOfThePlan(t *testing.T) {
 	l := newLake(t, 2)
 	deletes := l.positionDeletes(0, l.appendFiles(0, 5)...)
 	l.write([]file{deletes})
-	done := l.rewritten(succeeded(rewrite.PlanCompaction(t.Context(), l.store, l.table, false, nil)))
+	done := l.rewritten(succeeded(l.plan()))
 	delete(l.store.files, deletes.Path)
 	l.commitKeepingRows(succeeded(rewrite.Replace(t.Context(), l.store, l.table, done, folder)))
 }

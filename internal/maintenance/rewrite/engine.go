@@ -16,14 +16,24 @@ import (
 
 // CheckForEngine returns a refusal if a compaction by an external engine could change the rows that clients read. It also returns a refusal if
 // it can't read the manifests to check for this risk. It checks each file that is small or has deletes, even in a table that PlanCompaction
-// refuses. It keeps one manifest in memory at a time.
-func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
-	p, err := newPlanner(ctx, store, t)
+// refuses. It keeps one manifest in memory at a time. If keepAdded is set, it also refuses a table that has a file without field ids.
+func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table, keepAdded bool) error {
+	p, err := newPlanner(ctx, store, t, keepAdded)
 	if p == nil || err != nil {
 		return err
 	}
 	p.smallBytes = targetFileBytes(t) / 4 * 3 // Spark's limit
+	var unchecked []*candidate                // the files of several manifests, so that the reads of their footers overlap
 	err = p.walk(ctx, func(v *visited) error {
+		for i := 0; p.keepsAdded && i < len(v.files); i++ {
+			unchecked = append(unchecked, &candidate{liveFile: v.files[i]})
+		}
+		if len(unchecked) >= smallReadsAtOnce {
+			if err := p.requireNoneAdded(ctx, unchecked); err != nil {
+				return err
+			}
+			unchecked = nil
+		}
 		if err := p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil }); isRisk(refusal(err, v.listed.Path)) {
 			return err
 		}
@@ -46,7 +56,7 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 	if err != nil {
 		return err
 	}
-	return p.checkVectors()
+	return cmp.Or(p.checkVectors(), p.requireNoneAdded(ctx, unchecked))
 }
 
 // keyFilesAtOnce limits the files whose keys are read together. Each takes up to 8 MiB and the buffers of a reader.

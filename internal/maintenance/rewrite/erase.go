@@ -29,7 +29,7 @@ type Erasure struct {
 // columns of a file.
 func PlanErasure(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool) (*Erasure, error) {
 	e := &Erasure{leaving: map[string]bool{}}
-	p, err := newPlanner(ctx, store, t)
+	p, err := newPlanner(ctx, store, t, false)
 	if err = cmp.Or(checkTable(t), err); p == nil || err != nil {
 		return e, err
 	}

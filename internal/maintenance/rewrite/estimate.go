@@ -6,13 +6,16 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// EstimateCompaction returns the size of the data files that PlanCompaction would choose, based on the manifests alone.
+// EstimateCompaction returns the size of the data files that PlanCompaction would choose with KeepAdded. It reads no rows.
 func EstimateCompaction(ctx context.Context, store Store, t *iceberg.Table) (bytes int64, _ error) {
-	p, err := newPlanner(ctx, store, t)
+	p, err := newPlanner(ctx, store, t, true)
 	if p == nil || err != nil {
 		return 0, err
 	}
 	if err := p.walk(ctx, p.visit); err != nil {
+		return 0, err
+	}
+	if err := p.leaveAdded(ctx, p.candidates...); err != nil {
 		return 0, err
 	}
 	for _, files := range p.candidates {

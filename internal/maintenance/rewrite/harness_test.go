@@ -272,7 +272,8 @@ func (l *lake) merge() (*rewrite.Change, error) {
 }
 
 func (l *lake) plan() ([]rewrite.Group, error) {
-	return rewrite.PlanCompaction(l.t.Context(), l.store, l.table, false, nil)
+	groups, _, err := rewrite.PlanCompaction(l.t.Context(), l.store, l.table, rewrite.PlanOptions{})
+	return groups, err
 }
 
 func (l *lake) replace(done []*rewrite.Compacted) (*rewrite.Change, error) {

@@ -12,37 +12,49 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
+// PlanOptions are the choices for PlanCompaction.
+type PlanOptions struct {
+	// By default, a file is refused with ErrEqualityKey if some client applies the file's equality deletes wrongly. AnyEqualityKey turns
+	// this check off.
+	AnyEqualityKey bool
+	// If KeepAdded is set, a file without field ids is rewritten only for its deletes.
+	KeepAdded bool
+	// Observe is called for each manifest, and may be nil.
+	Observe func(*manifest.Manifest)
+}
+
 // PlanCompaction returns the groups of data files in main that are worth rewriting, followed by the groups in which only the deletes are
 // rewritten. It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be rewritten, and returns
-// the most severe reason as an error, together with the groups.
-//
-// By default, a file is refused with ErrEqualityKey if some client applies the file's equality deletes wrongly. The parameter anyEqualityKey
-// turns this check off. The function observe is called for each manifest, and may be nil.
-func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool, observe func(*manifest.Manifest)) ([]Group, error) {
+// the most severe reason as an error, together with the groups. The result left has the paths of the files that only KeepAdded keeps.
+func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, options PlanOptions) (groups []Group, left []string, err error) {
 	if err := CheckCompactable(t); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	p, err := newPlanner(ctx, store, t)
+	p, err := newPlanner(ctx, store, t, options.KeepAdded)
 	if p == nil || err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	p.inspector.AnyEqualityKey = anyEqualityKey
+	p.inspector.AnyEqualityKey = options.AnyEqualityKey
 	uses := newDeleteUses()
 	if err := p.walk(ctx, func(v *visited) error {
-		if observe != nil {
-			observe(v.manifest)
+		if options.Observe != nil {
+			options.Observe(v.manifest)
 		}
 		uses.visit(v)
 		return p.visit(v)
 	}); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return p.groups(ctx, uses)
+	groups, err = p.groups(ctx, uses)
+	return groups, leftPaths(slices.Concat(p.candidates...)), err
 }
 
 // groups divides the candidate files of each partition into compaction groups. Call it after walking the manifests.
 func (p *planner) groups(ctx context.Context, uses *deleteUses) ([]Group, error) {
 	if err := p.checkVectors(); err != nil {
+		return nil, err
+	}
+	if err := p.leaveAdded(ctx, p.candidates...); err != nil { // for all partitions together, so that the reads overlap
 		return nil, err
 	}
 	var kept error
@@ -69,6 +81,9 @@ func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
 	kept := p.matchKeys(ctx, files)
 	if isFailure(kept) {
 		return kept
+	}
+	if err := p.leaveAdded(ctx, files); err != nil { // Equality deletes can make further groups worth rewriting.
+		return err
 	}
 	for _, group := range p.choose(slices.Clone(files)) {
 		fit, err := p.inspect(ctx, group)
@@ -111,6 +126,8 @@ type candidate struct {
 	matched     *rows.Positions
 	// hasDropped is true if the file stores a dropped column. Only PlanErasure sets it.
 	hasDropped bool
+	// added is true if the file lacks field ids. It is false unless idsChecked is set.
+	added, idsChecked bool
 	// refused says why the file can't be rewritten. It is meaningful only after the file has been inspected.
 	refused   error
 	inspected bool
@@ -133,6 +150,8 @@ type planner struct {
 	repeated map[uint64]bool
 	seed     maphash.Seed
 
+	// keepsAdded is true if the table has a name mapping, and its files without field ids must not be merged.
+	keepsAdded bool
 	// erases is true if every file with deleted data must be rewritten.
 	erases  bool
 	puffins puffins
@@ -144,13 +163,14 @@ type planner struct {
 }
 
 // newPlanner returns nil if main has no snapshot.
-func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, error) {
+func newPlanner(ctx context.Context, store Store, t *iceberg.Table, keepAdded bool) (*planner, error) {
 	s, err := openSource(ctx, store, t)
 	if s == nil || err != nil {
 		return nil, err
 	}
+	_, hasMapping := t.Property(iceberg.PropNameMapping)
 	p := &planner{
-		source: s, smallBytes: targetFileBytes(t) / 8, partitions: map[partitionKey]int{},
+		source: s, smallBytes: targetFileBytes(t) / 8, partitions: map[partitionKey]int{}, keepsAdded: keepAdded && hasMapping,
 		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}, basis: t.RewriteBasis(), puffins: newPuffins(),
 	}
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {

@@ -30,7 +30,7 @@ func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 	if err != nil {
 		return err
 	}
-	if err := w.requireNoBranchAhead(t.meta); err != nil {
+	if err := w.RequireNoBranchAhead(t.meta); err != nil {
 		return err
 	}
 	// Check the manifest lists against the snapshots' totals first. A compaction writes new totals, which would hide a
@@ -78,7 +78,12 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 		return err
 	}
 	defer w.reportMisplaced(ctx, misplaced, result)
-	groups, err := rewrite.PlanCompaction(ctx, w.inputs(), t, w.ignores(GuardEqualityDeletes), misplaced.Add)
+	options := rewrite.PlanOptions{AnyEqualityKey: w.ignores(GuardEqualityDeletes), KeepAdded: !w.MergeAdded, Observe: misplaced.Add}
+	groups, left, err := rewrite.PlanCompaction(ctx, w.inputs(), t, options)
+	if len(left) > 0 {
+		defer report(result, "left %s without Iceberg's field ids, such as %s, which a loader may know by its path (table maintain merges such files)",
+			wording.Counted(len(left), "small file"), left[0])
+	}
 	all := len(groups)
 	if groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.CanWait(w.ActiveUpdates) }); len(groups) < all {
 		report(result, "left %s of files that jobs still update", wording.Counted(all-len(groups), "group"))
@@ -156,7 +161,7 @@ func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, total *
 	for len(done) > 0 {
 		var refused error // set if the validation fails, in which case no commit was tried
 		made, err := w.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {
-			if refused = w.requireNoBranchAhead(t); refused == nil {
+			if refused = w.RequireNoBranchAhead(t); refused == nil {
 				made, refused = rewrite.Replace(ctx, w.store, t, done, metadataFolder(t))
 			}
 			return made, refused

@@ -9,13 +9,19 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
+// keepsAddedFromEngine reports whether a file without field ids forbids a hand-over. An unfinished erasure overrides that.
+func (w *worker) keepsAddedFromEngine() bool {
+	erases := w.Rewrite && !w.rewritten
+	return !w.MergeAdded && !erases
+}
+
 // clearForEngine reports whether an external engine can safely compact the table. If so, it notifies the node. If this worker later runs out
 // of memory, the node can then pass the table to the engine.
 func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, error) {
 	if err := w.requireOwnIntactFiles(ctx, t); err != nil {
 		return false, err
 	}
-	if err := rewrite.CheckForEngine(ctx, w.inputs(), t); isSkipError(err) {
+	if err := rewrite.CheckForEngine(ctx, w.inputs(), t, w.keepsAddedFromEngine()); isSkipError(err) {
 		return false, nil // The worker can still compact some files.
 	} else if err != nil {
 		return false, err
@@ -32,7 +38,7 @@ func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 		err = w.requireOwnIntactFiles(ctx, t.meta)
 	}
 	if err == nil {
-		err = rewrite.CheckForEngine(ctx, w.inputs(), t.meta)
+		err = rewrite.CheckForEngine(ctx, w.inputs(), t.meta, w.keepsAddedFromEngine())
 	}
 	if isSkipError(err) {
 		return skipErrorf(codeOf(err), "%v; no engine gets the table: %v", refusal, err)

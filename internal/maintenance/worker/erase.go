@@ -38,6 +38,7 @@ func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine b
 		if incomplete = w.rewriteDeleted(ctx, t, alreadyCounted, result); incomplete != nil && !errors.Is(incomplete, rewrite.ErrRefused) {
 			return incomplete
 		}
+		w.rewritten = incomplete == nil
 		if t, err = w.load(ctx, OpLoad); err != nil {
 			return err
 		}
@@ -70,7 +71,7 @@ func (w *worker) rewriteDeleted(ctx context.Context, t *table, replaced map[stri
 	for range maxCleanings {
 		var checked *iceberg.Table
 		change, err := w.commit(ctx, func(current *iceberg.Table) (*rewrite.Change, error) {
-			if err := w.requireNoBranchAhead(current); err != nil {
+			if err := w.RequireNoBranchAhead(current); err != nil {
 				return nil, err
 			}
 			checked = current
@@ -165,6 +166,7 @@ type leftovers struct {
 	// orphans are the files that no snapshot, live or expired, refers to, the oldest first. The field lists contains the manifest
 	// lists of the expired snapshots.
 	orphans, lists []storage.Object
+	recorded       orphanRecord
 	// versions holds the oldest noncurrent object version in each directory, if the bucket is versioned.
 	versions []storage.Object
 	// versionsCaveat says why there may be further noncurrent versions, or is "".
@@ -226,6 +228,7 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 	if err := live.addTable(ctx, t, ignore); err != nil {
 		return nil, err
 	}
+	left.recorded = recordOf(t)
 	isList := map[string]bool{}
 	err = w.walkExpired(ctx, t.Expired, live.known, func(f reach.File) {
 		if live.add(f); f.Height == reach.HeightList {
@@ -273,6 +276,10 @@ func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
 	isOld := func(o storage.Object) bool { return l.isOld(o, round) }
 	if i := slices.IndexFunc(l.versions, isOld); i >= 0 {
 		return fmt.Errorf("the bucket keeps an old version of %s; a lifecycle rule must expire noncurrent versions", l.versions[i].Location)
+	}
+	if i := slices.IndexFunc(l.orphans, func(o storage.Object) bool { return isOld(o) && !l.recorded.mayDelete(o) }); i >= 0 {
+		return fmt.Errorf("the file %s may have deleted values, and orphan removal leaves it, because its name is not that of an Iceberg writer; "+
+			"delete it, or move it out of the table's directories", l.orphans[i].Location)
 	}
 	if old := l.oldOrphans(round); len(old) > 0 {
 		return fmt.Errorf("the orphan file %s may have deleted values; wait for orphan removal, or delete it if no job needs it", old[0])

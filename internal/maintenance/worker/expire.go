@@ -116,6 +116,10 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 		report(result, "kept %s so that main can be fast-forwarded to a branch (publish or drop that branch)",
 			wording.Counted(expiry.HeldForBranches, "older snapshot"))
 	}
+	if staged := expiry.HeldStaged; len(staged) > 0 {
+		report(result, "kept %s, such as that with the wap.id %.200q (publish it, or expire its snapshot %d)",
+			wording.Counted(len(staged), "staged commit"), staged[0].WapID, staged[0].SnapshotID)
+	}
 	if expiry.HeldForReaders > 0 {
 		report(result, "kept %s for streaming readers (if there are none, set history.expire.min-snapshots-to-keep=1)",
 			wording.Counted(expiry.HeldForReaders, "older snapshot"))

@@ -10,7 +10,7 @@ type Guard string
 
 // The guards.
 const (
-	// GuardBranchAhead blocks commits to main while a branch waits to be published.
+	// GuardBranchAhead blocks commits to main while a branch or a staged commit waits to be published.
 	GuardBranchAhead Guard = "branch-ahead"
 	// GuardEqualityDeletes blocks the rewrite of data files if some clients apply the files' equality deletes wrongly.
 	GuardEqualityDeletes Guard = "equality-deletes"

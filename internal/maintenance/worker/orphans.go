@@ -76,6 +76,8 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 		return err
 	}
 	known := recordOf(t)
+	others := slices.DeleteFunc(slices.Clone(orphans), known.mayDelete)
+	orphans = slices.DeleteFunc(orphans, func(o storage.Object) bool { return !known.mayDelete(o) })
 	if err := w.requireNoCheckpoint(t.meta, known.guardedBy(GuardFlinkCheckpoint, orphans)); err != nil {
 		return err
 	}
@@ -99,6 +101,9 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	w.orphans = orphans
 	if err := w.settleOrphans(ctx, t, live, known, orphans, result); err != nil {
 		return err
+	}
+	if len(others) > 0 {
+		report(result, "left %s without the name of an Iceberg writer, such as %s", wording.Counted(len(others), "unused file"), others[0].Location)
 	}
 	if len(older) > 0 {
 		report(result, "kept %s from before the table, such as %s; if nobody needs them, %s",

@@ -2,8 +2,11 @@ package worker
 
 import (
 	"context"
+	"path"
 	"slices"
 
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -23,6 +26,12 @@ func recordOf(t *table) orphanRecord {
 }
 
 func (r orphanRecord) has(o storage.Object) bool { return r.files[reach.DigestOf(o.Location)] }
+
+// mayDelete reports whether an unused file is recorded, or has a name that Iceberg's clients give their files. Any other file may be a user's.
+func (r orphanRecord) mayDelete(o storage.Object) bool {
+	name := path.Base(subject(o.Location))
+	return r.has(o) || iceberg.HasWritersName(name) || provenance.IsMetadataFile(name) || flinkManifest.MatchString(name)
+}
 
 // waives reports whether the operator ignored guard g in the run that recorded the file o. If so, a later scheduled run may delete
 // o despite that guard.

@@ -127,6 +127,8 @@ type Order struct {
 	Brief bool `json:"Brief,omitempty"`
 	// ActiveUpdates are the sequence numbers of recent updates. The partitions that these updates changed are compacted only if that is urgent.
 	ActiveUpdates []int64 `json:"ActiveUpdates,omitempty"`
+	// MergeAdded lets a compaction merge files without field ids. It is set if a user has started the run.
+	MergeAdded bool `json:"MergeAdded,omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string `json:"Engine"`
 	// Rewrite asks the worker to begin a round of erasure before it compacts. Erases is set while any round is open.

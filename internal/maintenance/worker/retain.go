@@ -90,7 +90,7 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 		if w.Retention.Scheduled {
 			err = cmp.Or(err, w.RequireNoBranchAtMain(t, "row retention"))
 		}
-		if err = cmp.Or(err, w.requireNoBranchAhead(t)); err != nil || w.DryRun {
+		if err = cmp.Or(err, w.RequireNoBranchAhead(t)); err != nil || w.DryRun {
 			return nil, err
 		}
 		branches = t.BranchesAtMain()

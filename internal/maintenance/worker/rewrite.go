@@ -50,10 +50,14 @@ func dataFolder(t *iceberg.Table) string {
 	return folderFor(t, "data", "write.data.path", "write.object-storage.path", "write.folder-storage.path")
 }
 
-// requireNoBranchAhead returns a skipError if a commit to main would keep a branch from being published.
-func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
+// RequireNoBranchAhead returns a skipError if a commit to main would keep a branch or a staged commit from being published.
+func (o *Order) RequireNoBranchAhead(t *iceberg.Table) error {
 	if name := t.BranchAheadOfMain(); name != "" {
-		return w.guarded(GuardBranchAhead, "a commit to main would prevent a fast-forward to the branch %.200q; publish or drop that branch, or", name)
+		return o.guarded(GuardBranchAhead, "a commit to main would prevent a fast-forward to the branch %.200q; publish or drop that branch, or", name)
+	}
+	if staged := t.StagedCommits(); len(staged) > 0 {
+		return o.guarded(GuardBranchAhead, "the staged commit with the wap.id %.200q waits to be published; publish it, expire its snapshot %d, or",
+			staged[0].WapID, staged[0].SnapshotID)
 	}
 	return nil
 }
@@ -114,7 +118,7 @@ func addCounts(result *state.JobResult, before, after rewrite.Count) {
 func (w *worker) mergeManifests(ctx context.Context, result *state.JobResult) error {
 	w.step(ctx, "manifests: merging")
 	made, err := w.commit(ctx, func(t *iceberg.Table) (*rewrite.Change, error) {
-		if err := w.requireNoBranchAhead(t); err != nil {
+		if err := w.RequireNoBranchAhead(t); err != nil {
 			return nil, err
 		}
 		return rewrite.MergeManifests(ctx, w.store, t, metadataFolder(t), w.DryRun)

@@ -29,6 +29,8 @@ type worker struct {
 	parallelism int
 	// lost is the error from a failed call to the node. Once it is set, the run is over.
 	lost error
+	// rewritten is true once the rewrite for an erasure is complete.
+	rewritten bool
 	// orphans are the files that the last search has found.
 	orphans []storage.Object
 }
