@@ -3,6 +3,7 @@
 import copy
 import os
 import time
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
@@ -84,7 +85,7 @@ def delete_unused(lake: Lake) -> str:
     if lake.backed_up or metadata.current is None:
         raise Unfit
     stale.give_up(lake, all_writers=True)  # No commit takes days.
-    orphan = Path(metadata.folder, "metadata", f"orphan{next(lake.numbers)}.parquet")
+    orphan = Path(metadata.folder, "metadata", f"orphan{next(lake.numbers)}-{uuid.uuid4()}.parquet")
     orphan.touch()
     for file in Path(metadata.folder).rglob("*"):
         try:

@@ -59,7 +59,7 @@ func (w *world) location() string {
 // write creates a file with a new name, and records that the table t wrote the file. If t is nil, the file belongs to no table.
 func (w *world) write(t *table, format string, body []byte, entries ...string) string {
 	w.serial++
-	file := strings.Replace(format, "*", fmt.Sprint(w.serial), 1)
+	file := strings.Replace(format, "*", fmt.Sprintf("00000000-0000-4000-8000-%012d", w.serial), 1) // An orphan needs a writer's name.
 	w.check(os.MkdirAll(local(parent(file)), 0o755))
 	w.check(os.WriteFile(local(file), body, 0o644))
 	w.stamp(file)

@@ -79,7 +79,8 @@ func keepFiles(t *testing.T, c *client.Client, ns string) {
 	}
 	retention := []client.Object{client.SetProperty("history.expire.max-snapshot-age-ms", "1")}
 	aged := must.TableOf(t, must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, "aged", nil, retention)))
-	orphan, longAgo := strings.TrimPrefix(aged.Metadata.Location, "file://")+"/data/orphan.parquet", time.Now().AddDate(0, -1, 0)
+	orphan := strings.TrimPrefix(aged.Metadata.Location, "file://") + "/data/5f0c7a9e-3b1d-4c62-9e84-a07d2b6f41c3.parquet"
+	longAgo := time.Now().AddDate(0, -1, 0)
 	if err := errors.Join(os.WriteFile(orphan, nil, 0o600), os.Chtimes(orphan, longAgo, longAgo)); err != nil {
 		t.Fatal(err)
 	}
