@@ -113,9 +113,9 @@ func (tx *Tx) ScheduledParts(namespace Namespace, t *iceberg.Table) (string, err
 	return c.Parts(tx.Warehouse.Maintenance), err
 }
 
-// MaintenanceCommand returns the command that schedules these parts of maintenance for one table.
-func (tx *Tx) MaintenanceCommand(id Identifier, parts string) string {
-	return "floeberg table update --warehouse " + usertext.ShellWord(tx.Warehouse.Name) + " --property " + PropMaintenance + "=" + parts + " " + lastArgument(id)
+// MaintenanceCommand returns the command that turns on the maintenance of one table.
+func (tx *Tx) MaintenanceCommand(id Identifier) string {
+	return "floeberg table update --warehouse " + usertext.ShellWord(tx.Warehouse.Name) + " --property " + PropMaintenance + "=all " + lastArgument(id)
 }
 
 // NearestProperty returns the value of a property. It looks in the table first, then in the namespaces from the innermost outward, and then in

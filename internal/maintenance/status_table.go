@@ -65,7 +65,7 @@ func (m *maintained) turnOnCommand(outline *iceberg.Table) string {
 	if !isOffByWarehouse || m.exemption(outline) != nil {
 		return ""
 	}
-	return m.tx.MaintenanceCommand(m.Name, "all")
+	return m.tx.MaintenanceCommand(m.Name)
 }
 
 func (m *maintained) scheduleState(outline *iceberg.Table) (string, error) {

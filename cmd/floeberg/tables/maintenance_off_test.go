@@ -57,11 +57,11 @@ func TestStreamsAreToldToTurnMaintenanceOn(t *testing.T) {
 func TestRowRetentionSaysThatRowsStayWithoutExpiry(t *testing.T) {
 	t.Parallel()
 	n, _ := serveWithEvents(t)
-	const stay, command = "the removed rows stay in older snapshots", "table update --warehouse default --property floeberg.maintenance="
-	n.Expect(t, clitest.ExitDone, setRetention+" --yes", stay, command+"expire a.t")
+	const stay = "the removed rows stay in older snapshots"
+	n.Expect(t, clitest.ExitDone, setRetention+" --yes", stay, turnOn)
 	n.RunAll(t, "warehouse update default --maintenance compact")
-	n.Expect(t, clitest.ExitDone, "table show a.t", stay, command+"compact,expire a.t")
-	n.RunAll(t, command+"compact,expire a.t")
+	n.Expect(t, clitest.ExitDone, "table show a.t", stay, turnOn)
+	n.RunAll(t, "warehouse update default --maintenance expire")
 	if shown, _ := n.RunLine(t, clitest.ExitDone, "table show a.t"); strings.Contains(shown, stay) {
 		t.Error(shown)
 	}
