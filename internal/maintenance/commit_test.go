@@ -34,7 +34,8 @@ func (l *lake) prepareAppend(branch string) catalog.CommitTable {
 	var data bytes.Buffer
 	l.check(parquet.Write(&data, []row{{l.lastID, "text"}}))
 	r := manifest.NewRecord()
-	r.Path, r.Format, r.Records, r.Size = l.write(fmt.Sprintf("%s/data/"+byWriter+"%d.parquet", l.location, l.lastID), data.Bytes()), "PARQUET", 1, int64(data.Len())
+	r.Path = l.write(fmt.Sprintf("%s/data/"+byWriter+"%d.parquet", l.location, l.lastID), data.Bytes())
+	r.Format, r.Records, r.Size = "PARQUET", 1, int64(data.Len())
 	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[0])
 	l.check(err)
 	w := layout.NewWriter(false, h.SnapshotID, h.SequenceNumber)

@@ -91,9 +91,10 @@ func (l *lake) prepareAdd(operation string, spec int, files ...*manifest.Record)
 	l.write(listed.Path, body)
 	body, _, err = manifest.ListOf(h, append(l.manifests(), listed))
 	l.check(err)
+	list := l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", l.location, h.SnapshotID), body)
 	return fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%d,"timestamp-ms":%d,
 		"manifest-list":%q,"summary":{"operation":%q},"schema-id":%d}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
-		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", l.location, h.SnapshotID), body), operation, t.Schema(nil).ID())
+		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), list, operation, t.Schema(nil).ID())
 }
 
 // newIDs returns the sorted rows of the files that the last snapshot has added, and the number of all data files.

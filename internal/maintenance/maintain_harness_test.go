@@ -132,7 +132,8 @@ func (l *lake) overwrite(summary string, others ...string) snapshot {
 	}
 	body := manifesttest.Manifest(s.id, entries)
 	s.manifest = l.write(fmt.Sprintf("%s/metadata/"+byWriter+"%d-m0.avro", l.location, s.id), body)
-	s.list = l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", l.location, s.id), manifesttest.List(s.id, []manifesttest.File{{Path: s.manifest, Length: int64(len(body)), Existing: int64(len(others))}}))
+	s.list = l.write(fmt.Sprintf("%s/metadata/snap-"+byWriter+"%d.avro", l.location, s.id),
+		manifesttest.List(s.id, []manifesttest.File{{Path: s.manifest, Length: int64(len(body)), Existing: int64(len(others))}}))
 	parent := "null"
 	if _, t := l.load(); len(t.Heads()) > 0 {
 		id, _ := t.CurrentSnapshotID()

@@ -30,7 +30,7 @@ func (k *keptFiles) addTo(rec *state.OrphanFiles) {
 	if len(rec.Digests) == 0 {
 		rec.Ignored = nil
 	}
-	// An operator's override covers only the files that are recorded already. The next search finds the kept files again.
+	// An operator's override covers only the files that are recorded already. The next search finds the kept files again, if they have a writer's name.
 	if len(k.digests) == 0 || slices.ContainsFunc(rec.Ignored, func(guard string) bool { return guard != waived }) {
 		return
 	}

@@ -181,3 +181,21 @@ func TestOrphansNeedAWritersName(t *testing.T) {
 		}
 	})
 }
+
+func TestManyFilesOfAUserGuardThoseWithAWritersName(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.withoutDelay()
+		s := l.overwrite("")
+		var theirs []string
+		for i := range 150 {
+			theirs = append(theirs, l.write(fmt.Sprintf("%s/data/%d.csv", l.location, i), nil))
+		}
+		l.pass(4 * day)
+		l.expect(worker.Orphans, "orphans done", "left 150 unused files")
+		theirs = append(theirs, l.write(l.location+"/data/"+byWriter+".csv", nil))
+		l.pass(4 * day)
+		l.expect(worker.Orphans, "orphans skipped", "--only orphans --ignore most-files-unused")
+		l.wantData(s.files(), theirs)
+	})
+}

@@ -55,7 +55,7 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 		l.write(l.location+"/data/"+byWriter+"orphan.parquet", nil)
 		l.pass(4 * day)
 		for range 2 {
-			l.expect(worker.Orphans, "orphans done", "kept 149 files from before the table", "--ignore older-than-table")
+			l.expect(worker.Orphans, "orphans done", "kept 149 files from before the table", "--only orphans --ignore older-than-table")
 		}
 		l.wantData(current.files(), earlier)
 

@@ -103,7 +103,7 @@ func TestCommitIsStagedDuringACompaction(t *testing.T) {
 	inLake(t, func(_ *testing.T, l *lake) {
 		l.appendRows(5)
 		l.once(atCommit, func() error { l.stage(marchID); return nil })
-		l.expect(worker.Compact, "compact skipped", waitsForMarch, "expire its snapshot 6", "--ignore branch-ahead")
+		l.expect(worker.Compact, "compact skipped", waitsForMarch, "expire its snapshot 6", "--only compact --ignore branch-ahead")
 		l.wantSnapshots(1, 2, 3, 4, 5, 6)
 		l.contains(l.maintain(ignoring(worker.Compact, "branch-ahead")), "compact done: compacted 5")
 	})

@@ -75,7 +75,8 @@ func TestUsageFollowsFilesUntilTheirDeletion(t *testing.T) {
 		first := l.overwrite("")
 		second := l.overwrite("")
 		l.pass(day)
-		orphan, checkpoint := []string{l.write(l.location+"/data/"+byWriter+"orphan", make([]byte, 70))}, []string{l.write(l.location+"/_checkpoints/0", make([]byte, 9))}
+		orphan := []string{l.write(l.location+"/data/"+byWriter+"orphan", make([]byte, 70))}
+		checkpoint := []string{l.write(l.location+"/_checkpoints/0", make([]byte, 9))}
 		l.pass(6 * day)
 		third := l.overwrite("", second.data)
 		l.pass(day)

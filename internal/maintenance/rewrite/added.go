@@ -53,7 +53,7 @@ func (p *planner) requireNoneAdded(ctx context.Context, files []*candidate) erro
 		return err
 	}
 	if left := leftPaths(files); left != nil {
-		return refused("it could merge files without Iceberg's field ids, such as %s; to allow that, run table maintain", left[0])
+		return refused("it could merge files without Iceberg's field ids, such as %s; to allow that, run table maintain --only compact", left[0])
 	}
 	return nil
 }

@@ -44,8 +44,14 @@ func AllGuards() []Guard {
 	}
 }
 
-// advice returns the command that overrides a guard.
-func (g Guard) advice() string { return "run table maintain --ignore " + string(g) }
+// advice returns the command that overrides a guard. It names the current part, because the other parts would compact and expire the table too.
+func (o *Order) advice(g Guard) string {
+	part := "PART" // A forecast has none.
+	if len(o.Parts) > 0 {
+		part = string(o.Parts[0])
+	}
+	return "run table maintain --only " + part + " --ignore " + string(g)
+}
 
 // ignores reports whether the operator has switched a guard off for this run.
 func (o *Order) ignores(g Guard) bool {
@@ -63,5 +69,5 @@ func (o *Order) guarded(g Guard, format string, args ...any) error {
 	if o.ignores(g) {
 		return nil
 	}
-	return skipErrorf(string(g), "%s %s", fmt.Sprintf(format, args...), g.advice())
+	return skipErrorf(string(g), "%s %s", fmt.Sprintf(format, args...), o.advice(g))
 }

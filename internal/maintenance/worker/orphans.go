@@ -95,7 +95,11 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 		return err
 	}
 	orphans = slices.DeleteFunc(orphans, func(o storage.Object) bool { return claimed[o.Location] })
-	if err := w.requireFew(known.guardedBy(GuardMostFilesUnused, orphans), s.used); err != nil {
+	suspects := known.guardedBy(GuardMostFilesUnused, orphans)
+	if len(suspects) > 0 { // Among many files of a user, one with a writer's name is probably the user's too.
+		suspects = slices.Concat(suspects, slices.DeleteFunc(slices.Clone(others), func(o storage.Object) bool { return o.Modified.Before(created) }))
+	}
+	if err := w.requireFew(suspects, s.used); err != nil {
 		return err
 	}
 	w.orphans = orphans
@@ -107,11 +111,11 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	}
 	if len(older) > 0 {
 		report(result, "kept %s from before the table, such as %s; if nobody needs them, %s",
-			wording.Counted(len(older), "file"), older[0].Location, GuardOlderThanTable.advice())
+			wording.Counted(len(older), "file"), older[0].Location, w.advice(GuardOlderThanTable))
 	}
 	if len(inherited) > 0 {
 		report(result, "kept %s that the earlier table of %s may need; if nobody needs that table, %s,%s",
-			wording.Counted(len(inherited), "file"), earlier.last.Location, GuardOlderThanTable.advice(), GuardOtherTable)
+			wording.Counted(len(inherited), "file"), earlier.last.Location, w.advice(GuardOlderThanTable), GuardOtherTable)
 	}
 	return nil
 }

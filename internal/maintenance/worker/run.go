@@ -101,6 +101,7 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 		if err := w.runPart(ctx, part); err != nil {
 			return errors.Join(err, store.Close())
 		}
+		w.Parts = w.Parts[1:] // As on the node, the first part is the current one.
 	}
 	w.verifyErasure(ctx)
 	return errors.Join(w.measureTables(ctx), store.Close())

@@ -11,6 +11,7 @@ import (
 // walk traverses the files of a table's snapshots. It stops at the first problem that requires skipping the current part.
 type walk struct {
 	reach.Walker
+	order *Order
 	// uncounted disables the check against the file counts in snapshot summaries, which writers can get wrong.
 	uncounted bool
 	// lenient is set for a walk of expired snapshots. The walk then skips manifest lists and manifests that are gone or outside of
@@ -21,7 +22,7 @@ type walk struct {
 // newWalk returns a walk that is confined to the table's readable folders, as of the last time the table was loaded.
 func (w *worker) newWalk(known reach.Known) walk {
 	walker := reach.Walker{Store: w.store, Folders: w.store.readable, Known: known, AheadBytes: w.cache.limit}
-	return walk{Walker: walker, uncounted: w.ignores(GuardSummaryCounts)}
+	return walk{Walker: walker, order: w.Order, uncounted: w.ignores(GuardSummaryCounts)}
 }
 
 // run visits files with their canonical locations. It may visit a file several times.
@@ -62,7 +63,7 @@ func (k walk) skipDamaged(d *reach.Damage) error {
 	case k.lenient:
 		return skipErrorf(CodeFile, "%v; only expired snapshots need it, so you can delete it", d)
 	case short.OfList:
-		return skipErrorf(string(GuardSummaryCounts), "%v; if no rows are missing, %s", d, GuardSummaryCounts.advice())
+		return skipErrorf(string(GuardSummaryCounts), "%v; if no rows are missing, %s", d, k.order.advice(GuardSummaryCounts))
 	}
 	return skipErrorf(CodeFile, "%v", d)
 }
