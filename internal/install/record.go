@@ -59,10 +59,10 @@ type record struct {
 	Bundle *bundle.Bundle `json:"bundle,omitempty"`
 }
 
-// readRecord returns nil if no installation has begun.
 // HasRecord reports whether an installation has begun on the machine.
 func (m *Machine) HasRecord() bool { return m.exists(recordFile) }
 
+// readRecord returns nil if no installation has begun.
 func (m *Machine) readRecord() (*record, error) {
 	data, err := os.ReadFile(m.Root + recordFile)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -57,7 +57,8 @@ func TestLoaderAddsItsFilesOnce(t *testing.T) {
 	written := duckdb.ask(t, "SELECT file_path FROM iceberg_metadata(floeberg.raw.payments)")
 	location, _, _ := strings.Cut(strings.TrimPrefix(written[0], "file://"), "/data/")
 	landing := location + "/landing"
-	duckdb.ask(t, fmt.Sprintf("COPY (SELECT i AS id, i AS day FROM range(5, 11) t(i)) TO '%s' (FORMAT parquet, PARTITION_BY day, APPEND); SELECT 'done'", landing))
+	duckdb.ask(t, "COPY (SELECT i AS id, i AS day FROM range(5, 11) t(i)) TO '"+landing+"' (FORMAT parquet, PARTITION_BY day, APPEND)"+
+		"; SELECT 'done'")
 	load := func(adds, files int) {
 		config := map[string]any{"uri": url, "token": cluster.Key, "landing": landing, "adds": adds, "files": files}
 		runJob(t, environment(t, "pyiceberg"), "maintenance/loader.py", config)

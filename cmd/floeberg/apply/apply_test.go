@@ -315,7 +315,7 @@ func TestApplyCreatesAWarehouseWithItsValues(t *testing.T) {
 	place := "file://" + t.TempDir()
 	n := startServer(t, "warehouse-locations", place)
 	section := func(name string) string { return "[warehouse." + name + "]\nroot = '" + place + "/" + name + "'\n" }
-	bare := section("bare") + "maintenance = 'off'\npurge-delay = '0s'\nproperties.write.metadata.compression-codec = 'none'\n"
+	bare := section("bare") + "maintenance = 'all'\npurge-delay = '0s'\nproperties.write.metadata.compression-codec = 'none'\n"
 	n.behind(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		if r.Method == http.MethodPatch {
 			w.WriteHeader(http.StatusBadRequest)

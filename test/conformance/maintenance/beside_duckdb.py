@@ -67,7 +67,7 @@ if endpoint := os.environ.get("AWS_ENDPOINT_URL"):
 def create(shape: str) -> Table:
     files, columns = SHAPES[shape]
     rows = db.sql(f"SELECT {KEYS}, {columns} FROM range({files * FILE_ROWS}) t(i)").to_arrow_table()
-    # Without maintenance, no scheduled run disturbs the turns, and vended credentials may delete DuckDB's copy.
+    # Without maintenance, no scheduled run disturbs the turns.
     table = catalog.create_table(f"measure.{shape}", rows.schema, properties={"floeberg.maintenance": "off"})
     if "part" in rows.schema.names:
         table.update_spec().add_identity("part").commit()
@@ -101,7 +101,6 @@ def with_duckdb(table: Table, order: str) -> Turn:
     db.sql(f"COPY (FROM read_parquet('{data}/in-*') {order}) TO '{copy}' (COMPRESSION zstd)")
     sums = checksum([copy])
     turn = Turn(time.process_time() - cpu, time.monotonic() - began, len(table.io.new_input(copy)), sums)
-    table.io.delete(copy)
     return turn
 
 

@@ -30,7 +30,6 @@ func TestDrillGivesNoWriteAccess(t *testing.T) {
 				o.Args = append(o.Args, "--s3-sts-endpoint", store.Endpoint)
 			}
 			production, drill := start(t, o), start(t, o)
-			outputOf(t, production.Nodes[0], "warehouse update default --maintenance off") // Otherwise production allows no deletion either.
 			if credentials == "shared" {
 				outputOf(t, production.Nodes[0], "warehouse update default --share-credentials")
 			}
@@ -39,6 +38,7 @@ func TestDrillGivesNoWriteAccess(t *testing.T) {
 			path, key := l.c.TablePath(l.ns, name), strings.TrimPrefix(table.Metadata.Location, "s3://lake/")+"/data/rows.parquet"
 			outputOf(t, drill.Nodes[0], backUpForDrill(t, production.Nodes[0]))
 
+			fromJava := http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0"}} // Other clients can't delete in production either.
 			access := func(c *client.Client) (allowed string) {
 				record := func(operation string, ok bool) {
 					if ok {
@@ -46,7 +46,7 @@ func TestDrillGivesNoWriteAccess(t *testing.T) {
 					}
 				}
 				var loaded struct{ Config map[string]string }
-				if err := must.Do(t, c, http.StatusOK, client.Get(path)).Decode(&loaded); err != nil {
+				if err := must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodGet, Path: path, Header: fromJava}).Decode(&loaded); err != nil {
 					t.Fatal(err)
 				}
 				s3 := l.s3(loaded.Config["s3.access-key-id"], loaded.Config["s3.secret-access-key"], loaded.Config["s3.session-token"])
@@ -57,7 +57,8 @@ func TestDrillGivesNoWriteAccess(t *testing.T) {
 				record("read", err == nil)
 				for _, method := range []string{http.MethodGet, http.MethodPut, http.MethodDelete} {
 					body := client.Object{"region": store.Region, "method": method, "uri": store.Endpoint + "/lake/" + key, "headers": client.Object{}}
-					record("sign-"+method, must.Send(t, c, client.Request{Method: http.MethodPost, Path: path + "/sign", Body: body}).Status == http.StatusOK)
+					sign := client.Request{Method: http.MethodPost, Path: path + "/sign", Body: body, Header: fromJava}
+					record("sign-"+method, must.Send(t, c, sign).Status == http.StatusOK)
 				}
 				return strings.TrimSpace(allowed)
 			}
