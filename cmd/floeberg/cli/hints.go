@@ -38,6 +38,12 @@ func ExpiryWarning(where, whichTable, update string) string {
 		where, whichTable, update)
 }
 
+// NamespaceExpiryWarning is ExpiryWarning for many tables of a warehouse.
+func NamespaceExpiryWarning(where, whichTable, warehouse string) string {
+	return ExpiryWarning(where, whichTable, "floeberg namespace update NAMESPACE --warehouse "+ShellWord(warehouse)) +
+		", and remove that property from each table that has its own"
+}
+
 // withWayBack adds a hint to a "not found" error. The hint says that the object was renamed, was dropped, or is a view instead of a table.
 // There is no hint unless the caller may see the object.
 func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error {

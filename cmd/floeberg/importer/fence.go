@@ -135,7 +135,7 @@ func (i *Import) takeOver(ctx context.Context, it *Item) error {
 // maintenance on.
 func (i *Import) warnOfMaintenance() {
 	if parts := i.Warehouse.Maintenance; i.Fence && parts != "" && parts != "off" {
-		i.warn(cli.ExpiryWarning("in warehouse "+i.Warehouse.Name, "a fenced", "floeberg namespace update NAMESPACE"))
+		i.warn(cli.NamespaceExpiryWarning("in warehouse "+i.Warehouse.Name, "a fenced", i.Warehouse.Name))
 	}
 }
 

@@ -72,9 +72,9 @@ func adoptBelow(ctx context.Context, r *cli.Remote, top client.Name, dryRun bool
 	if err != nil {
 		return err
 	}
-	expiring := len(slices.DeleteFunc(slices.Clone(all), func(a Adoption) bool { return !a.result.Expires }))
-	if expiring > 0 {
-		r.Warn([]string{cli.ExpiryWarning("for "+wording.Counted(expiring, "table"), "an adopted", "floeberg namespace update NAMESPACE")})
+	if i := slices.IndexFunc(all, func(a Adoption) bool { return a.result.Expires }); i >= 0 {
+		warehouse, _ := r.Warehouse(ctx) // The listing has resolved it.
+		r.Warn([]string{cli.NamespaceExpiryWarning("for tables such as "+names[i].String(), "an adopted", warehouse)})
 	}
 	return printAdoptions(r, all, unlisted, dryRun)
 }

@@ -102,7 +102,7 @@ func TestAdoptWarnsOfExpiry(t *testing.T) {
 	t.Parallel()
 	const warning = "it can expire the old snapshots of an adopted table"
 	n, _ := registerAged(t, "warehouse-maintenance", "all")
-	n.Expect(t, clitest.ExitDone, "table maintain a --adopt --dry-run", "maintenance is on for 1 table", warning)
+	n.Expect(t, clitest.ExitDone, "table maintain a --adopt --dry-run", "on for tables such as a.t", warning, "NAMESPACE --warehouse default", "has its own")
 	n.Expect(t, clitest.ExitDone, "table maintain a.t --adopt --dry-run", warning, "floeberg table update a.t --property floeberg.maintenance=off")
 	n.RunAll(t, "table update a.t --property floeberg.maintenance=compact")
 	if _, stderr := n.RunLine(t, clitest.ExitDone, "table maintain a.t --adopt --dry-run"); stderr != "" {
