@@ -124,7 +124,8 @@ func TestNoCredentialsDeleteWhileAnImportTakesNoCommit(t *testing.T) {
 	}
 	adopt := s.markUnfenced(t, "default")
 	load := ask{method: "GET", path: table, header: fromJava}
-	for _, a := range []ask{load, {method: "GET", path: table + "/credentials", header: fromJava}, {method: "POST", path: planPath, body: `{}`, header: fromJava}} {
+	for _, a := range []ask{load, {method: "GET", path: table + "/credentials"}, {method: "POST", path: planPath, body: `{}`}} {
+		a.header = fromJava
 		if f.deletes(t, h, a) {
 			t.Errorf("%s %s: the credentials delete files of the old catalog", a.method, a.path)
 		}

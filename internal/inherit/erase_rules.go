@@ -38,4 +38,4 @@ func (c Chain) CheckOrphans(set []string, ofWarehouse string) error {
 
 // OrphansOff says why an erasure deadline can't be met without the maintenance part "orphans", and how to turn that part on.
 const OrphansOff = "the maintenance part orphans is off, so the files of a failed commit would keep deleted rows; " +
-	"set the property " + Maintenance + "=all, or remove that property and run floeberg warehouse update --maintenance all"
+	"set the property " + Maintenance + "=all, or on a warehouse --maintenance all"

@@ -1,7 +1,6 @@
 package maintenance
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -65,7 +64,11 @@ func (r *run) requireNothingToPublish(m *maintained) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(r.order.RequireNoBranchAtMain(t, "an engine"), r.order.RequireNoBranchAhead(t)); err != nil {
+	err = r.order.RequireNoBranchAtMain(t, "an engine")
+	if err == nil {
+		err = r.order.RequireNoBranchAhead(t)
+	}
+	if err != nil {
 		return skip("%v", err)
 	}
 	return nil

@@ -34,14 +34,11 @@ func (l *lake) removeSnapshot(id int64) {
 
 func TestScheduleWaitsForAStagedCommit(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		end   func(l *lake, staged int64)
-		stays bool
-	}{
-		"published":  {func(l *lake, staged int64) { l.setRef("main", "branch", staged) }, true},
-		"rejected":   {(*lake).removeSnapshot, false},
-		"main moves": {func(l *lake, _ int64) { l.appendRows(1) }, false},
-		"deadline":   {func(l *lake, _ int64) { l.setDeadline("30d") }, false},
+	for name, end := range map[string]func(l *lake, staged int64){
+		"published":  func(l *lake, _ int64) { l.setRef("main", "branch", l.stage(`"published-wap-id":"march"`)) },
+		"rejected":   (*lake).removeSnapshot,
+		"main moves": func(l *lake, _ int64) { l.appendRows(1) },
+		"deadline":   func(l *lake, _ int64) { l.setDeadline("30d") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -57,9 +54,9 @@ func TestScheduleWaitsForAStagedCommit(t *testing.T) {
 					`kept 1 staged commit, such as that with the wap.id "march"`)
 				l.wantRunsAfter(30*day, l.runs.Load())
 
-				c.end(l, staged)
+				end(l, staged)
 				l.live(1)
-				if _, files := l.newIDs(); files != 1 || l.hasSnapshot(staged) != c.stays {
+				if _, files := l.newIDs(); files != 1 || l.hasSnapshot(staged) {
 					t.Errorf("main has %d files, and the staged snapshot stays: %t, after %s", files, l.hasSnapshot(staged), l.scheduledResults())
 				}
 			})

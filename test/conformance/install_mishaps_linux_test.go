@@ -101,7 +101,8 @@ func TestInstallByDialog(t *testing.T) {
 	t.Cleanup(func() { _ = server.Close() })
 
 	printed := s.follow(s.machines[0].Run, manual.Block{Text: fmt.Sprintf(
-		`printf '%%s\n' %s '' s3://lake/warehouse s3://lake-backups http://s3.example.com:9000 '' '%s' '%s' y | script -qec 'floeberg init --address 10.0.0.1' /dev/null | tr -d '\r'`,
+		`printf '%%s\n' %s '' s3://lake/warehouse s3://lake-backups http://s3.example.com:9000 '' '%s' '%s' y | `+
+			`script -qec 'floeberg init --address 10.0.0.1' /dev/null | tr -d '\r'`,
 		catalogName, store.AccessKey, store.SecretKey), Prints: `clients get remote signing…
 maintenance all
 old snapshots expire after 5d; unused files are deleted after 7d or more

@@ -56,7 +56,10 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table, keepAdde
 	if err != nil {
 		return err
 	}
-	return cmp.Or(p.checkVectors(), p.requireNoneAdded(ctx, unchecked))
+	if err := p.checkVectors(); err != nil {
+		return err
+	}
+	return p.requireNoneAdded(ctx, unchecked)
 }
 
 // keyFilesAtOnce limits the files whose keys are read together. Each takes up to 8 MiB and the buffers of a reader.

@@ -81,7 +81,7 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	options := rewrite.PlanOptions{AnyEqualityKey: w.ignores(GuardEqualityDeletes), KeepAdded: !w.MergeAdded, Observe: misplaced.Add}
 	groups, left, err := rewrite.PlanCompaction(ctx, w.inputs(), t, options)
 	if len(left) > 0 {
-		defer report(result, "left %s without Iceberg's field ids, such as %s, which a loader may know by its path (table maintain --only compact merges such files)",
+		defer report(result, "left %s without Iceberg's field ids, such as %s, because a loader would add a merged file again",
 			wording.Counted(len(left), "small file"), left[0])
 	}
 	all := len(groups)

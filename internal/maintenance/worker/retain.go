@@ -90,7 +90,10 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 		if w.Retention.Scheduled {
 			err = cmp.Or(err, w.RequireNoBranchAtMain(t, "row retention"))
 		}
-		if err = cmp.Or(err, w.RequireNoBranchAhead(t)); err != nil || w.DryRun {
+		if err == nil {
+			err = w.RequireNoBranchAhead(t)
+		}
+		if err != nil || w.DryRun {
 			return nil, err
 		}
 		branches = t.BranchesAtMain()
