@@ -153,7 +153,7 @@ func TestVendedCredentials(t *testing.T) {
 		ask{method: "GET", path: path, as: "auditor", header: vended}.want(t, h, 404)
 	}
 	grants := []storage.Grant{
-		{Locations: []string{made.Metadata.Location}, Write: true, Delete: true, Session: "service"},
+		{Locations: []string{made.Metadata.Location}, Write: true, Session: "service"},
 		{Locations: []string{made.Metadata.Location}, Session: "service"},
 	}
 	if diff := cmp.Diff(grants, f.grants()); diff != "" {
