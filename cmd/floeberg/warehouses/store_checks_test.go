@@ -24,7 +24,7 @@ func TestCreateWarnsOfNodesWithoutTheStore(t *testing.T) {
 			status(w)
 			return true
 		})
-		code, _, stderr := clitest.Command(t, "warehouse", "create", name, "--root", locations+"/"+name,
+		code, _, stderr := clitest.Command(t, "warehouse", "create", name, "--root", locations+"/"+name, "--maintenance", "all",
 			"--addr", address, "--key", clitest.AdminKey)
 		if code != clitest.ExitDone {
 			t.Errorf("%s: exit code %d: %s", name, code, stderr)
