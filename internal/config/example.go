@@ -50,7 +50,9 @@ func exampleValue(s Setting) string {
 	case "on":
 		return "true"
 	case "off":
-		return "false"
+		if s.Switch {
+			return "false"
+		}
 	}
 	if _, err := strconv.Atoi(s.Default); err == nil {
 		return s.Default
