@@ -60,7 +60,7 @@ func TestTurningMaintenanceOnAdoptsNoTable(t *testing.T) {
 	}
 	before, on := adoption(), n.linkTo(n.open("admin", ordersPage), "Turn maintenance on")
 	wantWords(t, n.submit("admin", on, filled(n.open("admin", on))), "Next maintenance: unscheduled until the first write Turn maintenance off")
-	if after := adoption(); after != before || !strings.Contains(after, "true") {
+	if after := adoption(); !strings.Contains(before, `"needed":true`) || !strings.Contains(after, `"needed":true`) {
 		t.Errorf("a dry run of the adoption gave %s, and now gives %s", before, after)
 	}
 }

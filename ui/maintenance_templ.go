@@ -80,12 +80,12 @@ func healthHints(r *request, at place, problems []string, parts ...string) templ
 					return templ_7745c5c3_Err
 				}
 			}
-			if status, _ := r.tableStatus(at); status.TurnOnCommand != "" {
+			if status, _ := r.tableStatus(at); status.EnableCommand != "" {
 				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 7, "<p>The warehouse's maintenance is off. This command turns it on for the table, whose old snapshots then expire:</p><p>")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = copyable("the command", status.TurnOnCommand).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = copyable("the command", status.EnableCommand).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

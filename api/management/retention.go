@@ -10,7 +10,7 @@ type Retention struct {
 	LastRun   string `json:"last_run,omitempty" doc:"What the last run with this rule has removed, and kept for lack of proof, for people."`
 	Problem   string `json:"problem,omitempty" doc:"Why no scheduled run removes rows, for people."`
 
-	TurnOnCommand string `json:"turn_on_command,omitempty" doc:"Turns the table's maintenance on. Absent if its snapshots expire already."`
+	EnableCommand string `json:"enable_command,omitempty" doc:"Turns the table's maintenance on. Absent if its snapshots expire already."`
 
 	NeedsConfirmation bool `json:"needs_confirmation,omitempty" doc:"Removals wait for a run that ignores the guard expired-rows."`
 }
@@ -30,8 +30,8 @@ func (r *Retention) Summary() string {
 	if r.LastRun != "" && r.LastRun != r.Problem {
 		text += "; last run: " + r.LastRun
 	}
-	if r.TurnOnCommand != "" {
-		text += "; the removed rows stay in older snapshots until you turn maintenance on: " + r.TurnOnCommand
+	if r.EnableCommand != "" {
+		text += "; the removed rows stay in older snapshots until you turn maintenance on: " + r.EnableCommand
 	}
 	return text
 }

@@ -18,7 +18,7 @@ type TableStatus struct {
 	CheckedAt   *time.Time `json:"checked_at" doc:"When the part orphans last found all of the table's files in the store. Null if it never has."`
 	CheckFailed bool       `json:"check_failed" doc:"The table is known to be damaged, or its last measurement has failed."`
 
-	TurnOnCommand string `json:"turn_on_command,omitempty" doc:"Turns the table's maintenance on. Absent unless only the warehouse's setting keeps it off."`
+	EnableCommand string `json:"enable_command,omitempty" doc:"Turns the table's maintenance on. Absent unless only the warehouse's setting keeps it off."`
 
 	MisplacedRows bool `json:"misplaced_rows,omitempty" doc:"The last compaction has found rows in the wrong partition."`
 	NoSharedTrino bool `json:"no_shared_trino,omitempty" doc:"The caller is restricted, and there is no shared Trino through which it could read."`

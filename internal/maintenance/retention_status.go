@@ -23,8 +23,8 @@ type Retention struct {
 	// NeedsConfirmation is true if the last run has stopped before an unusual removal of rows, which an owner must confirm. See
 	// worker.GuardExpiredRows.
 	NeedsConfirmation bool
-	// TurnOnCommand turns the table's maintenance on. It is "" if the part Expire is on already.
-	TurnOnCommand string
+	// EnableCommand turns the table's maintenance on. It is "" if the part Expire is on already.
+	EnableCommand string
 }
 
 // Retention returns the status of a table's row retention, or nil if the table has no rule. It reads no file. If the parameter proposed is not
@@ -68,7 +68,7 @@ func (m *maintained) retentionStatus(t *iceberg.Table) (*Retention, error) {
 	status.Problem = cmp.Or(m.retentionBlocker(t), settings.paused)
 	parts, invalid := partsOf(m.tx, m.Name.Namespace, t) // Runs report an invalid setting.
 	if invalid == nil && !slices.Contains(parts, worker.Expire) && m.exemption(t) == nil {
-		status.TurnOnCommand = m.tx.MaintenanceCommand(m.Name)
+		status.EnableCommand = m.tx.MaintenanceCommand(m.Name)
 	}
 	return status, nil
 }

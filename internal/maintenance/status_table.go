@@ -25,8 +25,8 @@ type TableStatus struct {
 	CheckFailed bool
 	// MisplacedRows is true if the last compaction has found rows in the wrong partition.
 	MisplacedRows bool
-	// TurnOnCommand turns the table's maintenance on. It is "" unless only the warehouse's setting keeps maintenance off.
-	TurnOnCommand string
+	// EnableCommand turns the table's maintenance on. It is "" unless only the warehouse's setting keeps maintenance off.
+	EnableCommand string
 }
 
 // TableStatus returns the maintenance status of one table. It reads no records of other tables.
@@ -51,14 +51,14 @@ func (s *Schedule) TableStatus(ctx context.Context, read ledger.Read, warehouse 
 		if err != nil {
 			return err
 		}
-		status.TurnOnCommand = m.turnOnCommand(outline)
+		status.EnableCommand = m.enableCommand(outline)
 		status.State, err = m.scheduleState(outline)
 		return err
 	})
 	return status, err
 }
 
-func (m *maintained) turnOnCommand(outline *iceberg.Table) string {
+func (m *maintained) enableCommand(outline *iceberg.Table) string {
 	property, errProperty := m.tx.NearestProperty(m.Name.Namespace, outline, catalog.PropMaintenance, "")
 	parts, err := m.tx.ScheduledParts(m.Name.Namespace, outline)
 	isOffByWarehouse := err == nil && errProperty == nil && property == "" && parts == "off"

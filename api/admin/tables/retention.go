@@ -21,7 +21,7 @@ func retentionOf(ctx context.Context, c *serve.Call, r *maintenance.Retention) *
 	visible := c.Visibility(ctx, table)
 	out := &management.Retention{LastRun: c.Diagnostic(ctx, table, nil, visible, r.LastRun), Problem: c.Diagnostic(ctx, table, nil, visible, r.Problem)}
 	out.NeedsConfirmation = r.NeedsConfirmation && out.LastRun == r.LastRun // A row filter that hides LastRun also hides this flag.
-	out.TurnOnCommand = r.TurnOnCommand
+	out.EnableCommand = r.EnableCommand
 	if r.Order != nil {
 		out.Days, out.Column, out.KeepsFrom = r.Rule.Days, r.Rule.Column.Path, worker.Date(r.Order.CutoffDay)
 	}

@@ -23,7 +23,7 @@ func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.Table
 	visible := c.VisibilityOf(ctx, route.OnTable(c), t.Source)
 	out := &management.TableStatus{
 		Filtered: visible == catalog.WithoutCounts, CheckedAt: route.OptionalTime(runs.Checked), CheckFailed: runs.CheckFailed,
-		MisplacedRows: runs.MisplacedRows, TurnOnCommand: runs.TurnOnCommand,
+		MisplacedRows: runs.MisplacedRows, EnableCommand: runs.EnableCommand,
 		Maintenance: runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
 	}
 	out.NoSharedTrino = visible != catalog.Whole && !c.HasSharedTrino()

@@ -78,8 +78,8 @@ func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster,
 // askForMaintenance lets a person turn on the maintenance of a new cluster's warehouse. A repeated run keeps the first answer.
 func askForMaintenance(cmd *cobra.Command, confirm func(prompt string) error, machine *install.Machine, c install.Cluster) {
 	mayAsk := cli.IsTerminal(cmd.InOrStdin()) && cmd.Flag("yes").Value.String() == "false" && !machine.HasRecord()
-	const question = "Maintenance merges small files and deletes unused ones. Snapshots then expire after five days.\nTurn maintenance on?"
-	if mayAsk && confirm(question) == nil {
+	const prompt = "Maintenance merges small files and deletes unused ones. Snapshots then expire after five days.\nTurn maintenance on?"
+	if mayAsk && confirm(prompt) == nil {
 		c.Settings["warehouse-maintenance"] = "all"
 	}
 }

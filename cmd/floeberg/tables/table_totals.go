@@ -85,8 +85,8 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 		}
 		shown.totals = currentTotals(summary)
 	}
-	if clutter := clutterOf(client.SummaryOf(summary), t.SnapshotCount); clutter != "" && status().TurnOnCommand != "" {
-		shown.maintenanceAdvice = "off, and the table has many " + clutter + "; to turn on compaction and snapshot expiry: " + status().TurnOnCommand
+	if clutter := clutterOf(client.SummaryOf(summary), t.SnapshotCount); clutter != "" && status().EnableCommand != "" {
+		shown.maintenanceAdvice = "off, and the table has many " + clutter + "; to turn on compaction and snapshot expiry: " + status().EnableCommand
 	}
 	effective, err := effectiveProperties(ctx, c, name)
 	shown.Effective, shown.Erasure, shown.Retention, shown.Clone = effective.Properties, effective.Erasure, effective.Retention, effective.Clone

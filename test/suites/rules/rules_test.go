@@ -135,7 +135,7 @@ func TestHomes(t *testing.T) {
 func TestClient(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
-	own := ours("api/management", "api/jsonbody", "ops/audit", "ops/backup/record")
+	own := ours("api/management", "api/jsonbody", "ops/audit", "ops/backup/record", "internal/warehouse/defaults")
 	others := append(ours("internal/base"), "github.com/google/uuid", "golang.org/x/oauth2", "golang.org/x/sys", "golang.org/x/text")
 	for _, path := range ours("api/client", "api/management") {
 		p, ok := all[path]
