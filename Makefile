@@ -46,8 +46,9 @@ FAULTS_SUITE       := ./test/suites/faults
 ENGINES_SUITES     := ./test/conformance ./test/suites/console
 # UNIT has all other packages with untagged tests.
 UNIT = $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vxF "$$(go list $(TEST_SUITE))")
-# Packages in which goroutines share data. The packages that take longest come first.
-RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./internal/maintenance/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
+# Packages in which goroutines share data. CI checks those that every commit goes through. The packages that take longest come first.
+RACE      := ./cluster/... ./internal/catalog/... ./fsm/... ./internal/ledger/...
+LONG_RACE := ./internal/app/... $(RACE) ./internal/maintenance/... ./api/... ./internal/storage/... ./internal/tasks/... \
 	./authz/grant/... ./authz/identity/... ./authz/login/... ./authz/rule/... ./internal/secret/... ./ops/...
 
 # Most tests wait more than they compute, so more of them run at a time than two processors would allow.
@@ -107,19 +108,19 @@ integration: test-tools build ## Test whole clusters, and with an S3 server and 
 	tests=$$($(TAGGED) integration $(INTEGRATION_SUITES)); $(PROCESS_TEST) -p 2 $$tests
 
 .PHONY: upgrades
-upgrades: test-tools build ## Test with the data and the nodes of each release; needs a clone with its whole history
+upgrades: test-tools build ## Test with the stored data of each release, and the nodes of the last; needs a clone with its whole history
 	tests=$$($(TAGGED) upgrades); $(PROCESS_TEST) -p 2 $$tests
 
 # Without the threshold, the race detector maps its memory anew for each large allocation. The page
 # faults then take as long as the tests, and leaders lose their leases.
 .PHONY: race long-race
 race: ## Run the race detector; needs a C compiler
-race: RACE_FLAGS := -tags integration
-long-race: RACE_FLAGS := -tags integration,long -timeout 1h
+race: RACE_ARGS := -tags integration $(RACE)
+long-race: RACE_ARGS := -tags integration,long -timeout 1h $(LONG_RACE)
 race long-race: test-tools
 	@test/tools/compiler.sh
 	GORACE='suppressions=$(CURDIR)/test/tools/race-suppressions.txt clear_shadow_mmap_threshold=1073741824 atexit_sleep_ms=0' \
-		CGO_ENABLED=1 $(UNIT_TEST) -race $(RACE_FLAGS) -skip '^Fuzz' $(RACE) | test/tools/quiet.sh
+		CGO_ENABLED=1 $(UNIT_TEST) -race -skip '^Fuzz' $(RACE_ARGS) | test/tools/quiet.sh
 
 .PHONY: faults
 faults: faults-tools build ## Test with partitions, failing disks and wrong clocks; needs Linux and root
@@ -128,7 +129,7 @@ faults: faults-tools build ## Test with partitions, failing disks and wrong cloc
 
 # The console's tests use the processor that the first test of test/conformance leaves idle.
 .PHONY: engines
-engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs root, Java, Python, Node.js, Chromium
+engines: scripts engines-tools build ## Test with query engines, the proxy and a browser; needs root, Java, Python, Node.js, Chromium
 	tests=$$($(TAGGED) -except '$(ENGINES_SUITES)' engines); $(PROCESS_TEST) -p 4 $$tests
 	tests=$$($(TAGGED) engines $(ENGINES_SUITES)); $(PROCESS_TEST) -p 2 -parallel 4 $$tests
 
@@ -171,7 +172,8 @@ long-containers: containers
 # The tools of each part. The rule for tool-NAME runs test/tools/NAME.sh; python-NAME and jars-NAME install the
 # dependencies of test/conformance/NAME.
 long-clients: shell-tools spark-tools trino-tools tool-minio tool-haproxy python-pyiceberg python-duckdb python-clickhouse old-pyiceberg-tools spark3-tools
-long-console: shell-tools tool-chromium tool-axe tool-dex tool-keycloak python-pyiceberg
+long-cluster: tool-otelcol
+long-console: shell-tools tool-prometheus tool-chromium tool-axe tool-dex tool-keycloak python-pyiceberg
 long-dbt: shell-tools spark-tools trino-tools tool-minio tool-s3server tool-haproxy tool-trino python-dbt python-duckdb
 long-faults: faults-tools tool-haproxy
 long-grants: tool-minio
@@ -184,6 +186,7 @@ long-protocol: tool-s3server tool-haproxy jars-rck python-pyiceberg old-pyiceber
 long-random: tool-minio
 long-settings: machine-tools tool-dex
 long-stores: machine-tools spark-tools tool-trino tool-haproxy tool-ceph tool-garage tool-seaweedfs tool-rclone python-duckdb
+long-stores: tool-gcsserver tool-azurite kms-tools
 long-streams: spark-tools trino-tools tool-minio tool-haproxy python-duckdb flink-tools kafka-tools
 long-together: spark-tools python-duckdb
 long-trino: shell-tools spark-tools trino-tools tool-s3server tool-trino
@@ -203,7 +206,7 @@ assigned:
 	go run ./test/tools/findtests check $(TARGET_TAGS)
 
 .PHONY: tools
-tools: test-tools engines-tools ## Install the tools of all tests, and the released programs
+tools: test-tools engines-tools ## Install the tools of CI, and the last release's program
 	@test/tools/golangci-lint.sh
 	@test/tools/actionlint.sh
 	@test/tools/templ.sh
@@ -222,11 +225,9 @@ faults-tools:
 	@test/tools/prometheus.sh
 
 .PHONY: engines-tools
-engines-tools: test-tools machine-tools spark-tools trino-tools flink-tools reader-tools old-pyiceberg-tools jars-rck
-engines-tools: $(addprefix tool-,dex otelcol seaweedfs gcsserver azurite haproxy prometheus chromium axe)
-engines-tools: $(addprefix python-,schemathesis duckdb clickhouse parquet hive)
-engines-tools:
-	@test/tools/python.sh test/servers/awskms/requirements.txt
+engines-tools: test-tools machine-tools spark-tools trino-tools reader-tools old-pyiceberg-tools jars-rck
+engines-tools: $(addprefix tool-,dex seaweedfs haproxy prometheus chromium axe)
+engines-tools: $(addprefix python-,duckdb clickhouse parquet hive)
 
 .PHONY: containers-tools
 containers-tools: tool-runtimes shell-tools $(addprefix tool-,compose kubernetes helm seaweedfs prometheus minio) reader-tools
@@ -241,7 +242,7 @@ python-%:
 jars-%:
 	@test/tools/maven.sh test/conformance/$*/pom.xml
 
-.PHONY: shell-tools machine-tools trino-tools java17-tools spark-tools spark3-tools reader-tools old-pyiceberg-tools flink-tools kafka-tools metastore-tools
+.PHONY: shell-tools machine-tools trino-tools java17-tools spark-tools spark3-tools reader-tools old-pyiceberg-tools flink-tools kafka-tools metastore-tools kms-tools
 shell-tools:
 	@for tool in curl jq openssl; do command -v $$tool || test/tools/apt.sh $$tool; done
 
@@ -266,6 +267,9 @@ old-pyiceberg-tools:
 
 flink-tools kafka-tools: %-tools: jars-%
 	@test/tools/maven.sh test/conformance/$*/iceberg.xml
+
+kms-tools:
+	@test/tools/python.sh test/servers/awskms/requirements.txt
 
 metastore-tools: tool-postgres java17-tools
 	@for name in hive3 hive4 postgres; do test/tools/maven.sh test/hiveserver/$$name.xml; done

@@ -30,6 +30,7 @@ var grantedNamespaces = []string{"a", "a.b", "a.b.c", "a.bb", "d"}
 // random principals. After each change, every node must let every principal list, load and get credentials exactly as the
 // model predicts.
 func TestRandomGrants(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("GRANTS_SEED"), "1"), 10, 64)
 	if err != nil {

@@ -22,6 +22,7 @@ import (
 // labels and masks. The catalog may refuse a request, but no request may give a reader more access; see checkAccess. Each round has its own
 // seed, which also selects one of labelKinds.
 func TestRandomGrantsWithLabels(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	r := &grantsRun{t: t, counts: map[string]int{}, cluster: cluster.Start(t, cluster.Options{Args: []string{"--read-restrictions"}})}
 	writer, analyst, guest := r.newKey("job", "writer", "privacy"), r.newKey("analyst", analystGroups...), r.newKey("guest", "guests")

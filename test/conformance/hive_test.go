@@ -1,4 +1,4 @@
-//go:build engines || long_hive
+//go:build long_hive
 
 package conformance_test
 

@@ -20,6 +20,7 @@ const asAdmin = ". /etc/floeberg/admin.env; "
 // TestInstallRestoresAfterAbandonedAttempts restores a cluster to two points in time, and then to its latest state. Each restore runs on a new
 // machine.
 func TestInstallRestoresAfterAbandonedAttempts(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	store := minioserver.Start(t, "lake", "lake-backups")
 	s := newInstallationOn(t, store.Endpoint, store.AccessKey, store.SecretKey)

@@ -1,4 +1,4 @@
-//go:build engines || long_months
+//go:build long_months
 
 package conformance_test
 

@@ -19,6 +19,7 @@ import (
 //
 // PLANNING_STATEMENTS=2000 runs that many statements, and skips the second part. PLANNING_SEED selects the seed of the first table.
 func TestPlanning(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	spark := newSparkTools(t)
 	c := cluster.Start(t, cluster.Options{})

@@ -1,4 +1,4 @@
-//go:build engines || long_streams
+//go:build long_streams
 
 package conformance_test
 

@@ -1,4 +1,4 @@
-//go:build engines
+//go:build long_clients
 
 package conformance_test
 

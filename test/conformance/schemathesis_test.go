@@ -1,4 +1,4 @@
-//go:build engines || long_protocol
+//go:build long_protocol
 
 package conformance_test
 

@@ -1,4 +1,4 @@
-//go:build engines || long_maintenance
+//go:build long_maintenance
 
 package conformance_test
 

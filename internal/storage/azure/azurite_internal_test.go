@@ -1,4 +1,4 @@
-//go:build engines
+//go:build long_stores
 
 package azure
 

@@ -1,4 +1,4 @@
-//go:build upgrades
+//go:build upgrades || long_upgrades
 
 package cluster_test
 
@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
@@ -25,7 +26,7 @@ import (
 func TestUpgradeDeletesNoKeptFile(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
-	for _, release := range cluster.Releases {
+	for _, release := range long.Size([]cluster.Release{cluster.LastRelease}, cluster.Releases) {
 		t.Run(release.Number, func(t *testing.T) {
 			t.Parallel()
 			root := "file://" + t.TempDir()

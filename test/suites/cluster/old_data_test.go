@@ -19,7 +19,7 @@ import (
 func TestOldDataOpensWhole(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
-	const inCI = "0.6/lost-member"
+	inCI := cluster.LastRelease.Number + "/lost-member"
 	for _, release := range cluster.Releases {
 		for way, open := range map[string]func(*oldCluster){
 			"stop":        (*oldCluster).openAfterStop,

@@ -1,4 +1,4 @@
-//go:build upgrades
+//go:build upgrades || long_upgrades
 
 package cluster_test
 
@@ -8,13 +8,14 @@ import (
 
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
 // This version must finish the purges that an earlier release left failed, running or waiting.
 func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 	t.Parallel()
-	for _, release := range cluster.Releases {
+	for _, release := range long.Size([]cluster.Release{cluster.LastRelease}, cluster.Releases) {
 		for _, way := range []string{"upgrade", "restore"} {
 			t.Run(release.Number+"/"+way, func(t *testing.T) {
 				t.Parallel()

@@ -1,4 +1,4 @@
-//go:build upgrades
+//go:build long_upgrades
 
 package cluster_test
 

@@ -17,7 +17,7 @@ import (
 
 var (
 	screens = flag.String("screens", "", "directory for pictures of all pages")
-	// go test -tags engines,long ./test/suites/console -run TestConsoleForEachRole -picture "$PWD/docs/console.png"
+	// go test -tags engines,long,long_console ./test/suites/console -run TestConsoleForEachRole -picture "$PWD/docs/console.png"
 	readmePicture = flag.String("picture", "", "file for the README's picture")
 )
 

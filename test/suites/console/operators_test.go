@@ -1,4 +1,4 @@
-//go:build engines || long_console
+//go:build long_console
 
 package console_test
 

@@ -1,4 +1,4 @@
-// Command releases builds the released binaries that the tests need, unless they are already installed.
+// Command releases builds the binary of the last release, unless it is already installed. The long tests build the older ones.
 package main
 
 import (
@@ -9,12 +9,10 @@ import (
 )
 
 func main() {
-	for _, release := range cluster.Releases {
-		binary, err := release.Binary()
-		if err != nil {
-			fmt.Fprintln(os.Stderr, "releases:", err)
-			os.Exit(1)
-		}
-		fmt.Println(binary)
+	binary, err := cluster.LastRelease.Binary()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "releases:", err)
+		os.Exit(1)
 	}
+	fmt.Println(binary)
 }
