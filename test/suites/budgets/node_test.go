@@ -32,7 +32,8 @@ func startNode(t *testing.T, settings map[string]string) *node {
 	t.Helper()
 	flags := map[string]string{
 		"node-id": "n1", "data-dir": t.TempDir(), "bootstrap-key": adminKey,
-		"http-listen": "127.0.0.1:0", "cluster-listen": "127.0.0.1:0", "gossip-listen": "127.0.0.1:0",
+		"warehouse-maintenance": "all", // Each commit then also schedules maintenance.
+		"http-listen":           "127.0.0.1:0", "cluster-listen": "127.0.0.1:0", "gossip-listen": "127.0.0.1:0",
 	}
 	maps.Copy(flags, settings)
 	cfg, err := config.Load(config.Sources{Flags: flags})
