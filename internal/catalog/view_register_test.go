@@ -41,7 +41,7 @@ func TestRegisterView(t *testing.T) {
 	made.Index = 0
 	loaded := mustLoadView(t, s.node(), "ns", "again")
 	loaded.Index = 0
-	if diff := cmp.Diff(made, loaded, cmp.AllowUnexported(catalog.Table{})); diff != "" {
+	if diff := cmp.Diff(made, loaded, cmp.AllowUnexported(Table{})); diff != "" {
 		t.Errorf("loaded is something else: %s", diff)
 	}
 	next, err := c.ReplaceView(t.Context(), ledger.Change{}, "", newQuery(t, ident("ns", "again"), viewVersion("select 3")))

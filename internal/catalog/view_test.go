@@ -130,7 +130,7 @@ func TestViewLifecycle(t *testing.T) {
 	}
 	loaded := mustLoadView(t, b, "ns", "v")
 	made.Index = loaded.Index
-	if diff := cmp.Diff(made, loaded, cmp.AllowUnexported(catalog.Table{})); diff != "" {
+	if diff := cmp.Diff(made, loaded, cmp.AllowUnexported(Table{})); diff != "" {
 		t.Fatalf("another node shows another view: %s", diff)
 	}
 	if _, err := b.ViewExists(t.Context(), ledger.Read{}, "", id); err != nil {
@@ -489,7 +489,7 @@ func TestRepeatedReplacementGetsTheLandedState(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 		again.Index = first.Index
-		if diff := cmp.Diff(first, again, cmp.AllowUnexported(catalog.Table{})); diff != "" {
+		if diff := cmp.Diff(first, again, cmp.AllowUnexported(Table{})); diff != "" {
 			t.Errorf("%s the repeat got something else: %s", what, diff)
 		}
 	}
