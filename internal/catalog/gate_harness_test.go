@@ -261,6 +261,10 @@ func (g *gateSite) limitFormat() {
 	g.put(state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: g.root, MaxFormatVersion: 2})
 }
 
+func (g *gateSite) leaveOutOrphans() {
+	g.put(state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: g.root, Maintenance: "compact,expire"})
+}
+
 func (g *gateSite) limitMemory() {
 	g.ctx = func() context.Context { return limited(g.t.(*testing.T), 1<<20) }
 }

@@ -81,6 +81,7 @@ var tableViolations = map[string]violation{
 	},
 	"checkDeadlineOrphans": {
 		bad: setting("floeberg.erase-within", "30d"), back: []string{setting("floeberg.erase-within", "off")}, refusal: "orphans is off",
+		arm: (*gateSite).leaveOutOrphans,
 	},
 	"checkDeadlineExtension": {
 		bad: setting("floeberg.erase-within", "off"), back: []string{removing("floeberg.erase-within")}, arm: (*gateSite).restrictUnderDeadline,
